@@ -1,7 +1,8 @@
 """Reads the present state of a real swarm from its objects. `plan`, `import` and `why` all start from this.
 
 The state of each service is an `api.present.ServiceNow`, together with the tasks that show it. Docker does not export
-spec versions, so a task belongs to the spec that it equals. `task_endings` decides which specs fail.
+spec versions, so a task belongs to the spec that it equals. `task_endings` decides which specs fail, and
+`stored_data` where the data is.
 
 A dump is taken over several seconds, so its parts can disagree. A slot for which it lacks a task is left out of the
 state, and gets a remark.
@@ -31,6 +32,7 @@ from ..language.now_schema import MAX_ATTEMPTS
 from ..sections.now import is_restarted
 from .inspect_output import SAVE_COMMANDS, InspectedObjects, stack_of
 from .nodes import ImportedNodes, as_node
+from .stored_data import StoredData
 from .task_endings import (
     LOOP_LENGTH,
     MIN_RUN,
@@ -44,8 +46,6 @@ from .task_endings import (
 )
 from .task_records import TaskRecord, TaskRecords, parse_timestamp
 
-#: The first task of a slot is created within this time after its service, unless the service is scaled up later.
-_FIRST_TASK: Micros = 60_000_000
 _UPDATE_STATES = {state.name.lower(): state for state in UpdateState if state}
 _NO_TIME = -1
 
@@ -159,7 +159,7 @@ class PresentService:
         #: The failures before a running task that may be the next to fail. They are too few or too slow for a crash
         #: loop, or the dump does not show how long that task has run.
         self.doubtful: list[RealTask] = []
-        self._looping: set[RealTask] = set()  # the tasks that run, but are part of a crash loop
+        self.looping: set[RealTask] = set()  # the tasks that run, but are part of a crash loop
         self._find_crashes()
         #: The tasks that hold a slot, each with its state.
         self.holders = [pair for key, slot in self.slots.items() for pair in self._holders(key, slot)]
@@ -241,7 +241,7 @@ class PresentService:
             return False
         # A negative lifetime contradicts the restart delay, as in a served swarm that runs faster than real time.
         if self._swarm.has_clock and all((task.lifetime or 0) >= 0 for task in crashes):
-            self._looping.add(running)
+            self.looping.add(running)
             return True
         self.doubtful = crashes
         return False
@@ -292,7 +292,7 @@ class PresentService:
             is_usable = activity.has_ended or not self._swarm.is_down(task.record.node)
             node = task.node if keeps_node and is_usable else ""
             is_away = activity is not Activity.RUNNING and isinstance(key, int)
-            data_on = self.data_node(slot) if is_away and local_data(self.spec.task.container) else ""
+            data_on = self.stored.node_of(slot) if is_away and local_data(self.spec.task.container) else ""
             number = key + self.is_job if isinstance(key, int) else 0  # the slots of a job begin with 0
             yield TaskNow(number, node, activity, self._stated_spec(task), self._attempts(slot, task), data_on), task
 
@@ -324,7 +324,7 @@ class PresentService:
             return Activity.FINISHED if is_clean else Activity.GIVEN_UP
         if task.record.is_running or (self.is_job and task.state == "running"):
             if not self._swarm.is_down(task.record.node):
-                return Activity.FAILING if task in self._looping else Activity.RUNNING
+                return Activity.FAILING if task in self.looping else Activity.RUNNING
         has_no_place = task.state in ("new", "pending") and (task.error or not task.record.node)
         is_delayed = has_ended or task.record.data["DesiredState"] == "ready"
         if task.spec in self.crashes and last_crashes(slot, task.spec) and (is_delayed or not has_no_place):
@@ -367,59 +367,21 @@ class PresentService:
         is_older = (task.record.created_at or started_at) < started_at
         return is_older and _ports(self.previous) != _ports(self.spec)
 
-    def _writer(self, slot: list[RealTask]) -> RealTask | None:
-        """Return the task that has the slot's data. One that crashed at once counts only if it had no other node."""
-        if lasting := self._lasting(slot):
-            return lasting[-1]
-        containers = [task for task in slot if task.had_container]
-        stayed = len({task.node for task in containers}) == 1 and (not self.may_move or self._is_whole(slot))
-        return containers[-1] if stayed else None
-
-    def _lasting(self, slot: list[RealTask]) -> list[RealTask]:
-        return [task for task in slot if task.had_container and not self._is_crashing(task)]
-
-    def data_copies(self, slot: list[RealTask]) -> list[str]:
-        """Return the nodes on which the slot has written to its local volumes, from the oldest copy to the latest."""
-        if not local_data(self.spec.task.container):
-            return []
-        nodes = [self._swarm.rejoined.get(task.record.node, task.node) for task in self._lasting(slot)]
-        return [node for node in dict.fromkeys(reversed([*nodes, self.data_node(slot)])) if node][::-1]
-
-    def _is_crashing(self, task: RealTask) -> bool:
-        if task.has_crashed:
-            return not task.has_lost_power or task.spec in self.crashes
-        return task.spec in self.crashes and (task in self._looping or task.state == "starting")
-
-    def _is_whole(self, slot: list[RealTask]) -> bool:
-        """Return whether the dump still has the first task of the slot."""
-        created, first = parse_timestamp(self.data.get("CreatedAt")), slot[0].record.created_at
-        return created is None or first is None or first - created < _FIRST_TASK
-
-    def data_node(self, slot: list[RealTask]) -> str:
-        """Return the node that has the slot's data, even if it is down, or "" if that is not known."""
-        writer = self._writer(slot)
-        return "" if writer is None else self._swarm.rejoined.get(writer.record.node, writer.node)
-
+    # -- its data --
     @cached_property
-    def _present_slots(self) -> list[list[RealTask]]:
-        """Its present slots or, if it has none, its former ones."""
-        holders = {task for _, task in self.holders}
-        return [slot for slot in self.slots.values() if not holders or not holders.isdisjoint(slot)]
+    def stored(self) -> StoredData:
+        return StoredData(self, self._swarm.rejoined)
 
     def data_nodes(self) -> tuple[str, ...]:
-        return tuple(dict.fromkeys(filter(None, map(self.data_node, self._present_slots))))
+        return self.stored.nodes()
 
     @property
     def has_data_copies(self) -> bool:
-        return any(len(self.data_copies(slot)) > 1 for slot in self._present_slots)
+        return self.stored.has_copies
 
     @property
     def has_unlocated_data(self) -> bool:
-        """Whether a slot may have written to a local volume, on a node that the dump does not show."""
-        if not isinstance(self.spec.mode, Replicated) or not local_data(self.spec.task.container):
-            return False
-        slots = (slot for slot in self._present_slots if not self.data_node(slot))
-        return any(any(task.had_container for task in slot) or not self._is_whole(slot) for slot in slots)
+        return self.stored.is_unlocated
 
     # -- the whole service --
     @cached_property

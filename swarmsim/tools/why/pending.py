@@ -41,7 +41,7 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
         outlook = "It should start then. After a change of the update's settings, it may need --force."
         again = Step(docker("service ps", service.name), "It shows whether the task has started by now.")
         return Problem("starting", Certainty.LIKELY, cause, outlook, tuple(details), error, (again,))
-    caution, copies = "", service.data_copies(service.slot_of(task))
+    caution, copies = "", service.stored.copies_of(service.slot_of(task))
     if len(copies) > 1:
         details.append(f"It has written to separate copies of its volumes, on {join_and(copies)}.")
         caution = "Check which copy has the data that you need. On any other node it would start empty."

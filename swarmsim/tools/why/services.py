@@ -240,7 +240,7 @@ def _last_move(service: PresentService) -> tuple[str, str] | None:
     if service.spec.mode != Replicated(1) or not local_data(service.spec.task.container):
         return None
     slot = next((slot for slot in service.slots.values() if slot[-1].record.is_running), [])
-    nodes = service.data_copies(slot)
+    nodes = service.stored.copies_of(slot)
     return (nodes[-2], nodes[-1]) if len(nodes) > 1 else None
 
 
