@@ -146,10 +146,19 @@ class Animation:
             self.rows.append(["log", self.env.now, name, kept + 1, _cells(new.log[kept:])])
         self._logs[name] = new.log
         progress = {peer: pair for peer in machine.peers if (pair := machine.progress(peer))}
-        indexes = new.snapshot_index + 1, len(new.log), new.commit_index  # first, last and committed
-        vote = new.voted_for or ""
-        # The final False is `skips_heartbeats`.
-        server = RecordedServer(new.role, term, vote, leader, *indexes, self.names, dict(votes), progress, False)
+        server = RecordedServer(
+            role=new.role,
+            term=term,
+            voted_for=new.voted_for or "",
+            leader=leader,
+            first=new.snapshot_index + 1,
+            last=len(new.log),
+            commit=new.commit_index,
+            voters=self.names,
+            votes=dict(votes),
+            progress=progress,
+            skips_heartbeats=False,
+        )
         if 0 < new.snapshot_index <= len(new.log):
             server = server._replace(snapshot=(new.snapshot_index, new.log[new.snapshot_index - 1].term))
         self._show("server", name, list(server))

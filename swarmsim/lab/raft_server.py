@@ -136,7 +136,17 @@ class ServerMachine(Machine):
             cluster.animation.log_call(call, self.server)
         self._call, self._sent, self._applied, self._answered = call, [], [], []
         old = checker.states[name]
-        step = Step(name, call, old, old, sender, received, self._sent, self.server, cluster.fail)
+        step = Step(
+            name,
+            call,
+            old=old,
+            new=old,
+            sender=sender,
+            received=received,
+            sent=self._sent,
+            server=self.server,
+            report=cluster.fail,
+        )
         try:
             cluster.submission.perform(call, self.server)
             step.new = self._state(old)

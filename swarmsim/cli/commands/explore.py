@@ -138,7 +138,7 @@ def explore(
     if command and base is not None:
         from .explore_script import explore_script
 
-        summary = explore_script(base, command, seed_list, jobs, seconds, first, out, quiet)
+        summary = explore_script(base, command, seed_list, jobs=jobs, limit=seconds, first=first, out=out, quiet=quiet)
         if not summary.results:
             raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
         for result in summary.results:
@@ -155,7 +155,14 @@ def explore(
     if matrix:
         with runs_on(dask, jobs):
             return _run_matrix(
-                base or _default_scenario(overrides), seed_list, jobs, out, started, outputs, quiet, counts
+                base or _default_scenario(overrides),
+                seed_list,
+                jobs=jobs,
+                out=out,
+                started=started,
+                outputs=outputs,
+                quiet=quiet,
+                counts=counts,
             )
     base = with_comparison(base, compare)
     run_log = None if log is None else open_log(log, base)

@@ -123,7 +123,15 @@ def plan(
     arguments += [f"--fail-update {shell_quote(name)}" for name in fail_update or ()]
     command = " ".join(["swarmsim plan", shell_path(file), *arguments, *overrides.arguments()])
 
-    options = Options(overrides.prune, resolve_image, limit, seed_list, jobs, overrides.request, fail_update or ())
+    options = Options(
+        prune=overrides.prune,
+        resolve_image=resolve_image,
+        max_downtime=limit,
+        seeds=seed_list,
+        jobs=jobs,
+        requests=overrides.request,
+        failing=fail_update or (),
+    )
     with runs_on(dask, jobs):
         report = Report.of(Plan(running, scenario, options), command, inputs.guess_shape(running, scenario))
         text = quiet_lines(report) if quiet else lines(report, all_)

@@ -229,7 +229,18 @@ def uses_in(data: Any, path: KeyPath, file: str, line: Callable[[KeyPath], int])
             )
             default = argument if operator.endswith("-") else ""
             declared = _first_declared(data, key_path) if context == "•" else ""
-            uses.append(Use(name, operator, default, file, line(key_path), key_path, context, declared))
+            uses.append(
+                Use(
+                    name,
+                    operator=operator,
+                    default=default,
+                    file=file,
+                    line=line(key_path),
+                    path=key_path,
+                    context=context,
+                    declared=declared,
+                )
+            )
     return uses
 
 

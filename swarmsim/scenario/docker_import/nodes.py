@@ -210,4 +210,13 @@ def _valid_hostname(name: str) -> str:
 
 def _properties(id: str, node: Json) -> NodeProperties:
     """Return the node's ID, hostname and address for matching constraints. The other properties are placeholders."""
-    return NodeProperties(id, hostname(node), node["Status"].get("Addr", ""), NodeRole.WORKER, "", "", {}, {})
+    return NodeProperties(
+        id=id,
+        hostname=hostname(node),
+        addr=node["Status"].get("Addr", ""),
+        role=NodeRole.WORKER,
+        os="",
+        arch="",
+        labels={},
+        engine_labels={},
+    )

@@ -277,7 +277,17 @@ class _LessonReader:
             self._check_question(keys, path)
             facts = self._conditions(keys.facts, scenario, (*path, "facts"))
             number = index if items[0].intro else index + 1
-            steps.append(LessonStep(keys, number, scenario, scene, start, facts, self.problems.line(path)))
+            steps.append(
+                LessonStep(
+                    keys=keys,
+                    number=number,
+                    scenario=scenario,
+                    scene=scene,
+                    start=start,
+                    facts=facts,
+                    line=self.problems.line(path),
+                )
+            )
             now = keys.until
         return steps
 

@@ -165,7 +165,16 @@ def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, for_
     spec, seed, twice = job
     collect_finished_run()
     load = RunSpec.load if stop else _load_once
-    record = run_one(spec, seed, strict, use_mutants, stop, for_json, load, with_digest=twice or for_json)
+    record = run_one(
+        spec,
+        seed,
+        strict=strict,
+        use_mutants=use_mutants,
+        stop=stop,
+        with_routes=for_json,
+        load=load,
+        with_digest=twice or for_json,
+    )
     if twice and record.digest:  # a run without a digest has already reported an error
         from .twice import run_again
 

@@ -42,7 +42,15 @@ def crash_problem(service: PresentService, crashes: Sequence[RealTask], outlook:
     same = [task for task in crashes if task.kind is last.kind]
     nodes = join_and(sorted({task.node or "a removed node" for task in same}), 6)
     certainty, cause, details, steps = _BY_KIND[last.kind](service, same, nodes)
-    return Problem(str(last.kind), certainty, cause, outlook, tuple(details), error_of(service, last), tuple(steps))
+    return Problem(
+        str(last.kind),
+        certainty,
+        cause=cause,
+        outlook=outlook,
+        details=tuple(details),
+        docker_error=error_of(service, last),
+        steps=tuple(steps),
+    )
 
 
 def failing(service: PresentService, task: RealTask) -> Problem:
@@ -182,4 +190,12 @@ def not_restarted(service: PresentService, task: RealTask, activity: Activity) -
     elif task.spec not in service.crashes:
         steps.append(Step(restart, "It starts the task again, and restarts any others.", {**update, "force": True}))
     cause = f"Docker no longer restarts it, because {rule}."
-    return Problem("given-up", Certainty.CERTAIN, cause, outlook, details, error_of(service, task), tuple(steps))
+    return Problem(
+        "given-up",
+        Certainty.CERTAIN,
+        cause=cause,
+        outlook=outlook,
+        details=details,
+        docker_error=error_of(service, task),
+        steps=tuple(steps),
+    )

@@ -35,12 +35,28 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
         text = "It stops each old task before its successor starts. Make the same change in the stack file."
         outlook = "The old task keeps running, and the update never ends. There is no timeout."
         step = Step(command, text, entry)
-        return Problem("update-stuck", Certainty.CERTAIN, cause, outlook, tuple(details), error, (step,))
+        return Problem(
+            "update-stuck",
+            Certainty.CERTAIN,
+            cause=cause,
+            outlook=outlook,
+            details=tuple(details),
+            docker_error=error,
+            steps=(step,),
+        )
     if any(verdict.fits_without_old_task for verdict in verdicts):
         cause = "The new task waits for the place of the old one, which has yet to stop."
         outlook = "It should start then. After a change of the update's settings, it may need --force."
         again = Step(docker("service ps", service.name), "It shows whether the task has started by now.")
-        return Problem("starting", Certainty.LIKELY, cause, outlook, tuple(details), error, (again,))
+        return Problem(
+            "starting",
+            Certainty.LIKELY,
+            cause=cause,
+            outlook=outlook,
+            details=tuple(details),
+            docker_error=error,
+            steps=(again,),
+        )
     caution, copies = "", service.stored.copies_of(service.slot_of(task))
     if len(copies) > 1:
         details.append(f"It has written to separate copies of its volumes, on {join_and(copies)}.")
@@ -52,7 +68,16 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
         caution = "If it has run before, its data is on a node that the dump does not show. Elsewhere it starts empty."
     with_data = [each for each in verdicts if swarm.present.names.get(each.node.id) in copies]
     steps = tuple(_steps(swarm, service, with_data or verdicts, has_data=len(with_data) == 1))
-    return Problem("pending", Certainty.CERTAIN, _cause(verdicts), _WAITS, tuple(details), error, steps, caution)
+    return Problem(
+        "pending",
+        Certainty.CERTAIN,
+        cause=_cause(verdicts),
+        outlook=_WAITS,
+        details=tuple(details),
+        docker_error=error,
+        steps=steps,
+        caution=caution,
+    )
 
 
 def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> Problem:
@@ -78,10 +103,26 @@ def _without_obstacle(service: PresentService, task: RealTask, details: tuple[st
             {"update": service.name, "force": True},
         )
         outlook = "The task waits for ever, unless the swarm changed while the dump was taken."
-        return Problem("pending", Certainty.LIKELY, cause, outlook, (*details, why), error, (again, force))
+        return Problem(
+            "pending",
+            Certainty.LIKELY,
+            cause=cause,
+            outlook=outlook,
+            details=(*details, why),
+            docker_error=error,
+            steps=(again, force),
+        )
     cause = "The task has no node, although the dump shows one that could take it."
     why = "The swarm may have changed meanwhile. Cluster volumes and network plugins are not checked here."
-    return Problem("pending", Certainty.UNKNOWN, cause, _WAITS, (*details, why), error, (again,))
+    return Problem(
+        "pending",
+        Certainty.UNKNOWN,
+        cause=cause,
+        outlook=_WAITS,
+        details=(*details, why),
+        docker_error=error,
+        steps=(again,),
+    )
 
 
 def _filters(verdict: NodeVerdict) -> set[str]:

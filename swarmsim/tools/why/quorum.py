@@ -20,7 +20,14 @@ def manager_problem(infos: Sequence[Json]) -> Problem | None:
         if swarm.get("LocalNodeState") == "locked":
             step = Step(docker("swarm unlock"), "It asks for the unlock key, and changes nothing else.")
             cause = "This manager is locked, so it takes no part in the swarm."
-            return Problem("locked", Certainty.CERTAIN, cause, "It stays locked.", (), error, (step,))
+            return Problem(
+                "locked",
+                Certainty.CERTAIN,
+                cause=cause,
+                outlook="It stays locked.",
+                docker_error=error,
+                steps=(step,),
+            )
         if swarm.get("ControlAvailable") and any(text in error for text in _NO_LEADER):
             return _no_quorum(swarm, error)
     return None
@@ -46,10 +53,10 @@ def _no_quorum(swarm: Json, error: str) -> Problem:
     return Problem(
         "no-quorum",
         Certainty.CERTAIN if _NO_LEADER[0] in error else Certainty.LIKELY,
-        "The swarm has no quorum: too few of its managers reach each other to elect a leader.",
-        _OUTLOOK,
-        tuple(details),
-        error,
-        (Step("", bring_back), Step(docker("swarm init --force-new-cluster"), last_resort)),
-        "Do not leave the swarm on this node. That deletes its copy of the swarm's state.",
+        cause="The swarm has no quorum: too few of its managers reach each other to elect a leader.",
+        outlook=_OUTLOOK,
+        details=tuple(details),
+        docker_error=error,
+        steps=(Step("", bring_back), Step(docker("swarm init --force-new-cluster"), last_resort)),
+        caution="Do not leave the swarm on this node. That deletes its copy of the swarm's state.",
     )

@@ -196,7 +196,15 @@ def _paused(service: PresentService) -> Problem:
         if service.previous is not None and not service.now.unknown_slots and _is_rollback_safe(service):
             steps.append(_rollback(service))
     error = error_of(service, failed) if failed else ""
-    return Problem("update-paused", Certainty.CERTAIN, cause, outlook, (), error, tuple(steps), caution)
+    return Problem(
+        "update-paused",
+        Certainty.CERTAIN,
+        cause=cause,
+        outlook=outlook,
+        docker_error=error,
+        steps=tuple(steps),
+        caution=caution,
+    )
 
 
 def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> Problem | None:

@@ -79,13 +79,13 @@ class ExaminedSwarm:
 def as_task(service: PresentService, task: RealTask) -> Task:
     data, spec = task.record.data, service.specs[task.spec]
     return Task(
-        data["ID"],
-        data["ServiceID"],
-        spec.task,
-        TaskStatus(_STATES.get(task.state, TaskState.ORPHANED)),
-        _STATES.get(data["DesiredState"], TaskState.SHUTDOWN),
-        data["Slot"],
-        data["NodeID"],
+        id=data["ID"],
+        service_id=data["ServiceID"],
+        spec=spec.task,
+        status=TaskStatus(_STATES.get(task.state, TaskState.ORPHANED)),
+        desired_state=_STATES.get(data["DesiredState"], TaskState.SHUTDOWN),
+        slot=data["Slot"],
+        node_id=data["NodeID"],
         service_name=service.name,
         endpoint=Endpoint(spec.endpoint, spec.endpoint.ports) if spec.endpoint else None,
     )
