@@ -159,7 +159,7 @@ class PresentService:
         #: The failures before a running task that may be the next to fail. They are too few or too slow for a crash
         #: loop, or the dump does not show how long that task has run.
         self.doubtful: list[RealTask] = []
-        self.looping: set[RealTask] = set()  # the tasks that run, but are part of a crash loop
+        self._looping: set[RealTask] = set()  # the tasks that run, but are part of a crash loop
         self._find_crashes()
         #: The tasks that hold a slot, each with its state.
         self.holders = [pair for key, slot in self.slots.items() for pair in self._holders(key, slot)]
@@ -241,7 +241,7 @@ class PresentService:
             return False
         # A negative lifetime contradicts the restart delay, as in a served swarm that runs faster than real time.
         if self._swarm.has_clock and all((task.lifetime or 0) >= 0 for task in crashes):
-            self.looping.add(running)
+            self._looping.add(running)
             return True
         self.doubtful = crashes
         return False
@@ -324,7 +324,7 @@ class PresentService:
             return Activity.FINISHED if is_clean else Activity.GIVEN_UP
         if task.record.is_running or (self.is_job and task.state == "running"):
             if not self._swarm.is_down(task.record.node):
-                return Activity.FAILING if task in self.looping else Activity.RUNNING
+                return Activity.FAILING if task in self._looping else Activity.RUNNING
         has_no_place = task.state in ("new", "pending") and (task.error or not task.record.node)
         is_delayed = has_ended or task.record.data["DesiredState"] == "ready"
         if task.spec in self.crashes and last_crashes(slot, task.spec) and (is_delayed or not has_no_place):
@@ -370,18 +370,31 @@ class PresentService:
     # -- its data --
     @cached_property
     def stored(self) -> StoredData:
-        return StoredData(self, self._swarm.rejoined)
+        return StoredData(
+            spec=self.spec,
+            created_at=parse_timestamp(self.data.get("CreatedAt")),
+            may_move=self.may_move,
+            failing_specs=self.crashes,
+            looping=self._looping,
+            rejoined=self._swarm.rejoined,
+        )
+
+    @cached_property
+    def _present_slots(self) -> list[list[RealTask]]:
+        """Its present slots or, if it has none, its former ones."""
+        holders = {task for _, task in self.holders}
+        return [slot for slot in self.slots.values() if not holders or not holders.isdisjoint(slot)]
 
     def data_nodes(self) -> tuple[str, ...]:
-        return self.stored.nodes()
+        return tuple(dict.fromkeys(filter(None, map(self.stored.node_of, self._present_slots))))
 
     @property
     def has_data_copies(self) -> bool:
-        return self.stored.has_copies
+        return any(len(self.stored.copies_of(slot)) > 1 for slot in self._present_slots)
 
     @property
     def has_unlocated_data(self) -> bool:
-        return self.stored.is_unlocated
+        return any(map(self.stored.is_unlocated, self._present_slots))
 
     # -- the whole service --
     @cached_property
