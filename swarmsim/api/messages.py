@@ -501,6 +501,7 @@ class ManagerFailed(NamedTuple):
     """A notice from raft_node that its loop failed, so its manager must stop (manager.go `Run`)."""
 
     why: str
+    disk_problem: str  # as in `ManagerStopped`
 
 
 class LeaveSwarm(NamedTuple):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 
 from .records import dataclass
@@ -42,15 +43,18 @@ class StorageOutage:
     """An outage of a host path, an export or a named volume. An empty `path` means all shared storage."""
 
     path: str
+    on_unmountable: Callable[[str], None]  # called with the service of each task that it keeps from mounting
     effect_count: int = 0  # the number of times that `blocks` found an unavailable mount
 
     def blocks(self, container: ContainerSpec) -> Mount | None:
         """Return the container's first unavailable mount, or None."""
-        mounts = filter(self._includes, container.mounts) if self.path else remote_mounts(container)
-        blocked = next(iter(mounts), None)
+        blocked = next(iter(self.unavailable(container)), None)
         if blocked is not None:
             self.effect_count += 1
         return blocked
+
+    def unavailable(self, container: ContainerSpec) -> list[Mount]:
+        return list(filter(self._includes, container.mounts)) if self.path else remote_mounts(container)
 
     def _includes(self, mount: Mount) -> bool:
         device = str(dict(mount.options.get("driver_opts") or {}).get("device", ""))

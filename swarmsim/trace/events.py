@@ -94,6 +94,10 @@ class StepSent(NamedTuple):
     stops: bool = False  # whether it may stop containers
     updates: bool = False  # whether it may start a rolling update
     declared: str = ""  # what its verb `disturbs`. Empty in traces of 0.4.0 and earlier
+    #: The form of the verb: `network`, `secret` or `config` for `create`; `force` for `leave`, `init_swarm`, and an
+    #: `update` that changes nothing else; `remove` for a `label` whose first change is a removal; and otherwise "".
+    variant: str = ""
+    replicas: int | None = None  # for `scale`: the new number of replicas
 
     @property
     def disturbs(self) -> Disturbs:
@@ -127,6 +131,10 @@ class ComponentCommand(NamedTuple):
     added_replicas: int = 0  # for `scale`; negative if it scales down
 
 
+#: The values of `ClientSaid.action`, each with the word that Docker's client prints.
+CLIENT_ACTIONS = {"CREATE": "Creating", "UPDATE": "Updating", "REMOVE": "Removing"}
+
+
 class ClientSaid(NamedTuple):
     """The client printed a line while running a command. Emitted by workload.
 
@@ -137,6 +145,7 @@ class ClientSaid(NamedTuple):
     text: str
     kind: str
     name: str
+    action: str = ""  # CREATE, UPDATE or REMOVE, if the line announces a change of that object
 
 
 class ClientStarted(NamedTuple):
@@ -241,6 +250,8 @@ class FaultStarted(NamedTuple):
     declared: str = ""  # what its verb `disturbs`. This and the next two are empty in traces of 0.4.0 and earlier
     is_: str = ""  # the value of its key `is`, such as `full` for a disk
     pull_delay: Micros = 0  # the longest time that it adds to a pull on its nodes
+    #: The services whose tasks it has kept from mounting, added as that happens. None in traces of 0.4.0 and earlier.
+    unmountable: tuple[str, ...] | None = None
 
     @property
     def disturbs(self) -> Disturbs:
@@ -553,6 +564,7 @@ class ManagerStopped(NamedTuple):
     node: str
     why: str
     with_node: bool = False
+    disk_problem: str = ""  # `full` if its disk is full, or `corrupt` if a record of its log is damaged
 
 
 class StoreWedged(NamedTuple):
@@ -1146,14 +1158,16 @@ GOSSIP_EVENTS: frozenset[type] = frozenset(
     (PeerSuspected, PeerDeclaredDead, PeerRecovered, EndpointLearned, EndpointDropped)
 ) | {GossipStarted, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
 
-#: Fields that the digest leaves out, so that adding them changed no digest. The scenario alone determines them,
-#: except for `has_gossip`, on which the digest must not depend.
+#: Fields that the digest leaves out, so that adding them changed no digest. The scenario and the other fields
+#: determine them, except for `has_gossip`, on which the digest must not depend.
 UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     SwarmReady: ("has_gossip",),
     ClientStarted: ("reuses_connections", "is_route_assumed"),
     ProxyListsTasks: ("virtual_ip_label",),
-    StepSent: ("declared",),
-    FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay"),
+    StepSent: ("declared", "variant", "replicas"),
+    ClientSaid: ("action",),
+    ManagerStopped: ("disk_problem",),
+    FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable"),
     ObjectChanged: ("encrypted",),
     ServiceChanged: ("has_host_port", "rollback_pace"),
 }

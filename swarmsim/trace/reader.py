@@ -19,6 +19,7 @@ from typing import Any, TextIO, Union, get_args, get_origin, get_type_hints
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import OUTPUT_KINDS, encoding_of, limited_lines, note_input, output_kind
 from swarmsim.version import __version__
+from .earlier_fields import EARLIER_FIELDS
 from .events import EVENTS, RunEnded
 from .saved import RESULT_KEY, VERSION_KEY, SavedTrace, UnversionedDigest
 
@@ -121,10 +122,14 @@ def _invalid_line_message(line: str, trace: SavedTrace) -> str:
 
 
 def _parse_event(data: dict[str, Any]) -> Any:
-    """Build an event from its JSON object. Fields that are missing in an older trace keep their defaults."""
+    """Build an event from its JSON object. Fields that an older trace lacks are derived, or keep their defaults."""
     kind = _EVENT_CLASSES[data["ev"]]
     converters = _converters(kind)
-    return kind(**{field: converters[field](data[field]) for field in converters if field in data})
+    event = kind(**{field: converters[field](data[field]) for field in converters if field in data})
+    for field, derive in EARLIER_FIELDS.get(kind, {}).items():
+        if field not in data:
+            event = event._replace(**{field: derive(event)})
+    return event
 
 
 @cache

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from swarmsim.analysis.checks.related import Disturbance, to_service
 from swarmsim.errors import ScenarioError
 from swarmsim.trace.events import ContainerStarted
 from .world import on, page, run, service, serving, times, verdict
@@ -86,3 +87,20 @@ def test_a_clean_exit_is_not_replaced_under_on_failure(condition: str, left: int
 
     assert (serving(result, "web", 11), serving(result, "web")) == (1, left)
     assert result.history.downtime["web"].recovered == (left == 2)
+
+
+@pytest.mark.parametrize(("name", "is_related"), [("files", True), ("mock", False)])
+def test_a_storage_fault_is_related_only_to_the_services_that_it_keeps_from_mounting(
+    name: str, is_related: bool
+) -> None:
+    """The error of a task that cannot pull `mountebank` contains the word "mount" too."""
+    files = service(on("w1", replicas=0), ON_NAS, shared="/mnt/nas")
+    mock = service(on("w1"), {"image": "mountebank:2"}, fail="pull")
+    overlapping = STORAGE_OUTAGE | {"at": "11s", "name": "second"}
+    scale = {"at": "12s", "scale": "files", "replicas": 1}
+    history = run({"files": files, "mock": mock}, STORAGE_OUTAGE, overlapping, scale, duration="30s").history
+
+    faults = [Disturbance(action.at, action) for action in history.entries.actions[:2]]
+
+    assert any("mount" in task.last.error for task in history.tasks.by_id.values() if task.last.service == name)
+    assert [to_service(name, history, fault, history.end) for fault in faults] == [is_related, is_related]

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import swarmsim
-from swarmsim.trace.events import FaultStarted, SwarmReady
+from swarmsim.trace.events import UNHASHED_FIELDS, FaultStarted, SwarmReady
 from swarmsim.trace.partitions import CONTROL, VXLAN, Partitions
 from swarmsim.trace.reader import read_trace
 from swarmsim.trace.recorder import Trace
@@ -86,9 +86,10 @@ def test_a_one_way_partition_stops_connections_both_ways_but_datagrams_only_one_
 def test_a_trace_without_direction_and_share_has_the_same_faults_and_digest(entry: dict[str, Any]) -> None:
     trace = run(entry).trace
     events = [json.loads(line) for line in trace.lines()]
-    added = ("direction", "share_ppm", "encrypted", "has_gossip", "declared", "is_", "pull_delay")
+    added = {kind.__name__: fields for kind, fields in UNHASHED_FIELDS.items()}
+    lines = (json.dumps({k: v for k, v in e.items() if k not in added.get(e["ev"], ())}) for e in events)
 
-    old = read_trace((json.dumps({k: v for k, v in event.items() if k not in added}) for event in events), "old")
+    old = read_trace(lines, "old")
 
     assert next(trace.of(FaultStarted)).event.direction and not next(old.of(FaultStarted)).event.direction
     assert Partitions(old).at(2_000_000).faults == Partitions(trace).at(2_000_000).faults

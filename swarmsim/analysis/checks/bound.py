@@ -289,7 +289,7 @@ class ConvergenceBound:
 
     def _on_client_output(self, recorded: Recorded) -> None:
         """Record the existing services that a stack deploy updates."""
-        if recorded.event.kind == "service" and recorded.event.text.startswith("Updating"):
+        if recorded.event.kind == "service" and recorded.event.action == "UPDATE":
             self.updated[recorded.event.name] = None
 
     # -- the parts --

@@ -241,14 +241,15 @@ def _caused_by(disturbance: Disturbance, kind: type, history: History) -> list[R
 
 
 def _hangs_or_cannot_mount(tasks: list[TaskHistory], history: History, storage: Disturbance) -> bool:
-    """Return whether a `storage` fault made one of the tasks hang, or one of them failed to mount on its nodes."""
+    """Return whether a `storage` fault made one of the tasks hang, or kept one from mounting."""
     hung = {failing.event.task for failing in _caused_by(storage, events.ContainerFailing, history)}
-    for task in tasks:
-        if task.last.task in hung:
-            return True
-        if task.last.node in _nodes(storage) and "mount" in task.last.error:
-            return True
-    return False
+    if any(task.last.task in hung for task in tasks):
+        return True
+    # A live run's history keeps the event as it was first recorded.
+    fault: events.FaultStarted = history.trace[storage.action.seq].event
+    if fault.unmountable is None:  # older traces have only Docker's error
+        return any(task.last.node in fault.nodes and "mount" in task.last.error for task in tasks)
+    return any(task.last.service in fault.unmountable for task in tasks)
 
 
 def _can_affect_placement(verb: str, service: ServiceHistory) -> bool:

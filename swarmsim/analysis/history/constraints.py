@@ -123,8 +123,8 @@ def _describe_new_node(history: History, constraints: tuple[str, ...], old: Node
     commands = (
         history.root(r.seq).event for r in history.trace.of(NewClusterForced) if created[0] < r.at <= created[1]
     )
-    # With `force_new_cluster`, which is in the command's detail, the swarm keeps its nodes.
-    is_new_swarm = any(type(e) is StepSent and e.verb == "init_swarm" and not e.detail for e in commands)
+    # With `force_new_cluster`, the swarm keeps its nodes.
+    is_new_swarm = any(type(e) is StepSent and e.verb == "init_swarm" and e.variant != "force" for e in commands)
     if not meets(old._replace(id=new.id), constraints):
         change = "got a new id"
     elif meets(new._replace(labels=old.labels), constraints):

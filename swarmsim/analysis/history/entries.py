@@ -135,8 +135,8 @@ def describe_command(e: events.ComponentCommand) -> str:
 def format_step(e: events.StepSent | events.ComponentCommand) -> str:
     """Return a short description of a command: `scale web to 6`, `drain w1`, `create web: 12 × nginx:1.27`."""
     target = format_targets(e.target)
-    if e.verb == "create" and e.detail in ("network", "secret", "config"):
-        return f"create {e.detail} {target}"
+    if isinstance(e, events.StepSent) and e.verb == "create" and e.variant:
+        return f"create {e.variant} {target}"
     if e.verb == "scale":
         return f"scale {target} {e.detail}"
     return f"{e.verb} {target}: {e.detail}" if e.detail else f"{e.verb} {target}"

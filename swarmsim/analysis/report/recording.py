@@ -122,18 +122,18 @@ def _service_record(event: ev.ServiceChanged) -> dict[str, Any]:
 def _step_marks(event: ev.StepSent) -> Iterator[dict[str, Any]]:
     mark = _MARK_BY_VERB.get(event.verb, event.verb)
     if event.nodes:
-        if event.verb == "label" and event.detail.startswith("without "):
+        if event.verb == "label" and event.variant == "remove":
             mark = "unlabel"
         for node in event.nodes:
             yield {"ev": "mark", "what": mark, "node": node}
-    elif event.verb == "create" and event.detail in ("network", "secret", "config"):
+    elif event.verb == "create" and event.variant:
         return
     elif event.verb == "scale":
-        yield {"ev": "mark", "what": mark, "svc": event.target, "replicas": int(event.detail.removeprefix("to "))}
+        yield {"ev": "mark", "what": mark, "svc": event.target, "replicas": event.replicas}
     elif event.verb in ("deploy", "remove_stack"):
         yield {"ev": "mark", "what": mark, "stack": event.target}
     elif event.verb.endswith(("_network", "_volume")):
         yield {"ev": "mark", "what": mark, event.verb.partition("_")[2]: event.target}
     else:
-        rerun = event.verb == "update" and event.detail == "force"
+        rerun = event.verb == "update" and event.variant == "force"
         yield {"ev": "mark", "what": "rerun" if rerun else mark, "svc": event.target}

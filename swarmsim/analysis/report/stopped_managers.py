@@ -5,23 +5,19 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from swarmsim.api.states import NodeRole
-from swarmsim.machine import DiskFull
-from swarmsim.swarm.manager.raft_node.storage import CRC_MISMATCH
 from swarmsim.text import join_and
 from swarmsim.trace import events as ev
 from ..history import History
+
+#: The kind of cause, by `ManagerStopped.disk_problem`.
+_KINDS = {"full": "manager-disk-full", "corrupt": "manager-log-corrupt"}
 
 
 class StoppedManager(NamedTuple):
     node: str
     error: str  # as Docker logs it
+    kind: str
     is_still_full: bool
-
-    @property
-    def kind(self) -> str:
-        if self.error.endswith(str(DiskFull())):
-            return "manager-disk-full"
-        return "manager-log-corrupt" if self.error.endswith(CRC_MISMATCH) else "manager-cannot-start"
 
     @property
     def text(self) -> str:
@@ -38,8 +34,7 @@ def describe_full_disk_risk(history: History) -> list[str]:
     full = {node for r in history.trace.of(ev.FaultStarted) if r.event.disk_state == "full" for node in r.event.nodes}
     if not full:
         return []
-    errors = (StoppedManager(r.event.node, r.event.why, False) for r in history.trace.of(ev.ManagerStopped))
-    stopped = {manager.node for manager in errors if manager.node in full and manager.kind == "manager-disk-full"}
+    stopped = full & {r.event.node for r in history.trace.of(ev.ManagerStopped) if r.event.disk_problem == "full"}
     recovered = sorted(stopped - {manager.node for manager in stopped_managers(history)})
     if not recovered:
         return []
@@ -49,7 +44,7 @@ def describe_full_disk_risk(history: History) -> list[str]:
 
 def stopped_managers(history: History) -> list[StoppedManager]:
     """Return the managers that have not recovered. One that restarts while its disk is still full has not."""
-    errors: dict[str, str] = {}  # by node
+    errors: dict[str, ev.ManagerStopped] = {}  # by node
     restarted: set[str] = set()
     full: dict[str, tuple[str, ...]] = {}  # timeline entry -> the nodes whose disks it fills
 
@@ -64,11 +59,15 @@ def stopped_managers(history: History) -> list[StoppedManager]:
         elif type(e) is ev.FaultEnded:
             full.pop(e.entry, None)
         elif type(e) is ev.ManagerStopped:
-            errors[e.node] = e.why.removeprefix("manager stopped: ")
+            errors[e.node] = e
             restarted.discard(e.node)
         elif type(e) is ev.RaftRestarted:
             restarted.add(e.node)
         elif type(e) in (ev.NodeLeft, ev.DiskWiped) or (type(e) is ev.RoleTaken and e.role is NodeRole.WORKER):
             errors.pop(e.node, None)
         errors = {node: error for node, error in errors.items() if node not in restarted or is_full(node)}
-    return [StoppedManager(node, error, is_full(node)) for node, error in errors.items()]
+    managers = []
+    for node, stop in errors.items():
+        kind = _KINDS.get(stop.disk_problem, "manager-cannot-start")
+        managers.append(StoppedManager(node, stop.why.removeprefix("manager stopped: "), kind, is_full(node)))
+    return managers

@@ -167,6 +167,7 @@ def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[No
         declared=fault.disturbs.value,
         is_=getattr(fault, "is_", ""),
         pull_delay=fault.pull_delay,
+        unmountable=(),
     )
     if isinstance(fault, LinkFault):
         started = started._replace(direction=fault.direction, share_ppm=fault.share_ppm)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
@@ -52,7 +53,7 @@ class StorageFault(Fault):
         return "" if outage.effect_count else f"no task on these nodes mounted {storage}"
 
     def begin(self, cluster: Cluster, injection: Injection) -> StorageState:
-        outage = StorageOutage(self.path)
+        outage = StorageOutage(self.path, partial(_add_unmountable, cluster, injection.start_seq))
         programs: list[Program] = []
         for engine in (cluster.engines[node] for node in injection.nodes):
             engine.storage_outages.append(outage)
@@ -68,3 +69,9 @@ class StorageFault(Fault):
             cluster.engines[node].storage_outages.remove(outage)
         for program in programs:
             program.recover(injection.hang_key, "", cause)
+
+
+def _add_unmountable(cluster: Cluster, start_seq: int, service: str) -> None:
+    started = cluster.trace[start_seq].event
+    if service not in started.unmountable:
+        cluster.trace.amend(start_seq, started._replace(unmountable=(*started.unmountable, service)))

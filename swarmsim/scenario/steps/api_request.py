@@ -78,9 +78,9 @@ class ApiRequest(Step):
 
         via = self.client_node(cluster, context)
         summary = self.write().summary(Daemon(cluster, via)) if via else None
-        verb, target, detail, nodes, stops, updates = summary or Summary("api", self.api.partition("?")[0])
-        sent = StepSent(context.entry, verb, target, detail, via, nodes, stops, updates)
-        return sent._replace(declared=BY_VERB.get(verb, type(self)).disturbs.value)
+        summary = summary or Summary("api", self.api.partition("?")[0])
+        declared = BY_VERB.get(summary.verb, type(self)).disturbs.value
+        return StepSent(entry=context.entry, via=via, declared=declared, **summary._asdict())
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon.rules import Daemon

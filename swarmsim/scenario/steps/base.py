@@ -200,6 +200,11 @@ class Step(action.Action):
         """Format the step's settings for reports."""
         return ""
 
+    @property
+    def variant(self) -> str:
+        """The form of the verb, for checks and reports that must tell the forms apart. See `StepSent.variant`."""
+        return ""
+
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Send the step's requests in order. Raise `ApiError` if one is refused."""
         raise NotImplementedError
@@ -214,11 +219,18 @@ class Step(action.Action):
 
     def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
         """Return the event that records the start of the step."""
-        target, via = ", ".join(context.targets), self.client_node(cluster, context)
-        nodes = context.targets if self.selector_fields.get(self.verb) in ("nodes", "host") else ()
-        stops, updates = self.stops_containers, self.starts_updates
-        sent = StepSent(context.entry, self.verb, target, self.detail(context), via, nodes, stops, updates)
-        return sent._replace(declared=self.disturbs.value)
+        return StepSent(
+            entry=context.entry,
+            verb=self.verb,
+            target=", ".join(context.targets),
+            detail=self.detail(context),
+            via=self.client_node(cluster, context),
+            nodes=context.targets if self.selector_fields.get(self.verb) in ("nodes", "host") else (),
+            stops=self.stops_containers,
+            updates=self.starts_updates,
+            declared=self.disturbs.value,
+            variant=self.variant,
+        )
 
     def execute(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Send the step and wait for the answer, recording both in the trace."""
@@ -276,9 +288,11 @@ class RaftStep(DirectStep):
                 cluster.trace.record(event, cluster.env.now, context.cause)
 
 
-def print_line(cluster: Cluster, context: StepContext, text: str, kind: str = "", name: str = "") -> None:
-    """Record a line that the client prints. `kind` and `name` identify the object that the line is about."""
-    cluster.trace.record(ClientSaid(context.entry, text, kind, name), int(cluster.env.now), context.cause)
+def print_line(
+    cluster: Cluster, context: StepContext, text: str, kind: str = "", name: str = "", action: str = ""
+) -> None:
+    """Record a line that the client prints. `kind`, `name` and `action` are those of `ClientSaid`."""
+    cluster.trace.record(ClientSaid(context.entry, text, kind, name, action), int(cluster.env.now), context.cause)
 
 
 def call(cluster: Cluster, context: StepContext, request: Any) -> ApiCalls:

@@ -74,6 +74,10 @@ class CreateObject(Step):
     create: Any
 
     def detail(self, context: StepContext) -> str:
+        return self.variant
+
+    @property
+    def variant(self) -> str:
         return _KINDS[type(self.create)]
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:

@@ -24,6 +24,7 @@ from swarmsim.api.objects import Service
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.errors import ApiError, ClientError
 from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.events import CLIENT_ACTIONS
 from swarmsim.world.sim import rng
 from .base import IMAGE_LABEL, ApiCalls, Step, StepContext, call, format_scalar, print_line
 from .resolve import keep_credentials, resolve, warn, with_credentials
@@ -139,13 +140,13 @@ class Deploy(Step):
         for spec in client.in_deploy_order(stack.services):
             service = existing.get(spec.name)
             if service is None:
-                client.print_line(f"Creating service {spec.name}", "service", spec.name)
+                client.announce("CREATE", "service", spec.name)
                 new_spec = with_credentials(cluster, spec, self.with_registry_auth)
                 if self.resolve_image != "never":
                     new_spec, _ = yield from resolve(cluster, context, new_spec)  # Docker shows no warning here
                 yield from client.send_or_fail(f"failed to create service {spec.name}", m.CreateService(new_spec))
                 continue
-            client.print_line(f"Updating service {spec.name} (id: {service.id})", "service", spec.name)
+            client.announce("UPDATE", "service", spec.name, suffix=f" (id: {service.id})")
             desired = with_credentials(cluster, self.updated_spec(service, spec), self.with_registry_auth)
             warning = ""
             if self.queries_registry(service, spec):
@@ -185,8 +186,13 @@ class StackClient:
         self.context = context
         self.stack = context.targets[0]
 
-    def print_line(self, text: str, kind: str = "", name: str = "") -> None:
-        print_line(self.cluster, self.context, text, kind, name)
+    def print_line(self, text: str) -> None:
+        print_line(self.cluster, self.context, text)
+
+    def announce(self, action: str, kind: str, name: str, suffix: str = "") -> None:
+        """Print a line such as `Creating service web`."""
+        text = f"{CLIENT_ACTIONS[action]} {kind} {name}{suffix}"
+        print_line(self.cluster, self.context, text, kind=kind, name=name, action=action)
 
     def in_deploy_order(self, services: Iterable[ServiceSpec]) -> list[ServiceSpec]:
         ordered = list(services)
@@ -243,7 +249,7 @@ def remove_all(client: StackClient, kind: str, objects: Iterable[Any], request: 
     """Remove the objects one at a time, services in name order. Return whether any removal failed."""
     failed = False
     for obj in sorted(objects, key=lambda o: o.name) if kind == "service" else objects:
-        client.print_line(f"Removing {kind} {obj.name}", kind, obj.name)
+        client.announce("REMOVE", kind, obj.name)
         try:
             yield from client.send(request(obj.id))
         except ApiError as error:
@@ -284,7 +290,7 @@ def _create_networks(client: StackClient, stack: Any) -> ApiCalls:
     for spec in stack.networks:
         if spec.name in existing or spec.name in stack.external["network"]:
             continue
-        client.print_line(f"Creating network {spec.name}", "network", spec.name)
+        client.announce("CREATE", "network", spec.name)
         if (yield from client.find(m.GetNetwork(spec.name))) is not None:  # the engine's own check for duplicates
             reason = f"network with name {spec.name} already exists"
             raise ClientError(f"failed to create network {spec.name}: Error response from daemon: {reason}")
@@ -304,7 +310,7 @@ def _deploy_files(client: StackClient, stack: Any, kind: str, get: Any, update: 
             request = update(existing.id, existing.version, spec)
             yield from client.send_or_fail(f"failed to update {kind} {spec.name}", request)
         else:
-            client.print_line(f"Creating {kind} {spec.name}", kind, spec.name)
+            client.announce("CREATE", kind, spec.name)
             yield from client.send_or_fail(f"failed to create {kind} {spec.name}", create(spec))
 
 

@@ -44,6 +44,10 @@ class InitSwarm(DirectStep):
     def detail(self, context: StepContext) -> str:
         return "force new cluster" if self.force_new_cluster else ""
 
+    @property
+    def variant(self) -> str:
+        return "force" if self.force_new_cluster else ""
+
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon.rules import Daemon
 

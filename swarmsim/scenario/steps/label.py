@@ -59,6 +59,10 @@ class Label(Step):
     def detail(self, context: StepContext) -> str:
         return ", ".join(f"{k}={v}" if v is not None else f"without {k}" for k, v in self.labels.items())
 
+    @property
+    def variant(self) -> str:
+        return "remove" if next(iter(self.labels.values()), "") is None else ""
+
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         yield from update_nodes(cluster, context, self._labelled)
 

@@ -38,6 +38,10 @@ class Leave(DirectStep):
     def detail(self, context: StepContext) -> str:
         return "force" if self.force else ""
 
+    @property
+    def variant(self) -> str:
+        return "force" if self.force else ""
+
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon.rules import Daemon
 

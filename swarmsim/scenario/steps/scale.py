@@ -17,6 +17,7 @@ from swarmsim.api.values import is_integer
 from swarmsim.errors import ApiError
 from swarmsim.text import quoted_number_error
 from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.events import StepSent
 from .base import ApiCalls, ServiceName, Step, StepContext, call, find_service
 
 if TYPE_CHECKING:
@@ -51,6 +52,9 @@ class Scale(Step):
 
     def detail(self, context: StepContext) -> str:
         return f"to {self.replicas}"
+
+    def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
+        return super().start_event(cluster, context)._replace(replicas=self.replicas)
 
     def format_error(self, context: StepContext, error: ApiError) -> str:
         return f"{context.targets[0]}: {error.printed}"

@@ -76,6 +76,10 @@ class Update(Step):
         flags = {"force": self.force, "with-registry-auth": self.with_registry_auth}
         return ", ".join(parts + [flag for flag, is_set in flags.items() if is_set])
 
+    @property
+    def variant(self) -> str:
+        return "force" if self.force and not self.patch and not self.with_registry_auth else ""
+
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         service = yield from find_service(cluster, context)
         spec = with_credentials(cluster, self._updated_spec(context, service.spec), self.with_registry_auth)

@@ -42,11 +42,11 @@ class ManagerStorage:
         """Read the Raft log from disk and repair a torn final write. Raise `LogRefused` if it is unusable."""
         disk = self.host.disk
         if not self.has_log and disk.full:
-            raise LogRefused(f"failed to create WAL: {DiskFull()}")
+            raise LogRefused(f"failed to create WAL: {DiskFull()}", disk_problem="full")
         log, repair = RaftStorage.open(disk.read("raft"), self.log_keys())
         if force_new_cluster:
             if disk.full:
-                raise LogRefused(f"failed to save entries to storage: {DiskFull()}")
+                raise LogRefused(f"failed to save entries to storage: {DiskFull()}", disk_problem="full")
             repair |= remove_other_members(log, raft_id)
         if repair:
             disk.store("raft", repair)

@@ -44,7 +44,8 @@ class RaftOnlyNode(SwarmNode):
         try:
             log = manager.storage.open_log(self.identity.raft_id, manager.force_new_cluster)
         except LogRefused as error:
-            stopped = ManagerStopped(self.host.name, f"manager stopped: can't initialize raft node: {error}")
+            why = f"manager stopped: can't initialize raft node: {error}"
+            stopped = ManagerStopped(self.host.name, why, disk_problem=error.disk_problem)
             self.host.trace.record(stopped, self.host.env.now, cause)
             return False
         manager.store = MemoryStore()
@@ -61,7 +62,8 @@ class RaftRestarter(Machine):
 
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         if type(message) is ManagerFailed:
-            out.emit(ManagerStopped(out.address.node, f"manager stopped: {message.why}"))
+            why = f"manager stopped: {message.why}"
+            out.emit(ManagerStopped(out.address.node, why, disk_problem=message.disk_problem))
             out.halt("raft")
             out.set_timer("start", ROLE_CHANGE_TIMEOUT)
         return None

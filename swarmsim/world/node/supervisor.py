@@ -368,7 +368,7 @@ class Supervisor(Machine):
         try:
             self.node.manager.start(identity, members, self.node.spec, out.cause)
         except LogRefused as error:
-            self._on_start_failure(str(error), out)
+            self._on_start_failure(str(error), out, error.disk_problem)
             return
         self._manager_pending = False
         self._check_ready()
@@ -400,10 +400,10 @@ class Supervisor(Machine):
         self._save_identity(identity, out)
         self._run_manager(identity, answer.members, out)
 
-    def _on_start_failure(self, reason: str, out: Outbox) -> None:
+    def _on_start_failure(self, reason: str, out: Outbox, disk_problem: str = "") -> None:
         """Stop the whole node, including the agent, because its manager cannot start (node.go `run`)."""
         error = f"manager stopped: can't initialize raft node: {reason}"
-        out.emit(ManagerStopped(out.address.node, error, with_node=True))
+        out.emit(ManagerStopped(out.address.node, error, with_node=True, disk_problem=disk_problem))
         self._stop_node(EngineError(error), out)
 
     def _fail(self, error: ApiError, out: Outbox) -> None:
@@ -459,7 +459,7 @@ class Supervisor(Machine):
         """Stop the manager because its Raft member failed. The rest of the node keeps running (manager.go `Run`)."""
         if not self.node.runs_manager:
             return
-        out.emit(ManagerStopped(out.address.node, f"manager stopped: {failure.why}"))
+        out.emit(ManagerStopped(out.address.node, f"manager stopped: {failure.why}", disk_problem=failure.disk_problem))
         self._manager_epoch += 1
         self.node.manager.halt(out)
         out.start(self._manager_ended(False, out))

@@ -282,12 +282,19 @@ class Engine:
             if mount is not None:
                 break
             if mount := outage.blocks(container):
-                self.unmountable.add(task.id)
+                self._record_unmountable(task)
         if mount is None:
             return ""
         if mount.type == "bind":
             return f'invalid mount config for type "bind": bind source path does not exist: {mount.source}'
         return f"error while mounting volume '{mount.source}': connection refused"
+
+    def _record_unmountable(self, task: Task) -> None:
+        """Tell every outage that keeps the task from mounting. Several may overlap."""
+        self.unmountable.add(task.id)
+        for outage in self.storage_outages:
+            if outage.unavailable(task.spec.container):
+                outage.on_unmountable(task.service_name)
 
     def _pull(self, task: Task, cause: int) -> Pull:
         """Start pulling the task's image. Whether the pull fails is decided now, and reported when it ends."""

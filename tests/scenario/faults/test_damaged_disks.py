@@ -66,7 +66,8 @@ def test_a_manager_with_a_damaged_disk_fails_once_and_reports_the_reason(part: s
     result = swarmsim.run(scenario({**CORRUPTED, "what": part}, RESTART), seed=1)
 
     why = f"manager stopped: can't initialize raft node: {REASONS[part]}"
-    assert events_of(result, ManagerStopped) == [ManagerStopped("m2", why, with_node=True)]
+    problem = "corrupt" if part == "log" else ""
+    assert events_of(result, ManagerStopped) == [ManagerStopped("m2", why, with_node=True, disk_problem=problem)]
     assert str(result.cluster.nodes["m2"].error) == why
     assert not result.cluster.hosts["m2"].drivers
     assert result.passed, result.verdicts  # the other two managers continue

@@ -15,7 +15,6 @@ from swarmsim.analysis.history.members import gone_members
 from swarmsim.analysis.history.nodes import RaftRole
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.machine import DiskFull
 from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace import events as ev
 from ..phrases import for_count, format_range, format_times
@@ -175,8 +174,8 @@ def _leadership_suffix(group: NoteGroup[ev.BecameLeader], history: History) -> s
 def format_candidate(group: NoteGroup[ev.BecameCandidate], history: History) -> list[str]:
     terms = sorted({fact.term for fact in group.facts})
     term_text = f"term {terms[0]}" if len(terms) == 1 else f"terms {terms[0]} to {terms[-1]}"
-    stops = {recorded.cause: recorded.event.why for recorded in history.trace.of(ev.ManagerStopped)}
-    if all(stops.get(note.seq, "").endswith(str(DiskFull())) for note in group.notes):
+    unwritten = {stop.cause for stop in history.trace.of(ev.ManagerStopped) if stop.event.disk_problem == "full"}
+    if all(note.seq in unwritten for note in group.notes):
         return [f"{_node_names(group)} cannot start an election in {term_text}, because the disk is full"]
     ask, get = ("asks", "gets") if _node_count(group) == 1 else ("ask", "get")
     text = f"{_node_names(group)} {ask} for votes in {term_text} but {get} no majority{last_suffix(group)}"
@@ -298,7 +297,7 @@ def format_forced_cluster(group: NoteGroup[ev.NewClusterForced], history: Histor
     event = group.first
     without = f"; {_join_sorted(event.former)} must rejoin" if event.former else ""
     command = history.trace[group.root].event if group.root else None
-    if type(command) is ev.StepSent and command.verb == "init_swarm" and not command.detail:
+    if type(command) is ev.StepSent and command.verb == "init_swarm" and command.variant != "force":
         return [f"{event.node} starts another swarm; the checks no longer follow the earlier one"]
     return [f"{event.node} forces a new cluster from its own copy of the state{without}"]
 

@@ -107,7 +107,7 @@ def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
         return _initial_creates(group)
     e, at, answer, draws = group.first
     command = format_step(e) + label_suffix(e.entry, e.verb)
-    is_forced_leave = e.verb == "leave" and e.detail == "force"
+    is_forced_leave = e.verb == "leave" and e.variant == "force"
     gone_members_text = gone_members(history.trace, answer.seq) if answer is not None and is_forced_leave else ""
     return [
         f"{command}; {_describe_answer(e, at, answer)}{attached_suffix(group, history)}",
@@ -138,8 +138,6 @@ def _update_pace(e: ev.StepSent | ev.ComponentCommand, at: Micros, history: Hist
     return [tasks + (f", {format_seconds(spec.update_delay)} apart" if spec.update_delay else "")]
 
 
-#: The verbs of the lines that Docker's client prints for each object.
-_CLIENT_VERBS = ("Creating", "Updating", "Removing")
 #: A short form of the client's warning about an image.
 NO_DIGEST = "no digest, so each node resolves the tag itself and may run a different version:"
 
@@ -150,13 +148,12 @@ def _client_output(seq: int, history: History) -> list[str]:
     other_lines: list[str] = []
     for recorded in history.trace.of(ev.ClientSaid):
         line: ev.ClientSaid = recorded.event
-        verb = line.text.split(" ", 1)[0]
         if history.roots[recorded.seq] != seq:
             continue
         if line.kind == "image":
             objects.setdefault(NO_DIGEST, []).append(line.name)
-        elif line.kind and verb in _CLIENT_VERBS:
-            objects.setdefault(f"{verb} {line.kind}", []).append(line.name)
+        elif line.action:
+            objects.setdefault(f"{ev.CLIENT_ACTIONS[line.action]} {line.kind}", []).append(line.name)
         else:
             other_lines.append(with_short_digests(line.text))
     merged = []
@@ -183,8 +180,7 @@ def _initial_creates(group: NoteGroup[StepNote]) -> list[str]:
     kinds: dict[str, list[str]] = {}
     for note in group.notes:
         e = note.fact.event
-        kind = e.detail if e.detail in ("network", "secret", "config") else "service"
-        kinds.setdefault(kind, []).append(e.target)
+        kinds.setdefault(e.variant or "service", []).append(e.target)
     counts = [f"{count_of(len(names), kind)} ({join_commas(names, 3)})" for kind, names in kinds.items()]
     times = [n.fact.answer.at - n.fact.at for n in group.notes if n.fact.answer is not None]
     via = join_and([n.fact.event.via for n in group.notes])

@@ -55,6 +55,8 @@ class Summary(NamedTuple):
     nodes: tuple[str, ...] = ()
     stops: bool = False  # the request may stop containers
     updates: bool = False  # the request may start a rolling update
+    variant: str = ""
+    replicas: int | None = None
 
 
 class Write:
@@ -116,8 +118,9 @@ class InitSwarmWrite(Write):
         self.force = options.force_new_cluster
 
     def summary(self, daemon: Daemon) -> Summary:
-        forced = self.force and daemon.node.in_swarm
-        return Summary("init_swarm", daemon.name, "force new cluster" if forced else "", (daemon.name,))
+        if self.force and daemon.node.in_swarm:
+            return Summary("init_swarm", daemon.name, "force new cluster", (daemon.name,), variant="force")
+        return Summary("init_swarm", daemon.name, nodes=(daemon.name,))
 
     def run(self, daemon: Daemon) -> ApiCalls:
         yield from daemon.cluster.await_engine(daemon.name)
@@ -162,7 +165,7 @@ class LeaveSwarmWrite(Write):
 
     def summary(self, daemon: Daemon) -> Summary:
         detail = "force" if flag(self.request.query, "force") else ""
-        return Summary("leave", daemon.name, detail, (daemon.name,), stops=True)
+        return Summary("leave", daemon.name, detail, (daemon.name,), stops=True, variant=detail)
 
     def run(self, daemon: Daemon) -> ApiCalls:
         yield from daemon.leave(flag(self.request.query, "force"))
@@ -226,8 +229,8 @@ class UpdateNodeWrite(Write):
         new = self.spec
         if node is None:
             return None
-        label_changes = [f"{key}={value}" for key, value in new.labels.items() if node.spec.labels.get(key) != value]
-        label_changes += [f"without {key}" for key in node.spec.labels if key not in new.labels]
+        new_labels = [f"{key}={value}" for key, value in new.labels.items() if node.spec.labels.get(key) != value]
+        label_changes = new_labels + [f"without {key}" for key in node.spec.labels if key not in new.labels]
         verb = "label"
         if new.availability is not node.spec.availability:
             verb = ("activate", "pause", "drain")[new.availability]  # in the order of `Availability`
@@ -235,7 +238,8 @@ class UpdateNodeWrite(Write):
             verb = "promote" if new.desired_role is NodeRole.MANAGER else "demote"
         elif not label_changes:
             return None
-        return Summary(verb, node.hostname, ", ".join(label_changes), (node.hostname,), stops=verb == "drain")
+        detail, variant = ", ".join(label_changes), "remove" if verb == "label" and not new_labels else ""
+        return Summary(verb, node.hostname, detail, (node.hostname,), stops=verb == "drain", variant=variant)
 
     def run(self, daemon: Daemon) -> ApiCalls:
         node = (yield from daemon.await_view()).node(self.request.id)
@@ -342,12 +346,14 @@ class UpdateServiceWrite(ServiceWrite):
         old = service.spec
         changes_only_mode = new.mode != old.mode and replace(new, mode=old.mode) == old
         if changes_only_mode and isinstance(new.mode, Replicated):
-            return Summary("scale", service.name, f"to {new.mode.replicas}", stops=True)
+            return Summary("scale", service.name, f"to {new.mode.replicas}", stops=True, replicas=new.mode.replicas)
         image = new.task.container.image
         changes = [f"image {image.partition('@')[0]}"] if image != old.task.container.image else []
-        if new.task.force_update != old.task.force_update:
+        is_forced = new.task.force_update != old.task.force_update
+        variant = "force" if is_forced and not changes else ""
+        if is_forced:
             changes.append("force")
-        return Summary("update", service.name, ", ".join(changes), stops=True, updates=True)
+        return Summary("update", service.name, ", ".join(changes), stops=True, updates=True, variant=variant)
 
     def run(self, daemon: Daemon) -> ApiCalls:
         view = yield from daemon.await_view()
@@ -394,7 +400,7 @@ class CreateSecretWrite(FileWrite):
     message: ClassVar[Any] = m.CreateSecret
 
     def summary(self, daemon: Daemon) -> Summary:
-        return Summary("create", self.spec.name, self.kind)
+        return Summary("create", self.spec.name, self.kind, variant=self.kind)
 
     def run(self, daemon: Daemon) -> ApiCalls:
         return (yield from daemon.send(self.message(self.spec)))

@@ -75,7 +75,7 @@ class ReadyLoop(ExperimentsLayer):
             yield out.persist(writes)
         except DiskFull as error:
             # The loop ends and the manager stops (raft.go `Run`, manager.go), so this Ready's messages are not sent.
-            out.send_local("node", ManagerFailed(f"failed to save entries to storage: {error}"))
+            out.send_local("node", ManagerFailed(f"failed to save entries to storage: {error}", disk_problem="full"))
             return
         self.now = out.now
         self._record_persisted(ready, out)

@@ -68,6 +68,10 @@ class Keys(NamedTuple):
 class LogRefused(Exception):
     """The data on disk is unusable, so the member cannot start."""
 
+    def __init__(self, message: str, disk_problem: str = "") -> None:
+        super().__init__(message)
+        self.disk_problem = disk_problem  # as in `ManagerStopped`
+
 
 class Recovered(NamedTuple):
     """The Raft state that was read from disk."""
@@ -281,7 +285,7 @@ def _read_from(records: Mapping[int, Any], begin: int) -> tuple[list[Record], in
         if type(record) is TornValue:
             return intact, seq
         if type(record) is CorruptedValue:
-            raise LogRefused(f"irreparable WAL error: {CRC_MISMATCH}")
+            raise LogRefused(f"irreparable WAL error: {CRC_MISMATCH}", disk_problem="corrupt")
         intact.append(record)
     return intact, None
 
