@@ -9,6 +9,7 @@ from swarmsim.text import capitalize_first, join_and, natural_key
 from swarmsim.trace.events import ConnectionDelayed, NodeLeft, NodeStopped
 from ..history import History
 from ..history.leaderless import faults_behind, working_managers
+from ..history.members import quorum_size
 from ..history.nodes import RaftRole
 from ..history.step_function import Period
 from .cause_texts import because_of
@@ -29,7 +30,7 @@ def explain_leaderless(history: History, period: Period) -> list[str]:
 def explain_quorum(history: History, period: Period) -> Iterator[str]:
     """Say whether there were enough managers for a leader, in a period in which none could commit."""
     spans = list(working_managers(history, period))
-    lacking = [span for span in spans if 2 * span.connected <= span.members]
+    lacking = [span for span in spans if span.connected < quorum_size(span.members)]
     total, length = (sum(span.period.length for span in some) for some in (lacking, spans))
     if total <= length / 10:
         yield "The managers had a quorum, but had not elected a leader yet."
@@ -50,7 +51,7 @@ def explain_quorum(history: History, period: Period) -> Iterator[str]:
 def _describe_lack(working: int, members: int) -> str:
     if members == 1:
         return "the only manager was not working"
-    if 2 * working > members:
+    if working >= quorum_size(members):
         return f"no manager could reach a majority of the {members}, so there was no quorum"
     if not working:
         return f"none of the {members} managers was working"

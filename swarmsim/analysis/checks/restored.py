@@ -35,6 +35,7 @@ from swarmsim.trace.events import FaultStarted, StoreTurnedBack
 from ..history import History, View
 from ..history.downtime import first_loss, outage_periods
 from ..history.leaderless import faults_behind
+from ..history.members import quorum_size
 from ..history.missing import describe_missing, shortfall
 from ..history.outage_causes import event_behind
 from ..history.requests import MAX_LOSS_GAP
@@ -396,6 +397,6 @@ def _describe_managers(history: History, at: Micros) -> str:
     members = history.reachability.membership.at(at).members
     nodes = history.nodes.by_name
     off = [name for name in members if name in nodes and not nodes[name].on.at(at)]
-    if len(members) > 1 and 2 * len(off) >= len(members):
+    if len(members) > 1 and len(members) - len(off) < quorum_size(len(members)):
         return f"{len(off)} of {len(members)} managers are off, and {text}"
     return text

@@ -16,6 +16,11 @@ from swarmsim.trace.recorder import Recorded, Trace
 from .step_function import StepFunction
 
 
+def quorum_size(member_count: int) -> int:
+    """Return the smallest majority of that many members."""
+    return member_count // 2 + 1
+
+
 class Membership(NamedTuple):
     """The Raft configuration. A host is listed twice if it joined again and its old identity still counts."""
 
@@ -24,7 +29,7 @@ class Membership(NamedTuple):
 
     def is_quorum(self, names: Collection[str]) -> bool:
         halves = [half for half in (self.members, self.outgoing) if half]
-        return bool(halves) and all(2 * len({name for name in half if name in names}) > len(half) for half in halves)
+        return bool(halves) and all(len(set(half).intersection(names)) >= quorum_size(len(half)) for half in halves)
 
 
 #: The events that can change the configuration.
@@ -105,7 +110,8 @@ class GoneMembers:
         number = len(names)
         # The verbs of the sentence.
         are, count = ("is", "counts") if len(gone) == 1 else ("are", "count")
-        return f"{' and '.join(gone)} {are} gone and still {count}: {number // 2 + 1} of {number} managers must be up"
+        needed = f"{quorum_size(number)} of {number} managers must be up"
+        return f"{' and '.join(gone)} {are} gone and still {count}: {needed}"
 
 
 def gone_members(trace: Trace, seq: int) -> str:

@@ -13,6 +13,7 @@ from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
 from swarmsim.trace.partitions import CONTROL
 from ..history import History
+from ..history.members import quorum_size
 from ..history.reachability import PORTS, Split
 from ..history.reasons import Reason
 from .phrases import for_count
@@ -57,7 +58,7 @@ def _control_text(history: History, split: Split, at: Micros) -> str:
         return _connectivity(split)
     kind = "server" if history.is_raft_only else "manager"
     if not split.quorum:
-        parts = [f"no {kind} can reach a quorum ({len(members) // 2 + 1} of {len(members)} {kind}s)"]
+        parts = [f"no {kind} can reach a quorum ({quorum_size(len(members))} of {len(members)} {kind}s)"]
         parts += [f"{_names(split.cut_off)} cannot reach any {kind}"] if split.cut_off else []
     else:
         quorum_text = f"{_names(split.quorum)} {for_count(len(split.quorum), 'keeps', 'keep')} the quorum"
