@@ -6,15 +6,16 @@ leader until it applies a configuration that excludes it, or until its manager s
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from enum import StrEnum
+from typing import NamedTuple
 
 from swarmsim.api.states import Availability, NodeRole, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .member_ids import RaftMemberIds
-from .step_function import StepFunction
+from .step_function import FOREVER, StepFunction
 
 Handler = Callable[[Recorded], None]
 
@@ -28,13 +29,64 @@ class RaftRole(StrEnum):
     NONE = ""
 
 
+class OffPeriod(NamedTuple):
+    """A period in which a host's engine does not run."""
+
+    crash: Recorded  # the `HostCrashed` with which it began
+    until: Micros = FOREVER
+
+    @property
+    def since(self) -> Micros:
+        return self.crash.at
+
+    @property
+    def has_power(self) -> bool:
+        """True if only the engine is off, so that the kernel still responds and carries overlay traffic."""
+        return bool(self.crash.event.how != "power")
+
+    @property
+    def is_shut_down(self) -> bool:
+        """True if the engine stopped gracefully. One that is killed leaves its containers and kernel rules behind."""
+        return bool(self.crash.event.how == "stopped")
+
+
+class OffPeriods:
+    """The one record of when each host or its engine is off. It reads `HostCrashed` and `HostStarted`."""
+
+    def __init__(self, recorded_events: Iterable[Recorded] = ()) -> None:
+        self.by_node: dict[str, list[OffPeriod]] = {}  # in order
+        for recorded in recorded_events:
+            self.on_event(recorded)
+
+    def on_event(self, recorded: Recorded) -> None:
+        periods = self.by_node.setdefault(recorded.event.node, [])
+        if periods and periods[-1].until == FOREVER:
+            periods[-1] = periods[-1]._replace(until=recorded.at)
+        if type(recorded.event) is events.HostCrashed:
+            periods.append(OffPeriod(recorded))
+
+    def at(self, node: str, at: Micros) -> OffPeriod | None:
+        """Return the period that contains the time, or None if the engine runs."""
+        for period in reversed(self.by_node.get(node, ())):
+            if period.since <= at:
+                return period if at < period.until else None
+        return None
+
+    def has_power(self, node: str, at: Micros) -> bool:
+        period = self.at(node, at)
+        return period is None or period.has_power
+
+    def without_power(self, node: str) -> list[OffPeriod]:
+        return [period for period in self.by_node.get(node, ()) if not period.has_power]
+
+
 class NodeHistory:
     """The history of one host. `since` is its first appearance in the trace, which is 0 for the initial hosts."""
 
     def __init__(self, name: str, since: Micros = 0) -> None:
         self.name = name
         self.since = since
-        self.on: StepFunction[bool] = StepFunction(True)
+        self.on: StepFunction[bool] = StepFunction(True)  # whether its engine runs; `OffPeriods` has the details
         self.member: StepFunction[bool] = StepFunction(False)  # whether it is in the Raft group
         self.role: StepFunction[RaftRole] = StepFunction(RaftRole.NONE)
         self.term: StepFunction[int] = StepFunction(0)  # 0 until an event reports it
@@ -57,6 +109,7 @@ class NodeHistories:
 
     def __init__(self) -> None:
         self.by_name: dict[str, NodeHistory] = {}
+        self.off = OffPeriods()
         self.former: dict[str, events.NodeChanged] = {}  # by id: the old node objects of hosts that joined again
         self.leader: StepFunction[str] = StepFunction("")  # the running leader with the highest term, or ""
         self.group = RaftMemberIds()  # the node ids of the Raft members
@@ -118,15 +171,20 @@ class NodeHistories:
             self._set_role(self.by_name[name], RaftRole.LEADER if name == e.leader else RaftRole.FOLLOWER, 0)
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
-        node = self.get(recorded.event.node, recorded.at)
-        node.on.put(recorded.at, False)
+        node = self._update_on(recorded)
         node.was_unavailable = True
         node.has_empty_log.put(recorded.at, False)
         self._set_role(node, RaftRole.NONE, recorded.at)
 
     def _on_host_started(self, recorded: Recorded) -> None:
         """Mark the host as on. A manager's role is set by the `RaftRestarted` event in the same microsecond."""
-        self.get(recorded.event.node, recorded.at).on.put(recorded.at, True)
+        self._update_on(recorded)
+
+    def _update_on(self, recorded: Recorded) -> NodeHistory:
+        self.off.on_event(recorded)
+        node = self.get(recorded.event.node, recorded.at)
+        node.on.put(recorded.at, self.off.at(node.name, recorded.at) is None)
+        return node
 
     # -- the Raft group --
     def _set_role(self, node: NodeHistory, role: RaftRole, at: Micros) -> None:

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.trace import events as ev
 from swarmsim.trace.partitions import CONTROL, ESP, GOSSIP, VXLAN, FaultyLinks, Partitions
 from swarmsim.trace.recorder import Trace
 from .members import Membership, read_membership
@@ -56,15 +55,10 @@ class Reachability:
         self.membership: StepFunction[Membership] = read_membership(trace)
         self.nodes = nodes
         self._is_raft_only = trace.is_raft_only()
-        self._powered: dict[str, StepFunction[bool]] = {}
-        for recorded in trace.of(ev.HostCrashed, ev.HostStarted):
-            e = recorded.event
-            if type(e) is ev.HostStarted or e.how == "power":
-                self._powered.setdefault(e.node, StepFunction(True)).put(recorded.at, type(e) is ev.HostStarted)
 
     def is_up(self, name: str, at: Micros, port: str = CONTROL) -> bool:
         if port in _IN_KERNEL:
-            return name not in self._powered or self._powered[name].at(at)
+            return self.nodes.off.has_power(name, at)
         return self.nodes.by_name[name].on.at(at)
 
     def is_blocked(self, src: str, dst: str, at: Micros, port: str = CONTROL) -> bool:

@@ -105,8 +105,7 @@ class Replicas:
         self._services: dict[str, ServiceRecord] = {}
         self._former: set[str] = set()  # the tasks of removed services whose name is in use again
         self._on_node: dict[str, dict[str, TaskRecord]] = {}  # the tasks that run or should run
-        self._off: dict[str, Recorded] = {}  # by node, like the next one
-        self._no_address: dict[str, Recorded] = {}
+        self._no_address: dict[str, Recorded] = {}  # by node
         self._faults: dict[tuple[str, str], dict[str, Recorded]] = {}  # by node and kind, and then by entry
         self._clients = ClientRoutes()
         self._timers: list[tuple[Micros, int, str]] = []  # a heap of (time, seq, task)
@@ -197,8 +196,9 @@ class Replicas:
             task.has_answered = True
             self._end_finished(replica)
             return node_status or self._route_status(task)
-        if task.node in self._off:
-            node_status = Status(Reason.NODE_OFF, self._off[task.node])
+        off = self._history.nodes.off
+        if task.node in off.by_node and (period := off.at(task.node, self._at)):
+            node_status = Status(Reason.NODE_OFF, period.crash)
         elif node_status is None and (freezes := self._faults.get((task.node, "freeze"))):
             node_status = Status(Reason.FROZEN, min(freezes.values()))
         status = why_no_answer(task, node_status, self._at)
@@ -442,11 +442,8 @@ class Replicas:
     def _on_node_event(self, recorded: Recorded) -> None:
         node = recorded.event.node
         if type(recorded.event) is ev.HostCrashed:
-            self._off[node] = recorded
             self._faults.pop((node, "freeze"), None)  # a freeze ends when the frozen process dies
-        elif type(recorded.event) is ev.HostStarted:
-            self._off.pop(node, None)
-        else:
+        elif type(recorded.event) is ev.NodeNotAllocated:
             self._no_address[node] = recorded
         self._changed.update(self._on_node.get(node, {}))
 

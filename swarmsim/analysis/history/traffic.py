@@ -14,6 +14,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.partitions import CONTROL, ESP, VXLAN, Partitions
 from swarmsim.trace.recorder import Recorded, Trace
+from .nodes import OffPeriod, OffPeriods
 from .step_function import FOREVER
 
 SIGKILL_EXIT_CODE = 137
@@ -47,14 +48,6 @@ class ContainerLifetime:
 
 
 @dataclass
-class OffPeriod:
-    """A period in which a host or its engine is off."""
-
-    since: Micros
-    until: Micros = FOREVER
-
-
-@dataclass
 class TappedPeriod:
     """A period in which an eavesdropper reads all traffic on the links between `nodes` and `peers`."""
 
@@ -85,8 +78,7 @@ class Traffic:
         self._ingress = ""  # the ingress network's id
         self._networks: dict[str, dict[str, None]] = {}  # service -> networks on which its tasks take traffic
         self._tables: dict[str, list[Recorded]] = {}  # node -> the events that changed its load balancer
-        self._off: dict[str, list[OffPeriod]] = {}  # hosts without power
-        self._stopped: dict[str, list[OffPeriod]] = {}  # hosts whose engine was shut down
+        self._off = OffPeriods(trace.of(events.HostCrashed, events.HostStarted))
         self._partitions = Partitions(trace)
         self._taps: dict[str, list[TappedPeriod]] = {}  # by entry
         # Task -> the time that its program needs until it listens.
@@ -102,7 +94,7 @@ class Traffic:
             events.ContainerFailing: self._on_failing_or_recovered,
             events.ContainerRecovered: self._on_failing_or_recovered,
             events.HostCrashed: self._on_host_crashed,
-            events.HostStarted: self._on_host_started,
+            events.HostStarted: self._clear_table,
             events.NodeLeft: self._clear_table,
             events.FaultStarted: self._on_fault_started,
             events.FaultEnded: self._on_fault_ended,
@@ -147,18 +139,9 @@ class Traffic:
         container.killed = e.why == "stopped" and e.code == SIGKILL_EXIT_CODE
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
-        """Record that a host went down. If only the engine was killed, its kernel rules stay until it restarts."""
-        e: events.HostCrashed = recorded.event
-        if e.how == "power":
-            self._off.setdefault(e.node, []).append(OffPeriod(recorded.at))
-        elif e.how == "stopped":
-            self._stopped.setdefault(e.node, []).append(OffPeriod(recorded.at))
+        """Clear the table of an engine that shuts down. If it was killed, its kernel rules stay until it restarts."""
+        if OffPeriod(recorded).is_shut_down:
             self._clear_table(recorded)
-
-    def _on_host_started(self, recorded: Recorded) -> None:
-        self._clear_table(recorded)
-        for period in (*self._off.get(recorded.event.node, ())[-1:], *self._stopped.get(recorded.event.node, ())[-1:]):
-            period.until = min(period.until, recorded.at)
 
     def _on_fault_started(self, recorded: Recorded) -> None:
         e: events.FaultStarted = recorded.event
@@ -201,12 +184,14 @@ class Traffic:
 
     # -- results of requests --
     def is_off(self, node: str, at: Micros) -> bool:
-        return any(period.since <= at < period.until for period in self._off.get(node, ()))
+        return not self._off.has_power(node, at)
 
     def has_failed(self, node: str, at: Micros) -> bool:
         """Return whether the node is off, shut down or cut off, so that an external load balancer would skip it."""
-        periods = (*self._off.get(node, ()), *self._stopped.get(node, ()))
-        return node in self._partitions.at(at).cut_off or any(period.since <= at < period.until for period in periods)
+        period = self._off.at(node, at)
+        if period is not None and (period.is_shut_down or not period.has_power):
+            return True
+        return node in self._partitions.at(at).cut_off
 
     def request_result(self, node: str, task: str, sent: Micros, client: events.ClientStarted) -> RequestResult:
         """Return the result of a request that `node` forwarded to `task`. A failure before the answer loses it."""
@@ -239,7 +224,7 @@ class Traffic:
 
     def _unreachable_from(self, a: str, b: str, sent: Micros, client: events.ClientStarted) -> Micros:
         """Return when either host is off or their link is blocked, if that happens before a request is answered."""
-        times = [period.since for name in (a, b) for period in self._off.get(name, ()) if sent < period.until]
+        times = [period.since for name in (a, b) for period in self._off.without_power(name) if sent < period.until]
         for at, state in self._partitions.during(sent, sent + client.takes) if a != b else ():
             if state.block_between(a, b, OVERLAY_PORTS[client.encrypted]):
                 times.append(at)
@@ -251,7 +236,8 @@ class Traffic:
 
     def link_changes(self) -> list[Micros]:
         """Return the times at which a host went off or came back, or a partition began or ended."""
-        times = [at for periods in self._off.values() for period in periods for at in (period.since, period.until)]
+        periods = [period for node in self._off.by_node for period in self._off.without_power(node)]
+        times = [at for period in periods for at in (period.since, period.until)]
         pairs = pairwise(self._partitions.changes)
         times += [at for (_, before), (at, state) in pairs if before.blocks != state.blocks]
         return [at for at in times if at != FOREVER]

@@ -13,12 +13,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import swarmsim
+from swarmsim.analysis.history import History
 from swarmsim.analysis.report.causes import explain_causes
 from swarmsim.analysis.report.partitions import explain_partitions
 from swarmsim.analysis.report.tables import manager_status
 from swarmsim.errors import SwarmsimError
 from swarmsim.machine import DATAGRAM, REPLY, STREAM, Address, Transport
 from swarmsim.runner.result import Result
+from swarmsim.trace.events import HostCrashed, HostStarted
+from swarmsim.trace.recorder import Trace
 from swarmsim.world.sim.network import MESSAGE, Network, Packet
 
 SECOND = 1_000_000
@@ -210,3 +213,16 @@ assert "networkx" not in sys.modules
 """
 
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
+
+
+@pytest.mark.parametrize(("how", "has_power"), [("power", False), ("process", True), ("stopped", True)])
+def test_a_host_whose_engine_is_off_has_power_unless_it_lost_that(how: str, has_power: bool) -> None:
+    trace = Trace()
+    for at, event in enumerate([HostCrashed("w1", "power"), HostStarted("w1"), HostCrashed("w1", how)], 1):
+        trace.record(event, 10 * at, 0)
+
+    nodes = History(trace).nodes
+
+    times = (9, 10, 19, 20, 30)
+    assert [nodes.by_name["w1"].on.at(at) for at in times] == [True, False, False, True, False]
+    assert [nodes.off.has_power("w1", at) for at in times] == [True, False, False, True, has_power]
