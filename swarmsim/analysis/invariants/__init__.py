@@ -8,7 +8,7 @@ Read `observer` first. After the run, `analysis.judging` uses the second group o
 
     observer              passes each event to the monitors, and ends the run at the first violation
     monitors/             one invariant, or a group of them, per file
-    store_view, active_faults, connectivity, idle_leader    the state that the monitors share
+    store_view, active_faults, idle_leader    the state that the monitors share
     fit, time_limits      rules and constants that several invariants use
     user_invariants       runs the invariants that users write
     scope                 what a user's component changes about the invariants

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from enum import IntFlag, auto
+from typing import NamedTuple
 
 from swarmsim.api.states import NodeRole
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB as FAULTS_BY_VERB
 from swarmsim.scenario.steps import BY_VERB as STEPS_BY_VERB
 from swarmsim.trace import events
+from swarmsim.trace.partitions import CONTROL, Partitions
 from swarmsim.trace.recorder import Recorded
 from ..checks.verdict import Handlers
 from .time_limits import MAX_MESSAGE_DELAY
@@ -66,21 +68,32 @@ _KINDS_BY_EVENT = {
 }
 
 
+class LastingFault(NamedTuple):
+    event: events.FaultStarted
+    kinds: int
+
+
 class ActiveFaults:
     """The disturbances so far. The monitors get each event first, so they see the state before that event."""
 
     def __init__(self) -> None:
         self.off_nodes: dict[str, Micros] = {}  # node that is off or has left the swarm -> since when
+        #: Functions that are called with the time after a fault has started, changed or ended.
+        self.after_fault: list[Callable[[Micros], None]] = []
+        self._partitions = Partitions()
         self._left_swarm: set[str] = set()
         self._nodes: dict[str, events.NodeChanged] = {}
         # Kinds are stored as plain integers, because operations on flags are slow.
-        self._lasting: dict[str, int] = {}  # the entry of an active fault -> its kinds
+        self._lasting: dict[str, LastingFault] = {}  # the active faults, by entry
+        self._ended: list[tuple[Micros, events.FaultStarted]] = []  # the former ones, each with the time of its end
         self._latest: defaultdict[str, dict[int, Micros]] = defaultdict(dict)  # by node ("" for any) and kinds
         self._answers: dict[tuple[int, str], Micros] = {}  # the results of `last` since the latest disturbance
         self.handlers: Handlers = {
             **dict.fromkeys(_KINDS_BY_EVENT, lambda r: self._note(_KINDS_BY_EVENT[type(r.event)], r.at)),
             events.FaultStarted: self._on_fault_started,
             events.FaultEnded: self._on_fault_ended,
+            events.PortBlocked: self._on_fault_changed,
+            events.OldAddressUsed: self._on_fault_changed,
             events.StepSent: self._on_step_sent,
             events.NodeChanged: self._on_node_changed,
             events.HostCrashed: self._on_host_crashed,
@@ -106,7 +119,7 @@ class ActiveFaults:
 
     def quiet_since(self, kinds: Disturbance, node: str = "") -> Micros | None:
         """Like `last`, but return None while such a disturbance lasts on any node."""
-        if self._lasting and any(kind & int(kinds) for kind in self._lasting.values()):
+        if self._lasting and any(fault.kinds & int(kinds) for fault in self._lasting.values()):
             return None
         return self.last(kinds, node)
 
@@ -114,6 +127,24 @@ class ActiveFaults:
         """Return whether there has been no such disturbance after that time, which by default means none at all."""
         quiet_since = self.quiet_since(kinds, node)
         return quiet_since is not None and quiet_since <= since
+
+    def is_link_undisturbed(self, node: str, other: str, since: Micros) -> bool:
+        """Return whether no fault has affected either node, or the link between them, since that time."""
+        return not any(_affects_link(fault, node, other) for fault in self._active_since(since))
+
+    def was_only_partitioned(self, node: str, since: Micros) -> bool:
+        """Return whether the node has at most been partitioned since that time. Other faults can delay messages."""
+        faults = [fault for fault in self._active_since(since) if node in (*fault.nodes, *fault.peers)]
+        return all(fault.share_ppm == events.ALL_PACKETS or (fault.off and node not in fault.nodes) for fault in faults)
+
+    def can_receive(self, node: str, peer: str) -> bool:
+        """Return whether the active faults let messages from `peer` reach `node`."""
+        is_off = any(fault.event.off and peer in fault.event.nodes for fault in self._lasting.values())
+        return not is_off and not self._partitions.now.drops(peer, node, CONTROL)
+
+    def _active_since(self, since: Micros) -> list[events.FaultStarted]:
+        active = [fault.event for fault in self._lasting.values()]
+        return active + [fault for ended_at, fault in self._ended if ended_at > since]
 
     def _note(self, kinds: int, at: Micros, nodes: Sequence[str] = (_ALL,)) -> None:
         self._answers.clear()
@@ -132,18 +163,28 @@ class ActiveFaults:
             kinds |= Disturbance.WRONG_CLOCK
         if not e.at_once:
             kinds |= Disturbance.NODE_OFF if e.off else Disturbance.FAULT
-            self._lasting[e.entry] = int(kinds)
+            self._lasting[e.entry] = LastingFault(e, int(kinds))
         kinds |= Disturbance.TASK_FAULT if e.tasks else Disturbance.NODE_FAULT
         # If a manager goes off, any worker may have been connected through it.
         stops_manager = e.off and any(n.role is NodeRole.MANAGER and n.node in e.nodes for n in self._nodes.values())
         self._note(kinds, recorded.at, [_ALL] if stops_manager else [*e.nodes, *e.peers])
+        self._on_fault_changed(recorded)
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
         e: events.FaultEnded = recorded.event
-        lasting = self._lasting.pop(e.entry, 0)
-        self._note(lasting | Disturbance.NODE_FAULT, recorded.at, e.nodes if e.off else [_ALL])
-        if lasting & Disturbance.HELD_MESSAGES:
+        kinds = 0
+        if fault := self._lasting.pop(e.entry, None):
+            kinds = fault.kinds
+            self._ended.append((recorded.at, fault.event))
+        self._note(kinds | Disturbance.NODE_FAULT, recorded.at, e.nodes if e.off else [_ALL])
+        if kinds & Disturbance.HELD_MESSAGES:
             self._note(Disturbance.HELD_MESSAGES, recorded.at + MAX_MESSAGE_DELAY)
+        self._on_fault_changed(recorded)
+
+    def _on_fault_changed(self, recorded: Recorded) -> None:
+        self._partitions.on_event(recorded)
+        for listener in self.after_fault:
+            listener(recorded.at)
 
     def _on_step_sent(self, recorded: Recorded) -> None:
         e: events.StepSent = recorded.event
@@ -182,3 +223,12 @@ class ActiveFaults:
     def _on_connection_delayed(self, recorded: Recorded) -> None:
         e: events.ConnectionDelayed = recorded.event
         self._note(Disturbance.RECONNECTION, recorded.at + e.wait, [e.node, e.peer])
+
+
+def _affects_link(fault: events.FaultStarted, node: str, other: str) -> bool:
+    if fault.kind == "duplicate":
+        return False  # every message still arrives on time
+    if not fault.peers:
+        return node in fault.nodes or other in fault.nodes
+    affected = (*fault.nodes, *fault.peers)
+    return node in affected and other in affected

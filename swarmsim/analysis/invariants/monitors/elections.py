@@ -13,7 +13,6 @@ from swarmsim.scenario.language.network_and_raft import timer_ticks
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..active_faults import Disturbance
-from ..connectivity import FaultConnectivity
 from .base import ObservedRun, RunMonitor
 
 #: SwarmKit's longest election timeout.
@@ -51,7 +50,7 @@ class ElectionMonitor(RunMonitor):
         ticks = timer_ticks(cluster.raft, cluster.swarm.heartbeat_tick, cluster.swarm.election_tick)
         # `_heartbeat` is the heartbeat interval, and `_lease` is the election timeout.
         self._heartbeat, self._lease = (count * cluster.raft.unit for count in ticks)
-        self._connectivity = FaultConnectivity()
+        self._faults.after_fault.append(self._update_isolated)
         self._groups: dict[str, tuple[str, ...]] = {}  # each member's view of the Raft members
         self._latest_group: tuple[int, tuple[str, ...]] = (0, ())  # the latest membership change: (index, members)
         self._leaders: dict[str, tuple[int, Micros]] = {}  # current leader -> (term, since when)
@@ -79,9 +78,7 @@ class ElectionMonitor(RunMonitor):
             events.ManagerStopped: self._on_stopped,
             events.EntriesApplied: self._on_entries_applied,
             events.StepSent: self._on_step_sent,
-            events.FaultStarted: self._on_fault_started,
-            events.PortBlocked: self._on_port_blocked,
-            events.OldAddressUsed: self._on_port_blocked,
+            events.FaultStarted: self._check_leaders,
             events.FaultEnded: self._on_fault_ended,
         }
 
@@ -113,26 +110,15 @@ class ElectionMonitor(RunMonitor):
             self._applying.pop((node, recorded.at), None)
 
     # -- faults --
-    def _on_fault_started(self, recorded: Recorded) -> None:
-        self._check_leaders(recorded)
-        self._connectivity.on_fault_started(recorded)
-        self._update_isolated(recorded.at)
-
-    def _on_port_blocked(self, recorded: Recorded) -> None:
-        self._connectivity.partitions.on_event(recorded)
-        self._update_isolated(recorded.at)
-
     def _on_fault_ended(self, recorded: Recorded) -> None:
         self._check_leaders(recorded)
-        self._connectivity.on_fault_ended(recorded)
         self._candidates.clear()
-        self._update_isolated(recorded.at)
 
     def _update_isolated(self, at: Micros) -> None:
         """Update the set of leaders that cannot receive messages from a majority."""
         for node in self._leaders:
             members = self._groups.get(node, ())
-            reachable = sum(name == node or self._connectivity.can_receive(node, name) for name in members)
+            reachable = sum(name == node or self._faults.can_receive(node, name) for name in members)
             if node in members and 2 * reachable <= len(members):
                 self.reach(ISOLATED_LEADER, when=node not in self._isolated)
                 self._isolated.setdefault(node, at)
@@ -145,7 +131,7 @@ class ElectionMonitor(RunMonitor):
         for node, since in self._isolated.items() if self._raft.check_quorum else ():
             isolated_for = recorded.at - since
             is_overdue = isolated_for > 2.5 * self._lease + IN_FLIGHT_TIME
-            if is_overdue and self._connectivity.was_only_partitioned(node, since - 2 * MAX_TIMEOUT):
+            if is_overdue and self._faults.was_only_partitioned(node, since - 2 * MAX_TIMEOUT):
                 template = "{node} stayed leader for {seconds:.0f} s without a majority"
                 self.report("leader-without-majority", template, node=node, seconds=isolated_for / 1e6)
         for node in self._uncommitted:
@@ -198,7 +184,7 @@ class ElectionMonitor(RunMonitor):
         led_until = recorded.at if leader in self._leaders else self._led_until.get(leader, 0)
         are_members = {leader, e.node} <= {*self._groups.get(leader, ())}
         in_lease = are_members and recorded.at - led_until < self._lease - 2 * self._heartbeat
-        is_undisturbed = self._connectivity.is_undisturbed(e.node, leader, recorded.at - 2 * MAX_TIMEOUT)
+        is_undisturbed = self._faults.is_link_undisturbed(e.node, leader, recorded.at - 2 * MAX_TIMEOUT)
         if in_lease and is_undisturbed and leader not in (e.node, e.candidate):
             template = "{node} voted for {candidate}, though it heard its leader {leader}"
             self.report("vote-against-leader", template, node=e.node, candidate=e.candidate, leader=leader)
