@@ -222,7 +222,9 @@ class Scenario:
         known_to_expect = known  # expectations may also name the hosts and services that live entries introduce
         items = data["timeline"] if isinstance(data.get("timeline"), list | tuple) else ()
         if can_resolve and any(map(entries.is_live, items)):
-            reader = LiveEntryReader(data, env, self.file, known, self.timeline, stack, deploys)
+            reader = LiveEntryReader(
+                data=data, env=env, file=self.file, known=known, timeline=self.timeline, stack=stack, deploys=deploys
+            )
             self.timeline += reader.read_all(problems)
             known_to_expect = reader.known
             known_to_expect.aliases = {**known_to_expect.aliases, **known.aliases}
@@ -500,7 +502,15 @@ def live_entries_of(scenario: Scenario) -> LiveEntryReader:
     """Return a reader for further live entries, which knows the live entries that the scenario already has."""
     env = top_keys.parse_env(scenario.data, ProblemCollector(scenario.file))
     data, timeline = scenario.data, scenario.timeline
-    reader = LiveEntryReader(data, env, scenario.file, scenario.known, timeline, scenario.stack, scenario.deploys)
+    reader = LiveEntryReader(
+        data=data,
+        env=env,
+        file=scenario.file,
+        known=scenario.known,
+        timeline=timeline,
+        stack=scenario.stack,
+        deploys=scenario.deploys,
+    )
     for entry in timeline:
         if entry.live:
             reader.register(entry)

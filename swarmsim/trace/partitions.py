@@ -201,7 +201,16 @@ class Partitions:
         for index, (port, peers, inward, outward) in enumerate(uses):
             key, nodes = f"{e.address} {index}", frozenset((e.node,))
             if peers:
-                self._active[key] = FaultyLinks(seq, nodes, frozenset(peers), inward, outward, 1.0, port, e.address)
+                self._active[key] = FaultyLinks(
+                    seq=seq,
+                    nodes=nodes,
+                    peers=frozenset(peers),
+                    inward=inward,
+                    outward=outward,
+                    share=1.0,
+                    port=port,
+                    old_address=e.address,
+                )
             else:
                 self._active.pop(key, None)
 

@@ -101,7 +101,15 @@ class CrashLoops:
                 exits_by = started + spec.run_time
                 has_precedent, will_crash = version in self._exited, version in self._first_crash
                 containers.append(
-                    TimedContainer(spec.service, task, node, started, exits_by, has_precedent, will_crash)
+                    TimedContainer(
+                        service=spec.service,
+                        task=task,
+                        node=node,
+                        started=started,
+                        exits_by=exits_by,
+                        has_precedent=has_precedent,
+                        will_crash=will_crash,
+                    )
                 )
         return containers
 

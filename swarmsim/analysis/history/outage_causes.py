@@ -180,7 +180,15 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
     # A replacement may be placed on another lost node, and wait there even after that is marked DOWN.
     middles = ((each, part.since + part.length // 2) for part, each in parts if part.length >= min(length, MIN_UPTIME))
     unnoticed = tuple(_unnoticed_node(history, name, each, middle) for each, middle in middles)
-    return Blocker(status, length, _in_order(entries), unsuitable, period, at, unnoticed if all(unnoticed) else ())
+    return Blocker(
+        status=status,
+        length=length,
+        entries=_in_order(entries),
+        unsuitable=unsuitable,
+        period=period,
+        at=at,
+        unnoticed=unnoticed if all(unnoticed) else (),
+    )
 
 
 def _unnoticed_node(history: History, name: str, status: Status, at: Micros) -> str:

@@ -60,7 +60,17 @@ def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoW
                         still_open.setdefault(task, []).append(len(overlaps))
                     _, source, _, _ = storage
                     names, nodes = (other.name, e.name), (other.node, e.node)
-                    overlaps.append(TwoWriters(e.service, source, names, nodes, recorded.at, history.end, recorded.seq))
+                    overlaps.append(
+                        TwoWriters(
+                            service=e.service,
+                            source=source,
+                            names=names,
+                            nodes=nodes,
+                            since=recorded.at,
+                            until=history.end,
+                            seq=recorded.seq,
+                        )
+                    )
                 others[e.task] = e
         else:
             for storage in storages.pop(e.task, ()):

@@ -53,7 +53,17 @@ def find_missing_data(result: RunResult) -> list[MissingData]:
             if risk.kind == "other-storage" and risk.new is not None and _is_created_by_stack(risk.new):
                 if first_uses.get(_storage(specs[new.task], risk.new, new.node)) == recorded.seq:
                     reason = f"it mounts an empty volume, {risk.new.source}, instead of {risk.place}"
-            missing.append(MissingData(recorded, new.name, node, risk.place, reason, is_lost, risk.is_certain))
+            missing.append(
+                MissingData(
+                    recorded=recorded,
+                    name=new.name,
+                    old_node=node,
+                    place=risk.place,
+                    reason=reason,
+                    is_lost=is_lost,
+                    is_certain=risk.is_certain,
+                )
+            )
     return missing
 
 

@@ -41,7 +41,9 @@ def page_of_failure(
     place = f" See line {line} of your file." if line else ""
     failure = {"failed": True, "mistake": f"The mistake: {observation}.{place}"}
     data = with_lab_sentences(run_data(history, verdicts)) | {"picture": picture | failure}
-    return render_report(data, history, rule, [FAIL], verdicts, remarks, {})
+    return render_report(
+        data=data, history=history, question=rule, summary=[FAIL], verdicts=verdicts, remarks=remarks, commands={}
+    )
 
 
 def page_of_pass(trace: Trace, now: Micros, remarks: Sequence[str], picture: Json) -> Page:
@@ -49,4 +51,12 @@ def page_of_pass(trace: Trace, now: Micros, remarks: Sequence[str], picture: Jso
     trace.record(RunEnded("no rule was broken"), now, 0)
     history = History(trace)
     data = with_lab_sentences(run_data(history, [])) | {"picture": picture}
-    return render_report(data, history, "This run broke no rule", [PASS], [], remarks, {})
+    return render_report(
+        data=data,
+        history=history,
+        question="This run broke no rule",
+        summary=[PASS],
+        verdicts=[],
+        remarks=remarks,
+        commands={},
+    )

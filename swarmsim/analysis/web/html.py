@@ -97,7 +97,15 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
         commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"
     question = capitalize_first(scenario.question) or scenario.name
     summary = [result.state, *describe_harm(result.history), *facts(result), f"digest {result.digest[:12]}"]
-    return render_report(data, result.history, question, summary, result.verdicts, remarks(result), commands)
+    return render_report(
+        data=data,
+        history=result.history,
+        question=question,
+        summary=summary,
+        verdicts=result.verdicts,
+        remarks=remarks(result),
+        commands=commands,
+    )
 
 
 def _picture_settings(
@@ -147,7 +155,16 @@ def page_of_trace(trace: Trace, name: str) -> Page:
     question = capitalize_first(saved.question) or name
     commands = {"Again": saved.again} if saved.again else {}
     data = run_data(history, saved.verdicts) | {"picture": _picture_settings(history, saved.state, None, None)}
-    return render_report(data, history, question, summary, saved.verdicts, saved.remarks, commands, saved.warnings)
+    return render_report(
+        data=data,
+        history=history,
+        question=question,
+        summary=summary,
+        verdicts=saved.verdicts,
+        remarks=saved.remarks,
+        commands=commands,
+        warnings=saved.warnings,
+    )
 
 
 def render_report(

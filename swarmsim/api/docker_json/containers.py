@@ -96,23 +96,23 @@ def container_from_json(data: Json) -> ContainerSpec:
     """Build a spec from `data`, which must already have been normalized with `read(…, CONTAINER)`."""
     health = data.get("Healthcheck")
     return ContainerSpec(
-        data.get("Image", ""),
-        tuple(data.get("Command", ())),
-        tuple(data.get("Args", ())),
-        data.get("Hostname", ""),
-        tuple(data.get("Env", ())),
-        data.get("Dir", ""),
-        data.get("User", ""),
-        data.get("Labels", {}),
-        tuple(map(_mount_from_json, data.get("Mounts", ()))),
-        _references_from_json(data, "Secret"),
-        _references_from_json(data, "Config"),
-        None if health is None else _health_from_json(health),
-        micros(data.get("StopGracePeriod")),
-        data.get("StopSignal", ""),
-        data.get("Init"),
-        "" if data["Isolation"] == "default" else data["Isolation"],
-        _options_from_json(data),
+        image=data.get("Image", ""),
+        command=tuple(data.get("Command", ())),
+        args=tuple(data.get("Args", ())),
+        hostname=data.get("Hostname", ""),
+        env=tuple(data.get("Env", ())),
+        dir=data.get("Dir", ""),
+        user=data.get("User", ""),
+        labels=data.get("Labels", {}),
+        mounts=tuple(map(_mount_from_json, data.get("Mounts", ()))),
+        secrets=_references_from_json(data, "Secret"),
+        configs=_references_from_json(data, "Config"),
+        healthcheck=None if health is None else _health_from_json(health),
+        stop_grace_period=micros(data.get("StopGracePeriod")),
+        stop_signal=data.get("StopSignal", ""),
+        init=data.get("Init"),
+        isolation="" if data["Isolation"] == "default" else data["Isolation"],
+        options=_options_from_json(data),
     )
 
 
@@ -183,13 +183,13 @@ def _mount_from_json(data: Json) -> Mount:
         subpath=volume.get("Subpath"),
     )
     return Mount(
-        data["Type"].lower(),
-        data.get("Target", ""),
-        data.get("Source", ""),
-        data.get("ReadOnly", False),
-        data.get("Consistency", ""),
-        driver.get("Name", ""),
-        options,
+        type=data["Type"].lower(),
+        target=data.get("Target", ""),
+        source=data.get("Source", ""),
+        read_only=data.get("ReadOnly", False),
+        consistency=data.get("Consistency", ""),
+        volume_driver=driver.get("Name", ""),
+        options=options,
     )
 
 

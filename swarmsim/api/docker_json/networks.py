@@ -48,16 +48,16 @@ def network_spec_from_json(data: Any) -> NetworkSpec:
     for pool in pools:
         _check_subnet(pool.subnet)
     spec = NetworkSpec(
-        data["Name"],
-        data["Labels"],
-        data["Driver"],
-        data["Options"],
-        data["Internal"],
-        data["Attachable"],
-        data["Ingress"],
-        tuple(pools),
-        data["EnableIPv6"],
-        "" if ipam["Driver"] == "default" else ipam["Driver"],
+        name=data["Name"],
+        labels=data["Labels"],
+        driver=data["Driver"],
+        driver_opts=data["Options"],
+        internal=data["Internal"],
+        attachable=data["Attachable"],
+        ingress=data["Ingress"],
+        ipam=tuple(pools),
+        enable_ipv6=data["EnableIPv6"],
+        ipam_driver="" if ipam["Driver"] == "default" else ipam["Driver"],
     )
     return replace(spec, unsimulated=make_patch(network_spec_to_json(spec), data))
 

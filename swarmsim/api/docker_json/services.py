@@ -89,13 +89,13 @@ def service_spec_from_json(
     task = template_from_json(template)
     endpoint = data.get("EndpointSpec")
     spec = ServiceSpec(
-        data.get("Name", ""),
-        _keep_unchanged(task, current.task) if current else task,
-        _mode_from_json(data["Mode"]),
-        data["Labels"],
-        _update_from_json(data.get("UpdateConfig")),
-        _update_from_json(data.get("RollbackConfig")),
-        None if endpoint is None else _endpoint_from_json(endpoint),
+        name=data.get("Name", ""),
+        task=_keep_unchanged(task, current.task) if current else task,
+        mode=_mode_from_json(data["Mode"]),
+        labels=data["Labels"],
+        update=_update_from_json(data.get("UpdateConfig")),
+        rollback=_update_from_json(data.get("RollbackConfig")),
+        endpoint=None if endpoint is None else _endpoint_from_json(endpoint),
     )
     # Our spec cannot hold fractions of a microsecond in the update settings, or the deprecated `Networks`. To preserve
     # them, store a patch that turns the JSON that we would generate into the JSON that was sent.

@@ -322,13 +322,13 @@ class _ServiceConverter:
         if self.naming.stack:
             labels = dict(sorted({**labels, IMAGE_LABEL: self.keys.get("image") or ""}.items()))
         return ServiceSpec(
-            self.naming.scope(self.name),
-            self.task(),
-            self.mode(),
-            labels,
-            self.update("update_config"),
-            self.update("rollback_config"),
-            self.endpoint(),
+            name=self.naming.scope(self.name),
+            task=self.task(),
+            mode=self.mode(),
+            labels=labels,
+            update=self.update("update_config"),
+            rollback=self.update("rollback_config"),
+            endpoint=self.endpoint(),
         )
 
     def task(self) -> TaskSpec:
@@ -366,24 +366,24 @@ class _ServiceConverter:
         keys = self.keys
         variables = keys.get("environment") or {}
         return ContainerSpec(
-            self.image(),
-            tuple(keys.get("entrypoint") or ()),
-            tuple(keys.get("command") or ()),
-            keys.get("hostname") or "",
-            tuple(sorted(name if value is None else f"{name}={value}" for name, value in variables.items())),
-            keys.get("working_dir") or "",
-            keys.get("user") or "",
-            self.naming.labels(keys.get("labels")),
-            self.mounts(),
-            self.references("secrets"),
-            self.references("configs"),
-            self.healthcheck(),
-            keys.get("stop_grace_period"),
-            keys.get("stop_signal") or "",
-            keys.get("init"),
-            keys.get("isolation") or "",
-            self.options(),
-            self.behaviour(),
+            image=self.image(),
+            command=tuple(keys.get("entrypoint") or ()),
+            args=tuple(keys.get("command") or ()),
+            hostname=keys.get("hostname") or "",
+            env=tuple(sorted(name if value is None else f"{name}={value}" for name, value in variables.items())),
+            dir=keys.get("working_dir") or "",
+            user=keys.get("user") or "",
+            labels=self.naming.labels(keys.get("labels")),
+            mounts=self.mounts(),
+            secrets=self.references("secrets"),
+            configs=self.references("configs"),
+            healthcheck=self.healthcheck(),
+            stop_grace_period=keys.get("stop_grace_period"),
+            stop_signal=keys.get("stop_signal") or "",
+            init=keys.get("init"),
+            isolation=keys.get("isolation") or "",
+            options=self.options(),
+            behaviour=self.behaviour(),
         )
 
     def image(self) -> str:
@@ -481,7 +481,15 @@ class _ServiceConverter:
 
     def plain_mount(self, kind: str, source: str, keys: Body, options: Mapping[str, Any], driver: str = "") -> Mount:
         target = keys.get("target") or ""
-        return Mount(kind, target, source, bool(keys.get("read_only")), keys.get("consistency") or "", driver, options)
+        return Mount(
+            type=kind,
+            target=target,
+            source=source,
+            read_only=bool(keys.get("read_only")),
+            consistency=keys.get("consistency") or "",
+            volume_driver=driver,
+            options=options,
+        )
 
     def named_volume(self, kind: str, source: str, keys: Body) -> Mount:
         """Convert the mount of a declared volume. The client only describes the volume; the agent creates it."""

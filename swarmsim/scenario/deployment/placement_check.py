@@ -79,7 +79,14 @@ def _properties_of(host: HostConfig) -> NodeProperties:
     role = NodeRole.MANAGER if host.role == "manager" else NodeRole.WORKER
     platform = host.platform
     return NodeProperties(
-        host.name, host.name, "", role, platform.os, platform.architecture, host.labels, host.engine_labels
+        id=host.name,
+        hostname=host.name,
+        addr="",
+        role=role,
+        os=platform.os,
+        arch=platform.architecture,
+        labels=host.labels,
+        engine_labels=host.engine_labels,
     )
 
 

@@ -367,15 +367,15 @@ class HostConfig:
     def merged_with(self, config: NodeConfig) -> HostConfig:
         """Return a copy with the properties that `config` sets. Labels are merged, and other values replaced."""
         return HostConfig(
-            self.name,
-            self.role,
-            self.cpus if config.cpus is None else config.cpus,
-            self.memory if config.memory is None else config.memory,
-            {**self.labels, **(config.labels or {})},
-            config.availability or self.availability,
-            config.platform or self.platform,
-            self.generic_resources if config.generic_resources is None else config.generic_resources,
-            {**self.engine_labels, **(config.engine_labels or {})},
-            self.plugins if config.plugins is None else config.plugins,
-            self.images if config.images is None else config.images,
+            name=self.name,
+            role=self.role,
+            cpus=self.cpus if config.cpus is None else config.cpus,
+            memory=self.memory if config.memory is None else config.memory,
+            labels={**self.labels, **(config.labels or {})},
+            availability=config.availability or self.availability,
+            platform=config.platform or self.platform,
+            generic_resources=self.generic_resources if config.generic_resources is None else config.generic_resources,
+            engine_labels={**self.engine_labels, **(config.engine_labels or {})},
+            plugins=self.plugins if config.plugins is None else config.plugins,
+            images=self.images if config.images is None else config.images,
         )

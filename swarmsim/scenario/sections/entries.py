@@ -102,7 +102,19 @@ def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft 
     if len(problems.collected) > problems_before or action is None or at is None:
         return None
     # The caller sets the ordinal and the label, which depend on the other entries.
-    return EntryDraft(index, verb, 0, "", name, at, action, data.get("when"), wait, repeat, has_own_at="at" in data)
+    return EntryDraft(
+        index=index,
+        verb=verb,
+        ordinal=0,
+        label="",
+        name=name,
+        at=at,
+        action=action,
+        when=data.get("when"),
+        wait=wait,
+        repeat=repeat,
+        has_own_at="at" in data,
+    )
 
 
 def _parse_start(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> Any:
@@ -212,18 +224,18 @@ def resolve_entries(
             if draft.when is not None:
                 when = parse_condition(draft.when, known, (*path, "when"), problems)
         entry = TimelineEntry(
-            draft.index,
-            problems.line(path),
-            draft.verb,
-            draft.ordinal,
-            draft.label,
-            draft.name,
-            draft.at,
-            draft.action,
-            targets,
-            via,
-            when,
-            draft.wait,
+            index=draft.index,
+            line=problems.line(path),
+            verb=draft.verb,
+            ordinal=draft.ordinal,
+            label=draft.label,
+            name=draft.name,
+            at=draft.at,
+            action=draft.action,
+            targets=targets,
+            via=via,
+            when=when,
+            wait=draft.wait,
             repeats=draft.repeats,
             has_own_at=draft.has_own_at,
         )

@@ -142,19 +142,19 @@ class Request(Step):
         sender, receiver = self.routed_specs(context, source, service)
         how = forwarding(sender, receiver) if sender else Forwarding()
         started = ClientStarted(
-            context.entry,
-            service,
-            source,
-            nodes,
-            port.published_port if port else 0,
-            port is not None and port.publish_mode is PublishMode.HOST,
-            self.rate.count,
-            self.rate.per,
-            self.takes,
-            None if self.for_ is None else now + self.for_,
-            is_encrypted,
-            self.reuse,
-            how.is_assumed,
+            entry=context.entry,
+            service=service,
+            source=source,
+            nodes=nodes,
+            port=port.published_port if port else 0,
+            host_mode=port is not None and port.publish_mode is PublishMode.HOST,
+            count=self.rate.count,
+            per=self.rate.per,
+            takes=self.takes,
+            until=None if self.for_ is None else now + self.for_,
+            encrypted=is_encrypted,
+            reuses_connections=self.reuse,
+            is_route_assumed=how.is_assumed,
         )
         seq = cluster.trace.record(started, now, context.cause)
         if route := self._special_route(started, how, sender, receiver):

@@ -102,14 +102,14 @@ class Agent(Machine):
         self.service_binding = binding = ServiceBinding(host, self.overlays)
         self.volumes = NodeVolumes(lambda: self.secrets, self._on_volume_unpublished)
         callbacks = NodeCallbacks(
-            self._has_attachments,
-            binding.activate,
-            binding.disable,
-            binding.remove,
-            self.volumes.ready_for,
-            self.overlays,
-            self._leave_networks,
-            WriteQueue().next_lag,
+            has_attachments=self._has_attachments,
+            activate=binding.activate,
+            disable=binding.disable,
+            remove=binding.remove,
+            has_volumes=self.volumes.ready_for,
+            overlays=self.overlays,
+            leave_networks=self._leave_networks,
+            next_lag=WriteQueue().next_lag,
         )
         self.worker = TaskWorker(callbacks, self._queue_report)
         self._assignments_version = ""  # the `results_in` of the last assignments message

@@ -77,15 +77,15 @@ def fetch_secret_value(secret: Secret, task: Task, drivers: SecretDrivers) -> Se
 def _request(secret: Secret, task: Task) -> SecretRequest:
     container = task.spec.container
     return SecretRequest(
-        secret.name,
-        secret.spec.labels,
-        task.service_id,
-        task.service_name,
-        task.service_labels,
-        container.hostname,
-        task.endpoint.spec if task.endpoint is not None else None,
-        task.id,
-        task.name,
-        container.image,
-        task.node_id,
+        secret_name=secret.name,
+        secret_labels=secret.spec.labels,
+        service_id=task.service_id,
+        service_name=task.service_name,
+        service_labels=task.service_labels,
+        service_hostname=container.hostname,
+        service_endpoint=task.endpoint.spec if task.endpoint is not None else None,
+        task_id=task.id,
+        task_name=task.name,
+        task_image=container.image,
+        node_id=task.node_id,
     )

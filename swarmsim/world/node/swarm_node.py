@@ -352,14 +352,14 @@ class SwarmNode:
         if formed := self.manager.preformed:
             session = PreformedSession(*formed.sessions[self.host.name], formed.node, formed.on_ingress, formed.keys)
         agent = Agent(
-            identity.node_id,
-            self.host.name,
-            self.description.evolve(tls_issuer=identity.issuer),
-            identity.managers,
-            self.manager.has_socket,
-            session,
-            self.addr,
-            self.spec.heartbeat_period,
+            node_id=identity.node_id,
+            host=self.host.name,
+            description=self.description.evolve(tls_issuer=identity.issuer),
+            managers=identity.managers,
+            local_manager=self.manager.has_socket,
+            formed=session,
+            addr=self.addr,
+            heartbeat_period=self.spec.heartbeat_period,
             tracker=FirstSessionTracker(had_session=self._join is None),
             remotes=self.remotes,
             set_keys=self.set_gossip_keys,

@@ -242,7 +242,15 @@ class Engine:
         elsewhere = self.can_start_anywhere(task)
         if (is_broken or elsewhere) and task.id not in self._failed:
             self._failed.add(task.id)
-            event = NodeFailedTask(self.host.name, task.id, task.name, task.service_name, error, is_broken, elsewhere)
+            event = NodeFailedTask(
+                node=self.host.name,
+                task=task.id,
+                name=task.name,
+                service=task.service_name,
+                error=error,
+                is_broken=is_broken,
+                can_start_elsewhere=elsewhere,
+            )
             self.record(event, cause)
         return EffectFailure(ContainerError(error))
 

@@ -75,7 +75,13 @@ class Program:
     def _add_problem(self, key: str, needs: str, reaction: str, within: Micros, code: int, cause: int) -> None:
         container = self.container
         event = ContainerFailing(
-            container.node, container.task, container.name, container.service, needs, reaction, within
+            node=container.node,
+            task=container.task,
+            name=container.name,
+            service=container.service,
+            needs=needs,
+            reaction=reaction,
+            within=within,
         )
         seq = self.engine.record(event, cause)
         self._problems[key] = (reaction, seq)
