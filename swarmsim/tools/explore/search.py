@@ -26,7 +26,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
@@ -72,19 +72,54 @@ from .generators.takeovers import TakeoverGenerator
 
 YamlDict = dict[str, Any]
 
-#: The generator for each seed, in rotation. `RAFT_ONLY` stands for a Raft-only cluster.
+#: Stands for a Raft-only cluster, which has no generator for a swarm.
 RAFT_ONLY = None
-GENERATORS = (
-    RAFT_ONLY, ExerciseGenerator, RAFT_ONLY, OutageGenerator, ReturningNodeGenerator, RushGenerator, RAFT_ONLY,
-    OutageGenerator, ExerciseGenerator, ObjectGenerator, RAFT_ONLY, AfterElectionGenerator, RAFT_ONLY,
-    ExerciseGenerator, RAFT_ONLY, OutageGenerator, RolloutGenerator, ExerciseGenerator, RAFT_ONLY, LifecycleGenerator,
-    ExerciseGenerator, RushGenerator, RAFT_ONLY, OutageGenerator, ToleranceGenerator, LifecycleGenerator, RAFT_ONLY,
-    AfterElectionGenerator, RAFT_ONLY, SequenceGenerator, RAFT_ONLY, LifecycleGenerator,
-)  # fmt: skip
-#: The positions in every two rotations at which `FeatureGenerator` takes the place of the one in `GENERATORS`.
-FEATURE_POSITIONS = (20, 21, 27, 40, 43, 47, 55, 56)
-#: The positions in `GENERATORS` at which a Raft-only cluster uses `TakeoverGenerator` instead of `PhaseGenerator`.
-TAKEOVER_POSITIONS = (0, 6, 10, 18, 22, 28, 30)
+EVEN, ODD = 0, 1
+
+
+class Turn(NamedTuple):
+    """The generators for one seed of a rotation."""
+
+    swarm: type[SequenceGenerator] | None
+    raft: type[PhaseGenerator] = PhaseGenerator
+    features_in: int | None = None  # in the `EVEN` or the `ODD` rotations, `FeatureGenerator` replaces `swarm`
+
+
+#: The seeds take these turns in order, starting with seed 0.
+ROTATION = (
+    Turn(RAFT_ONLY, TakeoverGenerator),
+    Turn(ExerciseGenerator),
+    Turn(RAFT_ONLY),
+    Turn(OutageGenerator),
+    Turn(ReturningNodeGenerator),
+    Turn(RushGenerator),
+    Turn(RAFT_ONLY, TakeoverGenerator),
+    Turn(OutageGenerator),
+    Turn(ExerciseGenerator, features_in=ODD),
+    Turn(ObjectGenerator),
+    Turn(RAFT_ONLY, TakeoverGenerator),
+    Turn(AfterElectionGenerator, features_in=ODD),
+    Turn(RAFT_ONLY),
+    Turn(ExerciseGenerator),
+    Turn(RAFT_ONLY),
+    Turn(OutageGenerator, features_in=ODD),
+    Turn(RolloutGenerator),
+    Turn(ExerciseGenerator),
+    Turn(RAFT_ONLY, TakeoverGenerator),
+    Turn(LifecycleGenerator),
+    Turn(ExerciseGenerator, features_in=EVEN),
+    Turn(RushGenerator, features_in=EVEN),
+    Turn(RAFT_ONLY, TakeoverGenerator),
+    Turn(OutageGenerator, features_in=ODD),
+    Turn(ToleranceGenerator, features_in=ODD),
+    Turn(LifecycleGenerator),
+    Turn(RAFT_ONLY),
+    Turn(AfterElectionGenerator, features_in=EVEN),
+    Turn(RAFT_ONLY, TakeoverGenerator),
+    Turn(SequenceGenerator),
+    Turn(RAFT_ONLY, TakeoverGenerator),
+    Turn(LifecycleGenerator),
+)
 #: Extra milliseconds without any disturbance, added to a third of the scenarios if a user's orchestrator is loaded.
 LONG_IDLE_TIME = 1_200_000
 #: The text report is also built for every fifth run, to find unusual runs that crash it.
@@ -280,8 +315,9 @@ def scenario_for_seed(seed: int, base: Scenario | None, has_load: bool = False) 
 
 def _generators_for(seed: int, base: Scenario | None) -> tuple[type[SequenceGenerator] | None, type[PhaseGenerator]]:
     """Pick the swarm and Raft generators for a seed. Replace those that would not exercise the user's components."""
-    position = seed % len(GENERATORS)
-    generator = GENERATORS[position]
+    rotation, position = divmod(seed, len(ROTATION))
+    turn = ROTATION[position]
+    generator = turn.swarm
     components = [] if base is None else swarm_components(base)
     raft_components = [kind for kind in components if issubclass(kind, RawNode)]
     if components and not raft_components and generator is RAFT_ONLY:
@@ -291,9 +327,9 @@ def _generators_for(seed: int, base: Scenario | None) -> tuple[type[SequenceGene
     if only_raft_differs and generator in about_services:
         return RAFT_ONLY, StaleLeaderGenerator
     is_generated = base is None or not base.cluster.only  # `TakeoverGenerator` cannot use the base's own cluster
-    if seed % (2 * len(GENERATORS)) in FEATURE_POSITIONS and not (only_raft_differs or (base and "stack" in base.data)):
+    if turn.features_in == rotation % 2 and not (only_raft_differs or (base and "stack" in base.data)):
         generator = FeatureGenerator  # it defines services, which a stack does not get
-    return generator, TakeoverGenerator if is_generated and position in TAKEOVER_POSITIONS else PhaseGenerator
+    return generator, turn.raft if is_generated else PhaseGenerator
 
 
 def _idle_time(seed: int, base: Scenario | None) -> int:

@@ -16,7 +16,7 @@ from swarmsim.cli.app import main
 from swarmsim.cli.commands.explore import _default_scenario
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.tools.explore.component_counts import ComponentCounts, ComponentUse
-from swarmsim.tools.explore.search import GENERATORS, search
+from swarmsim.tools.explore.search import ROTATION, search
 from tests.components import idle
 
 Explore = Callable[..., tuple[int, str]]
@@ -125,7 +125,7 @@ def test_the_manual_lists_the_generated_names() -> None:
     )
     assert sentence is not None
 
-    uses = [record.components for record in search(base, range(1, 2 * len(GENERATORS) + 1), 1)]
+    uses = [record.components for record in search(base, range(1, 2 * len(ROTATION) + 1), 1)]
 
     for kind, text in zip(("services", "nodes", "node labels"), sentence.groups(), strict=True):
         names = {name.partition("=")[0] for use in uses if use for name in use.names[kind]}

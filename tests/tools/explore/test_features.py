@@ -6,14 +6,14 @@ from typing import Any
 
 import swarmsim
 from swarmsim.tools.explore.budget import duration_ms
-from swarmsim.tools.explore.search import FEATURE_POSITIONS, scenario_for_seed
+from swarmsim.tools.explore.search import ROTATION, scenario_for_seed
 from .mutants import NEUTRAL
 
 SEEDS = (20, 21, 40)  # one for each third of the exercises
 
 
 def generated(**changes: Any) -> list[dict[str, Any]]:
-    assert {*SEEDS} <= {*FEATURE_POSITIONS}
+    assert all(ROTATION[seed % len(ROTATION)].features_in == seed // len(ROTATION) for seed in SEEDS)
     return [scenario_for_seed(seed, NEUTRAL.but(**changes)) for seed in SEEDS]
 
 

@@ -14,7 +14,7 @@ from swarmsim.cli import app
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.explore.generators.objects import ObjectGenerator
-from swarmsim.tools.explore.search import GENERATORS, GeneratedRun, scenario_for_seed, search
+from swarmsim.tools.explore.search import ROTATION, GeneratedRun, Turn, scenario_for_seed, search
 from swarmsim.trace.events import ContainerStarted
 
 #: A server forgets what it acknowledged, so any restart of a manager causes a violation.
@@ -170,7 +170,7 @@ def test_budget_can_allow_only_network_steps() -> None:
 
 
 ON_A_VOLUME = Path(__file__).parents[3] / "scenarios" / "situations" / "cluster-volume.yaml"
-OBJECT_SEEDS = range(GENERATORS.index(ObjectGenerator), 200, len(GENERATORS))
+OBJECT_SEEDS = range(ROTATION.index(Turn(ObjectGenerator)), 200, len(ROTATION))
 
 
 @pytest.mark.parametrize("seed", [1, 3, 8, 9])
