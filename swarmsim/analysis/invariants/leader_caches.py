@@ -81,14 +81,14 @@ def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[
         yield violation("address-leaked", template, network=_name(id, store), owner=kind, variant=kind)
     restored = store.networks.keys() - {network.id for network in displaced(store.networks.values())}
     for id, kind, _ in sorted(key for key in stored - recorded if key[0] in restored)[:1]:
-        template = "the allocator takes an address on {network} for free, though a {owner} has it"
+        template = "the allocator considers an address on {network} unused, though a {owner} has it"
         yield violation("address-not-recorded", template, network=_name(id, store), owner=kind, variant=kind)
     recorded_ports = allocator.networks.ports.owners().keys()
     for protocol, port in sorted(recorded_ports - ports)[:1]:
         template = "port {port}/{protocol} is still allocated, though no service publishes it"
         yield violation("port-leaked", template, port=port, protocol=protocol)
     for protocol, port in sorted(ports - recorded_ports)[:1]:
-        template = "the allocator takes port {port}/{protocol} for free, though a service publishes it"
+        template = "the allocator considers port {port}/{protocol} unused, though a service publishes it"
         yield violation("port-not-recorded", template, port=port, protocol=protocol)
 
 

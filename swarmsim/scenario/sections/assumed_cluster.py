@@ -70,6 +70,15 @@ class AssumedCluster:
     options: list[str] = field(default_factory=list)
 
 
+@dataclass(frozen=True)
+class UserKeys:
+    """The keys that the user has set on any node. Nothing is assumed about them."""
+
+    properties: set[str]  # such as `cpus` or `platform`
+    labels: set[str]
+    engine_labels: set[str]
+
+
 def assume_cluster(
     stacks: Sequence[Any], sizes: ClusterSize, nodes: Mapping[str, Any]
 ) -> tuple[dict[str, Any], tuple[str, ...]]:
@@ -87,14 +96,12 @@ def assume_cluster(
     if problems.collected:
         return data, ()
     _check_label_conflicts(cluster, KnownNames(cluster.managers, cluster.workers))
-    # The properties that the user set on any node: the names of the labels, and True for each other property.
-    user_keys: dict[str, Any] = {"labels": set(), "engine_labels": set()}
-    for config in cluster.nodes.values():
-        for key in config.model_fields_set:
-            if key in ("labels", "engine_labels"):
-                user_keys[key] |= set(getattr(config, key) or ())
-            else:
-                user_keys[key] = True
+    configs = cluster.nodes.values()
+    user_keys = UserKeys(
+        properties={key for config in configs for key in config.model_fields_set},
+        labels={label for config in configs for label in config.labels or ()},
+        engine_labels={label for config in configs for label in config.engine_labels or ()},
+    )
     assumed = fit_cluster(assumed, hosts, user_keys, sizes, services, networks)
     # The user's own node settings come first, and no assumption contradicts them.
     data = {"managers": assumed.managers, "workers": assumed.workers, "nodes": merged(nodes, assumed.nodes)}
@@ -230,7 +237,7 @@ def is_valid_hostname(name: str) -> bool:
 class ClusterFitter:
     """A greedy search that changes hosts until each requirement matches enough of them, or no change helps."""
 
-    def __init__(self, hosts: Sequence[HostConfig], user_keys: Mapping[str, Any], can_add_workers: bool) -> None:
+    def __init__(self, hosts: Sequence[HostConfig], user_keys: UserKeys, can_add_workers: bool) -> None:
         self.pinned: list[Requirement] = []  # services whose labels mark the one node that has their data
         self.hosts = {host.name: host for host in hosts}
         self.original_hosts = dict(self.hosts)
@@ -312,13 +319,13 @@ class ClusterFitter:
         key = c.key.lower()
         if key.startswith(NODE_LABEL_PREFIX):
             label = c.key[len(NODE_LABEL_PREFIX) :]
-            is_unset = label not in host.labels and label not in self.user_keys["labels"]
+            is_unset = label not in host.labels and label not in self.user_keys.labels
             return replace(host, labels={**host.labels, label: c.value}) if is_unset else None
         if key.startswith(ENGINE_LABEL_PREFIX):
             label = c.key[len(ENGINE_LABEL_PREFIX) :]
-            is_unset = label not in host.engine_labels and label not in self.user_keys["engine_labels"]
+            is_unset = label not in host.engine_labels and label not in self.user_keys.engine_labels
             return replace(host, engine_labels={**host.engine_labels, label: c.value}) if is_unset else None
-        if key in (_OS, _ARCH) and "platform" not in self.user_keys and before.platform == LINUX:
+        if key in (_OS, _ARCH) and "platform" not in self.user_keys.properties and before.platform == LINUX:
             platform = host.platform
             if key == _OS and c.value.lower() in SYSTEMS:
                 return replace(host, platform=Platform(c.value.lower(), platform.architecture))
@@ -340,7 +347,7 @@ class ClusterFitter:
     def _add_generic_resources(self, requirement: Requirement, fitting: Sequence[str]) -> None:
         resources = requirement.spec.task.resources
         reserved = resources.reservations.generic if resources else ()
-        if not reserved or "generic_resources" in self.user_keys:
+        if not reserved or "generic_resources" in self.user_keys.properties:
             return
         spares = 1 if requirement.is_movable else 0
         node_count = max(requirement.desired_nodes, requirement.min_nodes + spares)
@@ -359,7 +366,7 @@ class ClusterFitter:
         placements = [spec.task.placement for spec in services if spec.task.placement]
         for text in dict.fromkeys(text for placement in placements for text in placement.preferences):
             label = text[len(NODE_LABEL_PREFIX) :] if text.lower().startswith(NODE_LABEL_PREFIX) else ""
-            if not label or label in self.user_keys["labels"] or any(label in h.labels for h in self.hosts.values()):
+            if not label or label in self.user_keys.labels or any(label in h.labels for h in self.hosts.values()):
                 continue
             seen = {"manager": 0, "worker": 0}
             for name, host in self.hosts.items():
@@ -368,7 +375,7 @@ class ClusterFitter:
                 self.hosts[name] = replace(host, labels={**host.labels, label: value})
 
     def add_plugins(self, services: Sequence[ServiceSpec], networks: Sequence[NetworkSpec]) -> None:
-        if "plugins" in self.user_keys:
+        if "plugins" in self.user_keys.properties:
             return
         required = [("Network", network.driver) for network in networks]
         for spec in services:
@@ -398,9 +405,9 @@ class ClusterFitter:
                 cpus[name] += per_node * resources.reservations.nano_cpus / 1e9
                 memory[name] += per_node * resources.reservations.memory_bytes
         for name, host in self.hosts.items():
-            if "cpus" not in self.user_keys:
+            if "cpus" not in self.user_keys.properties:
                 host = replace(host, cpus=_double_until(host.cpus, max(cpu_limit, *cpus.values())))
-            if "memory" not in self.user_keys:
+            if "memory" not in self.user_keys.properties:
                 host = replace(host, memory=int(_double_until(host.memory, max(memory.values()))))
             self.hosts[name] = host
 
@@ -414,7 +421,7 @@ def _double_until(value: float, until: float) -> float:
 def fit_cluster(
     assumed: AssumedCluster,
     hosts: Sequence[HostConfig],
-    user_keys: Mapping[str, Any],
+    user_keys: UserKeys,
     sizes: ClusterSize,
     services: Sequence[ServiceSpec],
     networks: Sequence[NetworkSpec],
