@@ -70,10 +70,10 @@ def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnaps
         if problem.service not in rolling and not is_job_in_progress and not _awaits_delay(problem, paused):
             yield problem, paused
     final_nodes = result.cluster.store().nodes
-    locked = _unlocked_later(paused)
+    excused = _off_or_locked(paused)
     for node in paused.watch.nodes.values():
         ends_ready = node.id in final_nodes and final_nodes[node.id].status.state is NodeState.READY
-        if node.state is not NodeState.READY and ends_ready and node.node not in locked:
+        if node.state is not NodeState.READY and ends_ready and node.node not in excused:
             template = "{node} was {state}, and came back only when something else happened"
             yield violation("node-back-late", template, node=node.node, state=node.state.name, at=paused.at), paused
 
@@ -92,6 +92,11 @@ def _awaits_delay(problem: Violation, run: RunSnapshot) -> bool:
     delay = max((config.delay for config in configs if config is not None), default=0)
     slot_count = sum(bool(slot.tasks) for slot in run.watch.services[problem.service].slots.values())
     return run.at - run.slot_changes(problem.service, None)[-1].at < slot_count * delay
+
+
+def _off_or_locked(run: RunSnapshot) -> set[str]:
+    """Return the nodes that could not take part in the swarm at that time."""
+    return {node for fault in run.lasting_faults if fault.off for node in fault.nodes} | _unlocked_later(run)
 
 
 def _unlocked_later(run: RunSnapshot) -> set[str]:
@@ -114,7 +119,7 @@ def lagging_members(run: RunSnapshot) -> Iterator[Violation]:
         if recorded.at < run.at - MAX_APPLY_LAG:
             required = max(required, applied[e.node])
     template = "{node} has applied {index}, and {committed} was committed long ago"
-    locked = _unlocked_later(run)
+    excused = _off_or_locked(run)
     for name, index in applied.items():
-        if index < required and name not in locked:
+        if index < required and name not in excused:
             yield violation(MEMBER_BEHIND, template, node=name, index=index, committed=required, at=run.at)
