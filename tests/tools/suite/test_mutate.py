@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import shlex
-import tomllib
 from pathlib import Path
 from typing import Any
 
@@ -14,10 +13,7 @@ import swarmsim
 from swarmsim.cli.app import main
 from swarmsim.scenario.files.writer import as_file
 from swarmsim.tools.suite.mutants import MUTANTS
-from swarmsim.tools.suite.mutate import mutate
 
-SHIPPED = sorted((Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
-FIRST_MUTANTS = tomllib.loads(Path(__file__).with_name("first_mutants.toml").read_text(encoding="utf-8"))
 RESTORED = {"service": "web", "running": 2, "within": "30s", "after": "crash"}
 
 
@@ -89,16 +85,3 @@ def test_a_mutant_does_not_change_the_original_scenario() -> None:
         mutant(scenario)
 
     assert swarmsim.run(scenario).digest == before
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("path", SHIPPED, ids=lambda path: path.stem)
-def test_every_shipped_expectation_can_fail(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    first = {name: MUTANTS[name] for name in FIRST_MUTANTS.get(path.stem, ())}
-    monkeypatch.setattr("swarmsim.tools.suite.mutate.MUTANTS", first | MUTANTS)
-    result = swarmsim.run(path, gossip=False)
-
-    _, untested = mutate(result)
-
-    assert [expectation.text for expectation in untested] == []
-    assert [verdict.name for verdict in result.verdicts if verdict.undisturbed] == []

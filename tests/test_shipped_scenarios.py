@@ -1,12 +1,13 @@
-"""The printed report, the figure and the checks agree on every shipped scenario.
+"""Every shipped scenario has expectations that can fail, and its report, figure and checks agree.
 
-The tests parse the printed text and inspect the drawn shapes. They compare both with the checks' own leader tracker,
-and with an independent count of containers.
+The tests of one scenario share its run. They parse the printed text and inspect the drawn shapes, and compare both with
+the checks' own leader tracker, and with an independent count of containers.
 """
 
 from __future__ import annotations
 
 import re
+import tomllib
 from collections.abc import Iterator
 from functools import lru_cache
 from pathlib import Path
@@ -34,10 +35,13 @@ from swarmsim.analysis.web.updates import LiveUpdates
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.terminal import Line
+from swarmsim.tools.suite.mutants import MUTANTS
+from swarmsim.tools.suite.mutate import mutate
 from swarmsim.tools.sweep.grid import run_grid
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 
-FILES = sorted((Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
+FILES = sorted((Path(__file__).parents[1] / "scenarios").rglob("*.yaml"))
+FIRST_MUTANTS = tomllib.loads(Path(__file__).with_name("first_mutants.toml").read_text(encoding="utf-8"))
 LETTERS = {BLUE.lower(): "L", ORANGE.lower(): "C", SKY.lower(): "F"}
 CELL = re.compile(r"[×D?]*([LFC]?)(\d*)")
 
@@ -210,6 +214,18 @@ def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path) -> N
             "recovery": "longest_recovery",
         }.items():
             assert swept[measure] == max((service[key] for service in recorded.values()), default=0), measure
+
+
+@pytest.mark.slow
+def test_every_shipped_expectation_can_fail(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    first = {name: MUTANTS[name] for name in FIRST_MUTANTS.get(path.stem, ())}
+    monkeypatch.setattr("swarmsim.tools.suite.mutate.MUTANTS", first | MUTANTS)
+    result, _ = reported(path, 1)
+
+    _, untested = mutate(result)
+
+    assert [expectation.text for expectation in untested] == []
+    assert [verdict.name for verdict in result.verdicts if verdict.undisturbed] == []
 
 
 def test_a_partitioned_task_is_shown_as_unreachable() -> None:
