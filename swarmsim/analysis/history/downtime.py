@@ -34,7 +34,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from itertools import groupby
+from itertools import groupby, pairwise
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
@@ -249,6 +249,8 @@ def merge_close_outages(outages: Sequence[ServiceOutage], end: Micros) -> list[S
         merged.append(outage)
     if merged and merged[-1].is_over and end - merged[-1].until < MIN_UPTIME:
         merged[-1] = merged[-1]._replace(until=end, is_over=False)
+    for earlier, later in pairwise(merged):  # reports add them up
+        assert earlier.until <= later.since, f"the outage {later} begins before {earlier} has ended"
     return merged
 
 

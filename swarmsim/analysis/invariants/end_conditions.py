@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import replace
-from itertools import pairwise
 
 from swarmsim.api.objects import Secret
 from swarmsim.api.states import NodeState, TaskState
@@ -92,7 +91,6 @@ def end_problems(final: RunSnapshot) -> list[Violation]:
         *_check_members_caught_up(final),
         *_check_stores_equal(result.cluster),
         *(endpoints.check_endpoints(result) if result.scenario.checks_endpoints else ()),
-        *_check_outages_disjoint(result),
     ]
     return [problem if problem.at else replace(problem, at=final.at) for problem in problems]
 
@@ -202,11 +200,3 @@ def _check_stores_equal(cluster: Cluster) -> Iterator[Violation]:
         if copy.index == store.index and copy.tables != store.tables:
             template = "{node} and {leader} have applied the same entries, but their stores differ"
             yield violation("stores-differ", template, node=name, leader=leader)
-
-
-def _check_outages_disjoint(result: FinishedRun) -> Iterator[Violation]:
-    """Check that a service's outages do not overlap, because reports add them up."""
-    for name, downtime in result.history.downtime.items():
-        if any(earlier.until > later.since for earlier, later in pairwise(downtime.outages)):
-            template = "a period in which {service} was under-replicated is counted twice"
-            yield violation("outage-counted-twice", template, service=name)

@@ -122,8 +122,8 @@ ROTATION = (
 )
 #: Extra milliseconds without any disturbance, added to a third of the scenarios if a user's orchestrator is loaded.
 LONG_IDLE_TIME = 1_200_000
-#: The text report is also built for every fifth run, to find unusual runs that crash it.
-REPORT_EVERY = 5
+#: Nobody reads the report of a generated run. It is built for one seed in this many, to find runs that crash it.
+REPORT_EVERY = 25
 # Kinds of violation for a run that could not be finished.
 REFUSED, CRASH, COMPONENT_ERROR = "scenario-refused", "crash", "component-error"
 #: Timeouts are not minimized, because each repetition would take a minute.
