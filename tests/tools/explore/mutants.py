@@ -2,7 +2,8 @@
 
     python -m tests.tools.explore.mutants [NAME …]
 
-prints a table row for each name, or for all. Record the seeds in first_seeds.toml (docs/fuzzing.md#what-explore-finds).
+prints a table row for each name, or for all, and saves the minimized scenario in `found/`. Run it before a release, and
+record the seeds in first_seeds.toml (docs/fuzzing.md#what-explore-finds).
 
 Every search starts from neutral.yaml. The recorded seed is the earliest one known, so the counts are lower bounds for
 these bugs. Seven have no known seed, and have fixed tests instead: six were not found in 500 runs, and the disabled
@@ -30,6 +31,7 @@ from swarmsim.analysis.history.nodes import NodeHistories
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.runner import targets
 from swarmsim.runner.run import infrequent_gc
+from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.sections import entries
 from swarmsim.scenario.steps import base as steps
 from swarmsim.swarm.ablation import RULES
@@ -67,6 +69,7 @@ from tests.slips import Slip
 from .upstream_bugs import RESERVE, UPSTREAM
 
 NEUTRAL = swarmsim.load(Path(__file__).with_name("neutral.yaml"))
+FOUND = Path(__file__).with_name("found")
 RUNS = 2_000
 
 _RESET = "self.host.network.reset_connections(self.host.name, out.cause)"
@@ -216,20 +219,25 @@ def find_failure(name: str, seeds: Iterable[int]) -> ShrunkFailure | None:
         if find is None:
             return None
         _, data = smallest_failure(base, chain([find], (run for run in finds if run.cause == find.cause)))
-        assert _fails(data), f"the file of {find} does not show it"
+        assert fails(data), f"the file of {find} does not show it"
     small = swarmsim.Scenario.from_data(data, base.file)
     assert not explore_seed(NEUTRAL.data, NEUTRAL.file, find.seed).reasons, f"{find} is found without {name}, too"
     return ShrunkFailure(find, small)
 
 
-def _fails(data: dict[str, Any]) -> bool:
+def fails(data: dict[str, Any]) -> bool:
     """Return whether `swarmsim run` would fail, through a verdict, a refusal or a crash."""
     try:
         result = swarmsim.run(swarmsim.Scenario.from_data(data, NEUTRAL.file))
         full_lines(result)
     except Exception:
         return True
-    return not result.passed
+    return result.state == "FAIL"
+
+
+def save(name: str, failure: ShrunkFailure) -> None:
+    text = as_file(failure.small.data, [f"`explore` found `{name}` with this scenario."])
+    (FOUND / f"{name}.yaml").write_text(text, encoding="utf-8")
 
 
 def row(name: str) -> str:
@@ -237,6 +245,7 @@ def row(name: str) -> str:
     failure = find_failure(name, range(1, RUNS + 1))
     if failure is None:
         return f"| `{name}` | not in {RUNS:,} | | | |"
+    save(name, failure)
     run, small = failure
     return f"| `{name}` | {run.seed:,} | {len(small.timeline)} | {len(small.hosts)} | {run.reasons[0]} |"
 

@@ -1,6 +1,7 @@
 """`explore` finds injected bugs from one scenario that targets none of them, and shrinks the failures.
 
-To save time, each search starts at its known seed. `python -m tests.tools.explore.mutants` searches from seed 1.
+The minimized scenarios are stored in `found/`, so that a change of the generators does not disturb these tests.
+`python -m tests.tools.explore.mutants` searches for them again, from seed 1.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ import swarmsim
 from swarmsim.swarm.ablation import RULES
 from swarmsim.tools.explore.search import explore_seed, judge_scenario, scenario_for_seed
 from swarmsim.trace.events import ManagerStopped
-from .mutants import INVENTED, MUTANTS, NEUTRAL, REINTRODUCED, find_failure, planted
+from .mutants import FOUND, INVENTED, MUTANTS, NEUTRAL, REINTRODUCED, fails, find_failure, planted
 from .upstream_bugs import RESERVE, UPSTREAM
 
 FIRST_SEEDS = tomllib.loads(Path(__file__).with_name("first_seeds.toml").read_text(encoding="utf-8"))
@@ -41,15 +42,14 @@ def test_counts_in_the_manual_match_the_seed_table() -> None:
         assert f"| {' | '.join(map(str, counts))} |" in page
 
 
-@pytest.mark.parametrize("name", [name for name in NAMES if name in FIRST_SEEDS])
-def test_injected_bug_is_found_at_its_recorded_seed(name: str) -> None:
-    with planted(name) as base:
-        assert explore_seed(base.data, base.file, FIRST_SEEDS[name]).reasons
+@pytest.mark.parametrize("name", FIRST_SEEDS)
+def test_a_stored_scenario_fails_with_its_bug_and_not_without(name: str) -> None:
+    data = swarmsim.load(FOUND / f"{name}.yaml").data
+    correct = {key: value for key, value in data.items() if key != "without"} | {"checks": "invariants"}
 
-
-@pytest.mark.parametrize("seed", sorted(set(FIRST_SEEDS.values())))
-def test_recorded_seed_passes_without_the_bug(seed: int) -> None:
-    assert not explore_seed(NEUTRAL.data, NEUTRAL.file, seed).reasons
+    with planted(name):
+        assert fails(data)
+    assert not fails(correct)
 
 
 @pytest.mark.parametrize("name", FIXED)
@@ -57,15 +57,15 @@ def test_recorded_seed_passes_without_the_bug(seed: int) -> None:
 def test_a_bug_without_a_known_seed_fails_a_fixed_scenario(name: str) -> None:
     scenario_seed, seed, cluster = FIXED[name]
 
-    def fails(base: swarmsim.Scenario) -> bool:
+    def is_found(base: swarmsim.Scenario) -> bool:
         data = scenario_for_seed(scenario_seed, base)
         return bool(
             judge_scenario({**data, "seed": seed, "cluster": {**data["cluster"], **cluster}}, base.file).reasons
         )
 
     with planted(name) as base:
-        assert fails(base)
-    assert not fails(NEUTRAL)
+        assert is_found(base)
+    assert not is_found(NEUTRAL)
 
 
 @pytest.mark.slow

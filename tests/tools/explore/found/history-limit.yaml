@@ -1,0 +1,13 @@
+# `explore` found `history-limit` with this scenario.
+# Saved by swarmsim 0.4.0: scenario.
+cluster: {managers: 1, workers: 0}
+services:
+  extra1: {image: "extra1:1"}
+without: [history-limit]
+timeline:
+  - {at: 100s, update: extra1, image: "extra:7", x-sim: {fail: pull}}
+seed: 11
+networks:
+  extra-net: {}
+duration: 460s
+checks: invariants

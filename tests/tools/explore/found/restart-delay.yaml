@@ -1,0 +1,10 @@
+# `explore` found `restart-delay` with this scenario.
+# Saved by swarmsim 0.4.0: scenario.
+cluster: {managers: 1, workers: 0, network: {latency: 100ms}}
+services:
+  extra1: {image: "extra1:1"}
+without: [restart-delay]
+timeline:
+  - {at: 10s, update: extra1, x-sim: {fail: start}, deploy: {restart_policy: {max_attempts: 2}}}
+seed: 1
+checks: invariants

@@ -1,0 +1,8 @@
+# `explore` found `silence-goes-unnoticed` with this scenario.
+# Saved by swarmsim 0.4.0: scenario.
+cluster: {managers: 3, workers: 0}
+timeline:
+  - {at: 40s, stop_engine: m1, for: 200s}
+  - {at: 100s, partition: m1, for: 3s}
+seed: 23
+checks: invariants

@@ -1,0 +1,11 @@
+# `explore` found `stop-before-start` with this scenario.
+# Saved by swarmsim 0.4.0: scenario.
+cluster: {managers: 1, workers: 0}
+services:
+  extra1: {image: "extra1:1", deploy: {replicas: 6}}
+without: [stop-before-start]
+timeline:
+  - {at: 800ms, update: extra1, image: "extra:45"}
+seed: 8
+duration: 4m
+checks: invariants
