@@ -99,7 +99,7 @@ class Downtime(NamedTuple):
 
     @property
     def recovered(self) -> bool:
-        """True if all replicas were available when the run ended."""
+        """True if all replicas were available when the run ended. `Impact.recovers` also looks beyond that end."""
         return not self.outages or self.outages[-1].is_over
 
     @property

@@ -20,7 +20,7 @@ from ..loader import Scenario
 from .data_layout import CONFIG_FOLDER, DataLayout, Folder, Nodes
 from .facts import ServiceFacts, doubt_about_nodes, looks_like_network_path
 from .images import RANDOM_NAME, settings_of
-from .roles import members_needed, roles
+from .roles import roles
 from .storage import (
     CONFIG_FILES,
     Worth,
@@ -155,7 +155,7 @@ def sparing_minorities(
     """
     group = roles(scenario)[name].group
     members = sum(ServiceFacts(scenario, member).size for member in group)
-    if members - sum(affected.get(member, 0) for member in group) < members_needed(group, members):
+    if members - sum(affected.get(member, 0) for member in group) < group.members_needed(members):
         return list(risks)
     return [risk._replace(doubt=risk.doubt or _MEMBERS) for risk in risks]
 

@@ -154,13 +154,19 @@ _ID_VARIABLE = re.compile(r"(?:\w*_)?(?:NODE|BROKER|SERVER|MEMBER|MY|INSTANCE|WO
 _PEERS = _any_of("peers?, cluster, seeds?, join, quorum, voters, ensemble, raft, members, replset, replica set")
 
 
-class FailoverGroup(tuple[str, ...]):
+class MemberGroup(tuple[str, ...]):
+    """The services of a clustered application, by their full names. It serves while most of its members are up."""
+
+    def members_needed(self, members: int) -> int:
+        """Return how many of that many members must be up. One service can have several, as its replicas."""
+        return members // 2 + 1
+
+
+class FailoverGroup(MemberGroup):
     """The services of a primary and its standbys. Unlike other clusters, they serve while any one of them is up."""
 
-
-def members_needed(group: tuple[str, ...], members: int) -> int:
-    """Return how many members must be up. Pass `ServiceRole.group` as it is, because its type matters."""
-    return 1 if isinstance(group, FailoverGroup) else members // 2 + 1
+    def members_needed(self, members: int) -> int:
+        return 1
 
 
 class ServiceRole(NamedTuple):
@@ -168,7 +174,7 @@ class ServiceRole(NamedTuple):
     reason: str
     declared: bool = False
     probable: bool = False  # the evidence suggests `stateless`, but is too weak to write changes
-    group: tuple[str, ...] = ()  # for a member: the full names of all services in its cluster
+    group: MemberGroup = MemberGroup()  # for a member: the full names of all services in its cluster
     store: str = ""  # "database" or "cache", if its program is known to keep data
     family: str = ""  # the store that its image name starts with, such as `redis` for `redis-sentinel`
     embeds_database: bool = False
@@ -229,7 +235,7 @@ class _Evidence(ServiceFacts):
             runs_alone=bool(self.declared or (must_be_single and not self._serves)),
         )
         if members:
-            group = (FailoverGroup if _fail_over(members) else tuple)(member.name for member in members)
+            group = (FailoverGroup if _fail_over(members) else MemberGroup)(member.name for member in members)
             return base._replace(role=WorkloadRole.MEMBER, reason=why_member, declared=bool(self.declared), group=group)
         if self.declared:
             return base._replace(role=self.declared, reason="declared", declared=True)

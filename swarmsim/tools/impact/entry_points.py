@@ -22,7 +22,7 @@ from swarmsim.api.values import Micros
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.dependencies import dependencies
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.roles import members_needed, roles
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.world.sim.registry import repository
 from .services import Impact
@@ -103,7 +103,7 @@ class RequestPaths:
     def _step(self, services: tuple[str, ...]) -> PathStep:
         """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
         group = roles(self.scenario)[services[0]].group
-        needed = members_needed(group, len(group))
+        needed = group.members_needed(len(group))
         return PathStep(group, needed) if len(services) > 1 and len(group) > 1 else PathStep(services)
 
     def _entry_points(self) -> Iterator[EntryPoint]:
@@ -166,7 +166,7 @@ def path_impact(path: Sequence[PathStep], impacts: Mapping[str, Impact]) -> Impa
             longest = max(longest, step_impacts[0].down)
     merged = _overlaps(periods, 1)
     if merged and merged[-1][1] == FOREVER:
-        return Impact(down=longest, recovered=False, ends_down=True)
+        return Impact(down=longest, recovers=False, ends_down=True)
     longest = max([longest, *(until - since for since, until in merged)])
     return Impact(down=longest, crashing=crashing, down_periods=tuple(merged))
 

@@ -2,26 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from itertools import pairwise
 
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.runner.result import Result
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.roles import FailoverGroup, roles
+from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from .services import Impact
 
 
-def without_quorum(history: History, group: Sequence[str], size: int, impacts: Mapping[str, Impact]) -> Impact:
-    """Return the longest time in which at most half of the `size` members were up, or none of a `FailoverGroup`.
-
-    `group` names their services. Pass `ServiceRole.group` as it is, because its type tells the two cases apart.
-    """
+def without_quorum(history: History, group: MemberGroup, size: int, impacts: Mapping[str, Impact]) -> Impact:
+    """Return the longest time in which fewer of the group's `size` members were up than it needs."""
     per_service = size if len(group) == 1 else 1  # the members are the replicas of one service, or one service each
-    too_many = (size + 1) // 2
     if isinstance(group, FailoverGroup):
-        per_service, too_many = 1, len(group)
+        per_service, size = 1, len(group)
+    too_many = size - group.members_needed(size) + 1
     missing = [period for name in group for period in _member_down_periods(history, name, per_service)]
     edges = sorted({at for period in missing for at in period})
     lost: list[Period] = []
@@ -32,16 +29,16 @@ def without_quorum(history: History, group: Sequence[str], size: int, impacts: M
             lost.append(Period(since, until))
     if not lost:
         return Impact()
-    forever = lost[-1].until >= history.end and any(not impacts.get(name, Impact()).recovered for name in group)
+    forever = lost[-1].until >= history.end and any(not impacts.get(name, Impact()).recovers for name in group)
     longest = max(period.length for period in lost)
-    return Impact(down=longest, longest=longest, recovered=not forever, ends_down=forever, down_periods=tuple(lost))
+    return Impact(down=longest, longest=longest, recovers=not forever, ends_down=forever, down_periods=tuple(lost))
 
 
 def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
     """Return the time without quorum for each affected service whose replicas form a cluster."""
     by_service = {}
     for name, role in roles(result.scenario).items():
-        if role.group == (name,) and name in impacts:
+        if len(role.group) == 1 and name in impacts:
             facts = ServiceFacts(result.scenario, name)
             size = facts.replicas or len(facts.eligible)
             by_service[name] = without_quorum(result.history, role.group, size, impacts)

@@ -1,4 +1,9 @@
-"""Measures the effect of one run on each service, using the times of `History.downtime`, as `swarmsim run` does."""
+"""Measures the effect of one run on each service, using the times of `History.downtime`, as `swarmsim run` does.
+
+`Downtime.recovered` is a measurement: all replicas were available when the run ended. `Impact.recovers` is a forecast
+for a swarm that goes on: they were, or Docker will start the missing ones without anybody's help. The two differ if the
+run ends during a long restart delay, or between two containers of a crash loop.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +37,7 @@ class Impact:
     longest: Micros = 0
     lowest: int = 0  # the fewest replicas during an outage
     desired: int = 0
-    recovered: bool = True  # also True if the service is only waiting for its restart delay
+    recovers: bool = True  # the service has recovered, or will by itself; see the module's docstring
     ends_down: bool = False
     crashing: bool = False  # the final version keeps crashing
     paused: bool = False  # the update is paused
@@ -45,6 +50,11 @@ class Impact:
     def total_down(self) -> Micros:
         return max(self.down, sum(until - since for since, until in self.down_periods))
 
+    @property
+    def is_permanent(self) -> bool:
+        """Whether the service or its update never returns to normal. A crash loop `recovers` again and again."""
+        return not self.recovers or self.crashing or bool(self.stuck)
+
     def outlasts(self, other: Impact, by: Micros = MIN_UPTIME) -> bool:
         """Return whether this impact's longest time down exceeds the other's by at least `by`."""
         return not other.ends_down and (self.ends_down or self.down - other.down >= by)
@@ -52,12 +62,12 @@ class Impact:
     @property
     def rank(self) -> tuple[bool, bool, bool, bool, Micros, bool, Micros]:
         """A sort key; greater is worse."""
-        never = not self.recovered
+        never = not self.recovers
         return never and self.ends_down, never, self.crashing, bool(self.stuck), self.down, self.paused, self.degraded
 
     def times_among(self, by_seed: Iterable[Impact]) -> list[Micros]:
         """Return this impact's time down, or else degraded, and the same time of each seed that has that effect."""
-        recovered = [impact for impact in (self, *by_seed) if impact.recovered]
+        recovered = [impact for impact in (self, *by_seed) if impact.recovers]
         if self.down:
             return [impact.down for impact in recovered if impact.down]
         return [impact.degraded for impact in recovered if impact.degraded]
@@ -72,7 +82,7 @@ class Impact:
         """Describe the worst effect briefly, such as `down 20.1 s`, or with other seeds `down 14–20 s`."""
         if self.no_route:
             return f"unreachable {'until the end' if self.ends_down else format_seconds(self.down)}"
-        if not self.recovered:
+        if not self.recovers:
             return "down forever" if self.ends_down else "degraded forever"
         if self.crashing:
             return "crash loop"
@@ -93,10 +103,10 @@ class Impact:
     def in_full(self) -> str:
         """A description of all effects, not only the worst."""
         parts = [str(self)]
-        if self.recovered and not self.crashing:
+        if self.recovers and not self.crashing:
             parts += [f"down {format_seconds(self.down)}"] if self.down else []
             parts += [f"degraded {format_seconds(self.degraded)}"] if self.degraded else []
-        if self.paused and self.recovered:  # if the service has not recovered, `why` mentions the pause
+        if self.paused and self.recovers:  # if the service has not recovered, `why` mentions the pause
             parts.append("update paused")
         if parts[0] == "update paused":  # it then appears at both ends, and the duplicate is dropped below
             parts[0] = parts[-1] = "old tasks keep serving, update paused until somebody acts"
@@ -120,19 +130,19 @@ def impacts(history: History) -> dict[str, Impact]:
         crashing = history.crash_loops.final_version_crashes(name)
         delay = 0 if crashing else _pending_delay(service, reasons)
         keeps_restarting = crashing and not _is_hopeless(service, reasons)
-        recovered = downtime.recovered or bool(delay) or keeps_restarting
+        recovers = downtime.recovered or bool(delay) or keeps_restarting
         impact = Impact(
             down=max(downtime.down, delay if downtime.ends_down else 0),
             degraded=max(downtime.degraded, 0 if downtime.ends_down else delay),
             longest=max(downtime.longest, delay),
             lowest=worst.lowest if worst else 0,
             desired=worst.desired if worst else 0,
-            recovered=recovered,
-            ends_down=downtime.ends_down and not recovered,
+            recovers=recovers,
+            ends_down=downtime.ends_down and not recovers,
             crashing=crashing,
             paused=service.update.now in UPDATE_PAUSED,
             stuck=watch().describe_update_wait(name) if service.update.now in UPDATE_IN_PROGRESS else "",
-            why="" if recovered else _why_not_recovered(history, service, reasons),
+            why="" if recovers else _why_not_recovered(history, service, reasons),
             down_periods=downtime.down_periods,
         )
         if impact:
@@ -151,7 +161,7 @@ def unreachable_impacts(history: History, own_impacts: Mapping[str, Impact]) -> 
         ends_down = own.ends_down if history.downtime[name].ends_down else seen.ends_down
         by_service[name] = Impact(
             down=max(seen.down, own.down),
-            recovered=not ends_down,
+            recovers=not ends_down,
             ends_down=ends_down,
             down_periods=seen.down_periods,
             no_route=cause,

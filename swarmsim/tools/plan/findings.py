@@ -12,7 +12,7 @@ from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
-from swarmsim.scenario.workload.roles import FailoverGroup, members_needed, roles
+from swarmsim.scenario.workload.roles import FailoverGroup, roles
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import capitalize_first, join_and, shell_quote
 from swarmsim.tools.diagnostics import excerpts
@@ -175,7 +175,8 @@ def _shrunk_clusters(plan: Plan) -> Iterator[Diagnostic]:
         kept = [name for name in group if actions[name] is not Action.REMOVED]
         before = sum(ServiceFacts(plan.before, name).size for name in group)
         after = sum(ServiceFacts(plan.after if is_changed[name] else plan.before, name).size for name in kept)
-        if 0 < after <= before // 2 and not isinstance(group, FailoverGroup):
+        needed = group.members_needed(before)
+        if 0 < after < needed:
             message = f"only {after} of the {before} members of {join_and([*map(plan.short_name, group)], 6)} remain"
             why = "The cluster still counts the members that are gone, so it has no quorum."
             fix = "Take one member at a time out of the cluster with its own tools, and then out of the file."
@@ -183,7 +184,6 @@ def _shrunk_clusters(plan: Plan) -> Iterator[Diagnostic]:
             yield finding(plan, "error", "cluster-down", message, group, quotes, [why], fix)
             continue
         replaced = [name for name in kept if actions[name] is Action.REPLACED and ServiceFacts(plan.after, name).size]
-        needed = members_needed(group, before)
         if len(group) > 1 and after < before and replaced and after - len(replaced) < needed:
             names = join_and([*map(plan.short_name, group)], 6)
             message = f"{names} lose their quorum while {join_and([*map(plan.short_name, replaced)])} restarts"

@@ -144,7 +144,7 @@ def _down(impact: Impact) -> float | None:
 
 
 def _degraded(impact: Impact) -> float | None:
-    return _seconds(impact.degraded if impact.recovered or impact.ends_down else None)
+    return _seconds(impact.degraded if impact.recovers or impact.ends_down else None)
 
 
 def _seconds(time: Micros | None) -> float | None:

@@ -235,7 +235,7 @@ class Report:
             effect = effect if plan.is_simulated(name) else "the downtime is not known"
             if plan.is_locked_out(name) and not plan.fails_on_its_lock(name):
                 effect = "the first new container fails, so it is down until its restart"
-        if plan.impact(name).recovered and not plan.impact(name).crashing and self._cannot_start(name):
+        if plan.impact(name).recovers and not plan.impact(name).crashing and self._cannot_start(name):
             effect = "the new container does not start"
         if change.action is Action.REPLACED and not change.reason and not any(d.restarts for d in change.differences):
             is_certain = bool(plan.running.services[name].nodes)
@@ -303,12 +303,12 @@ class Report:
 
 def _coarse_rank(impact: Impact) -> tuple[bool, int, int]:
     """Return a sort key in whole seconds, so that services with about the same times keep the order of the file."""
-    return not impact.recovered, math.ceil(impact.down / SECOND), math.ceil(impact.degraded / SECOND)
+    return not impact.recovers, math.ceil(impact.down / SECOND), math.ceil(impact.degraded / SECOND)
 
 
 def describe(impact: Impact, by_seed: Sequence[Impact] = ()) -> str:
     """Describe the worst impact, with the range of its time over the seeds."""
-    if not impact.recovered:
+    if not impact.recovers:
         return "stays down" if impact.ends_down else "stays degraded"
     times = impact.times_among(by_seed) if impact.down or impact.degraded else ()
     return f"{'down' if impact.down else 'degraded'} for {format_range(times)}" if times else ""

@@ -38,6 +38,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.base import ApiCalls, StepContext, update_nodes
 from swarmsim.scenario.steps.deploy import Deploy, StackClient, deploy_objects, prune_services
 from swarmsim.scenario.steps.request import Request
+from swarmsim.scenario.workload.roles import MemberGroup
 from swarmsim.tools.impact.quorums import without_quorum
 from swarmsim.tools.impact.request_counts import ClientPath, RequestCount, count_requests
 from swarmsim.tools.impact.services import Impact, impacts
@@ -88,7 +89,7 @@ class Setup:
     running: Specs
     new: Specs
     prune: bool
-    groups: Mapping[tuple[str, ...], int]  # the services of each clustered application -> its number of members
+    groups: Mapping[MemberGroup, int]  # the services of each clustered application -> its number of members
     first: tuple[str, ...] = ()  # the services that are deployed before the others with every seed
     #: By service, the times that are given or measured. The first seed gets their longest values, so that no limit is
     #: met only because no seed drew a time that a real task can take.
@@ -115,7 +116,7 @@ class Rollout:
     first_starts: Mapping[str, Impact] = field(default_factory=dict)  # each new service, as down until it serves
     down_before: tuple[str, ...] = ()  # the services that did not serve when the deploy began
     started: tuple[str, ...] = ()  # the services that got a new task
-    quorums: Mapping[tuple[str, ...], Impact] = field(default_factory=dict)  # the time without quorum, by group
+    quorums: Mapping[MemberGroup, Impact] = field(default_factory=dict)  # the time without quorum, by group
     blocked: Mapping[str, str] = field(default_factory=dict)  # service -> the reason why a new task never runs
     unmet: Mapping[str, str] = field(default_factory=dict)  # service -> the constraint that leaves it without a node
     failed: Mapping[str, str] = field(default_factory=dict)  # service -> the state in which its failed update ended
@@ -312,7 +313,7 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
     moves = (move for move in history.data.left_behind if move.recorded.at >= start)
     quorums = {group: without_quorum(history, group, size, caused) for group, size in setup.groups.items()}
     blocked = {s.name: why for s in services if (why := _why_blocked(history, s, measured.get(s.name, Impact())))}
-    broken = {*blocked, *(name for name, impact in measured.items() if impact.crashing or not impact.recovered)}
+    broken = {*blocked, *(name for name, impact in measured.items() if impact.crashing or not impact.recovers)}
     waits = (exit_code_for(specs[s.name], s, s.name not in broken) for s in services)
     rollout = replace(
         rollout,
@@ -368,4 +369,4 @@ def _failed_state(service: ServiceHistory, impact: Impact) -> str:
         return "Docker pauses the update"
     if service.update.now in (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED):
         return "Docker rolls the update back"
-    return "its tasks keep failing" if impact.crashing or not impact.recovered else ""
+    return "its tasks keep failing" if impact.crashing or not impact.recovers else ""

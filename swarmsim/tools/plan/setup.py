@@ -13,7 +13,7 @@ from swarmsim.scenario.options.overrides import request_entry
 from swarmsim.scenario.steps.proxy import forwarding
 from swarmsim.scenario.steps.request import parse_rate
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.roles import MemberGroup, roles
 from swarmsim.tools.impact.entry_points import RequestPaths
 from swarmsim.tools.impact.request_counts import client_path
 from .changes import Action
@@ -133,7 +133,7 @@ def _running_spec(plan: Comparison, name: str) -> ServiceSpec:
     return with_container(spec, behaviour=behaviour)
 
 
-def _groups(plan: Comparison) -> dict[tuple[str, ...], int]:
+def _groups(plan: Comparison) -> dict[MemberGroup, int]:
     """Return the running members of each clustered application, with their number."""
     groups = {}
     for name, role in roles(plan.before).items():

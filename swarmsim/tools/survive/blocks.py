@@ -330,7 +330,7 @@ def _effect_elsewhere(report: Report, symptom: Symptom, remedy: Remedy) -> list[
         return []
     if there.leaves_finding:
         return [f"On {other.shape}, this alone does not remove the finding."]
-    states = [each.impact and (each.impact.recovered, each.impact.down > 0) for each in (remedy, there)]
+    states = [each.impact and (each.impact.recovers, each.impact.down > 0) for each in (remedy, there)]
     if states[0] == states[1] or not is_timed(symptom.problem.cause):
         return []
     text = outcome(report.subject(symptom), other.survey.symptoms[symptom.key], there).removeprefix("Then ")

@@ -48,7 +48,7 @@ from swarmsim.scenario.workload.flaws import (
     second_instance,
     split_data,
 )
-from swarmsim.scenario.workload.roles import FailoverGroup, roles
+from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.text import join_and
@@ -100,7 +100,7 @@ def _due_to_the_broken_node(problems: list[ServiceProblem], impacts: Mapping[str
     for problem in problems:
         if problem.cause is Cause.RESTART_POLICY or (problem.severe and problem.cause.category is Category.OUTAGE):
             # The length of an outage without end is that of the run. Without it, a simpler failure ranks as worse.
-            has_ended = impacts.get(problem.service, Impact()).recovered
+            has_ended = impacts.get(problem.service, Impact()).recovers
             yield problem if has_ended else problem._replace(weight=problem.weight[:2])
 
 
@@ -128,19 +128,19 @@ class _Diagnosis:
             if self.failure and self.roles[name].role is WorkloadRole.JOB and facts.container.behaviour.run is None:
                 continue  # simulated as running, but it would have finished long before a real failure
             too_long = self._is_too_long(impact)
-            is_permanent = not impact.recovered or impact.crashing or bool(impact.stuck)
+            is_permanent = not impact.recovers or impact.crashing or bool(impact.stuck)
             causes = self._causes(facts, impact, is_permanent)
             effect = "update paused" if impact.paused and not is_permanent else str(impact)
             if too_long and not is_permanent and self.within is not None and impact.down <= self.within:
                 # The time spent degraded exceeds `--within`, but `str(impact)` would show only the time spent down.
                 effect = impact.in_full if impact.down else f"degraded {format_seconds(impact.degraded)}"
-            keeps_serving = self.failure and not impact.recovered and not impact.ends_down and not impact.stuck
+            keeps_serving = self.failure and not impact.recovers and not impact.ends_down and not impact.stuck
             severe = too_long or (is_permanent and not keeps_serving)
             if self.failure and (group := self.roles[name].group):
                 causes = [cause for cause in causes if cause not in _NORMAL_FOR_A_MEMBER]
                 cluster_impact = self._cluster_impact(group)
                 loses_quorum = cluster_impact.ends_down or self._is_too_long(cluster_impact)
-                severe = loses_quorum or bool(impact.stuck) or (impact.crashing and impact.recovered)
+                severe = loses_quorum or bool(impact.stuck) or (impact.crashing and impact.recovers)
             if Cause.NO_HEALTHCHECK in causes and ContainerTimes.of(self.scenario, name).may_have_image_check:
                 continue
             for cause in filter(None, causes):
@@ -166,9 +166,9 @@ class _Diagnosis:
     def _is_too_long(self, impact: Impact) -> bool:
         if self.within is None or self.kind.prefix == "power":
             return False
-        return impact.longest > self.within or not impact.recovered
+        return impact.longest > self.within or not impact.recovers
 
-    def _cluster_impact(self, group: tuple[str, ...]) -> Impact:
+    def _cluster_impact(self, group: MemberGroup) -> Impact:
         members = (ServiceFacts(self.scenario, name) for name in group)
         size = sum(member.replicas or len(member.eligible) for member in members)
         return without_quorum(self.history, group, size, self.impacts)

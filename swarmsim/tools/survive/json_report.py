@@ -254,13 +254,13 @@ def _unreachable(service: str, row: FailureTrials) -> dict[str, Any]:
 
 
 def _impact(impact: Impact) -> dict[str, Any]:
-    degraded_forever = not impact.recovered and not impact.ends_down
+    degraded_forever = not impact.recovers and not impact.ends_down
     paused = "paused" if impact.paused else None
     return {
         "effect": str(impact),
         "down": None if impact.ends_down else _number(impact.down / 1e6),
         "degraded": None if degraded_forever else _number(impact.degraded / 1e6),
-        "back_after": _number(impact.longest / 1e6) if impact.recovered else None,
+        "back_after": _number(impact.longest / 1e6) if impact.recovers else None,
         "update": "stuck" if impact.stuck else paused,
         "why": impact.why or impact.stuck,
     }

@@ -96,13 +96,9 @@ def measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) -> 
     after = _RESOLVED_TEXTS.get(cause, str(worst))
     compares = is_timed and bool(symptom.problem.weight)
     remedy = Remedy(fixes, before, after, removes=True, compares=compares, impact=worst)
-    if compares and _lasts(worst) and worst.rank[:4] >= symptom.trial.impacts.get(service, Impact()).rank[:4]:
+    if compares and worst.is_permanent and worst.rank[:4] >= symptom.trial.impacts.get(service, Impact()).rank[:4]:
         return remedy._replace(removes=False, leaves_finding=True)  # the outage only has another cause now
     return _with_unreachable(remedy, service, trials)
-
-
-def _lasts(impact: Impact) -> bool:
-    return not impact.recovered or impact.crashing or bool(impact.stuck)
 
 
 def _with_unreachable(remedy: Remedy, service: str, trials: Sequence[Trial]) -> Remedy:
@@ -115,7 +111,7 @@ def _with_unreachable(remedy: Remedy, service: str, trials: Sequence[Trial]) -> 
 def may_be_luck(remedy: Remedy, symptom: Symptom) -> bool:
     """Return whether a remedy replaces one outage that ends by another that is not clearly shorter."""
     before, after = symptom.trial.impacts.get(symptom.problem.service, Impact()), remedy.impact
-    is_brief = before.recovered and before.down and not (before.crashing or before.stuck or before.paused)
+    is_brief = before.down and not (before.is_permanent or before.paused)
     if not (remedy.compares and remedy.removes and is_brief) or after is None:
         return False
     return after.ends_down or after.down > before.down / 2
@@ -143,7 +139,7 @@ def with_means(remedy: Remedy, before: float, after: float) -> Remedy:
 def as_advice(remedy: Remedy, symptom: Symptom) -> Remedy | None:
     """Turn a remedy that leaves its finding into advice if it at least halves the outage. Otherwise return None."""
     before, after = symptom.trial.impacts.get(symptom.problem.service, Impact()), remedy.impact
-    if not remedy.compares or after is None or not (before.recovered and after.recovered):
+    if not remedy.compares or after is None or not (before.recovers and after.recovers):
         return None
     if after.longest > before.longest / 2 or after.down > before.down:
         return None

@@ -241,7 +241,7 @@ class Report:
         # itself does not, or they are down for a while and the service itself keeps serving.
         behind = self.paths.behind(service) if group in _DEPENDENCY_GROUPS else ()
         indirect = self.worst_on(behind, group, self.paths.may_be_apart(service, behind))
-        keeps_serving = direct.recovered and not direct.down and not direct.stuck
+        keeps_serving = direct.recovers and not direct.down and not direct.stuck
         is_worse = not direct.ends_down if indirect.ends_down else keeps_serving
         if indirect and is_worse and any(dependency.evidence for dependency in self.paths.dependencies[service]):
             return f"{indirect}*"
@@ -249,7 +249,7 @@ class Report:
         is_declared = not any(dependency.evidence for dependency in self.paths.dependencies[service])
         if is_declared and indirect.no_route and indirect.rank > direct.rank:
             return str(indirect)
-        if direct.down and direct.recovered and self._port_moves(service, group):
+        if direct.down and direct.recovers and self._port_moves(service, group):
             return f"{direct}, moves"
         if trial is None or not direct:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
@@ -315,7 +315,7 @@ class Report:
             worst = {group: self.worst_on(entry.path, group, self.paths.needs_routes(entry)) for group in groups}
             cells = [entry.name]
             for group, impact in worst.items():
-                moves = impact.recovered and self._port_moves(entry.path[0].services[0], group)
+                moves = impact.recovers and self._port_moves(entry.path[0].services[0], group)
                 cells.append((str(impact) if impact else "ok") + (", moves" if moves else ""))
             cells.append(", ".join(self.path_names(entry)))
             rows.append(([impact.rank for impact in worst.values()], cells))
@@ -340,7 +340,7 @@ class Report:
             )
         for row in self.survey.rows if with_figures else ():
             impacts = [row.worst_for(name)[0] for name in self.services]
-            if row.failure.name == "power" and any(impacts) and all(impact.recovered for impact in impacts):
+            if row.failure.name == "power" and any(impacts) and all(impact.recovers for impact in impacts):
                 longest = format_seconds(
                     max(impact.longest for trial in row.trials for impact in trial.impacts.values())
                 )
@@ -454,8 +454,8 @@ def _is_inevitable(impact: Impact, trial: Trial) -> bool:
     none is replaced after a clean exit under `on-failure`. A note or a finding reports these cases instead.
     """
     if trial.failure in ("power", "storage"):
-        return impact.recovered
-    return trial.failure in ("unhealthy", "clean-exit") and not impact.recovered
+        return impact.recovers
+    return trial.failure in ("unhealthy", "clean-exit") and not impact.recovers
 
 
 def time_unreachable(impact: Impact) -> str:

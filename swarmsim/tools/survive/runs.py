@@ -112,14 +112,14 @@ def _record_worst(trial: Trial, short_name: Callable[[str], str], within: Micros
 
     def rank(impact: Impact) -> tuple[bool, bool, bool, Micros]:
         too_long = within is not None and impact.longest > within
-        return not impact.recovered or impact.crashing, too_long, impact.lowest == 0, impact.longest
+        return not impact.recovers or impact.crashing, too_long, impact.lowest == 0, impact.longest
 
     affected = {name: impact for name, impact in trial.impacts.items() if impact.longest}
     if affected:
         name, worst = max(affected.items(), key=lambda item: rank(item[1]))
         trial.service, trial.longest_outage = short_name(name), worst.longest / 1e6
         trial.lowest, trial.desired = worst.lowest, worst.desired
-        trial.recovered = worst.recovered and not worst.crashing
+        trial.recovered = worst.recovers and not worst.crashing
         trial.why = worst.why or ("its containers crash again and again" if worst.crashing else "")
     stuck = (f"the update of {name} {impact.stuck}" for name, impact in trial.impacts.items() if impact.stuck)
     trial.stuck = next(stuck, "")

@@ -117,9 +117,9 @@ def predicate(report: Report, symptom: Symptom) -> str:
     if not problem.weight:  # a risk that no run has shown
         return problem.effect
     impact = symptom.trial.impacts.get(service, Impact())
-    if not failure and not impact.recovered:
+    if not failure and not impact.recovers:
         return "does not start" if impact.ends_down else "does not start all its replicas"
-    if cause is Cause.ROLLBACK_FAILS and impact.paused and impact.recovered:
+    if cause is Cause.ROLLBACK_FAILS and impact.paused and impact.recovers:
         return f"is left in a paused rollback {when}"
     if cause is Cause.NO_ROLLBACK and impact.ends_down:
         return f"stays down {when}"
@@ -131,7 +131,7 @@ def predicate(report: Report, symptom: Symptom) -> str:
 
 
 def _state(impact: Impact, within: Micros | None = None) -> str:
-    if not impact.recovered:
+    if not impact.recovers:
         return "does not come back" if impact.ends_down else "stays short of replicas"
     if impact.crashing:
         return "keeps crashing"
@@ -178,7 +178,7 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
     elif detail:
         out.append(sentence(detail))
     within, impact = report.policy.within, symptom.trial.impacts.get(service, Impact())
-    if within is not None and is_timed(cause) and impact.recovered and impact.longest > within:
+    if within is not None and is_timed(cause) and impact.recovers and impact.longest > within:
         out.append(f"Recovery takes {format_seconds(impact.longest)}, and --within allows {format_seconds(within)}.")
     return list(filter(None, [*out, "" if symptom.is_error else problem.doubt]))
 
@@ -225,7 +225,7 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
     if after is None or not is_timed(symptom.problem.cause):
         is_data = symptom.problem.cause.category is Category.DATA
         text = f"Then {remedy.after}" if remedy.removes or is_data else f"Result: {remedy.after}"
-        if is_data and after is not None and after.recovered and after.down and not before.down:
+        if is_data and after is not None and after.recovers and after.down and not before.down:
             text += f", but is down for {format_seconds(after.down)} instead of 0 s"
         return f"{text}."
     if not after and symptom.problem.cause in (
@@ -233,10 +233,10 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
         Cause.ONE_NODE,
     ):  # the task ran on a node that did not fail
         return f"Then {name} no longer depends on that node."
-    if after.recovered and not (after.down or after.crashing or after.stuck or after.paused):
+    if after.recovers and not (after.down or after.crashing or after.stuck or after.paused):
         fewer = f", with fewer replicas for {format_seconds(after.degraded)}" if after.degraded else ""
         return f"Then {name} keeps serving{fewer}."
     old, new = format_seconds(before.down), format_seconds(after.down)
-    both_end = all(i.recovered and i.down and not (i.crashing or i.stuck) for i in (before, after))
+    both_end = all(i.recovers and i.down and not (i.crashing or i.stuck) for i in (before, after))
     instead = f" instead of {old}" if both_end and old != new else ""
     return f"Then {name} {_state(after).replace('is down for', 'is back after')}{instead}."
