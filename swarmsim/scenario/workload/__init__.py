@@ -5,6 +5,7 @@ roles.py          classifies each service: stateless, singleton, stateful, clust
 dependencies.py   guesses which services a service needs
 times.py          how long its containers take to start and to stop
 data_risks.py     decides whether a new container finds the old one's data, from two layouts of `data_layout.py`
+writers.py        decides why two containers write the same data, and whether that is an error
 flaws.py          decides the other findings that `plan` and `survive` share
 shapes.py         guesses whether the swarm has one node or several
 storage.py        which files a mount shows, and whether they matter; `images.py` has the folders of well-known images

@@ -1,4 +1,4 @@
-"""Decides the findings that `plan` and `survive` share, apart from those on lost data in `data_risks.py`.
+"""Decides the findings that `plan` and `survive` share, apart from those on data in `data_risks.py` and `writers.py`.
 
 A *doubt* is the reason why a harm only warns, in complete sentences. It is "" for an error.
 """
@@ -13,7 +13,6 @@ from .dependencies import dependencies
 from .facts import ServiceFacts, doubt_about_nodes
 from .roles import ServiceRole, roles
 
-DOUBT_ABOUT_WRITERS = "Its role is a guess. If two must not write at once, write x-sim: {role: stateful}."
 PORT_REASON = "clients of the old address are not served until somebody changes DNS or a floating address"
 PORT_ADVICE = "pin it to the node that its clients use, let a floating address follow it, or use mode: ingress"
 _DOUBT_ABOUT_INSTANCES = "Its role is a guess. If it must not run twice, write x-sim: {role: singleton}."
@@ -27,12 +26,8 @@ class Flaw(NamedTuple):
     doubt: str = ""
 
 
-def minds_two_writers(role: ServiceRole) -> bool:
-    return role.role is not WorkloadRole.JOB and not role.may_run_twice
-
-
-def doubt_about_writers(role: ServiceRole) -> str:
-    return "" if role.needs_one_writer else DOUBT_ABOUT_WRITERS
+def doubt_about_instances(role: ServiceRole) -> str:
+    return "" if role.declared else _DOUBT_ABOUT_INSTANCES
 
 
 def second_instance(facts: ServiceFacts) -> Flaw | None:
@@ -41,8 +36,7 @@ def second_instance(facts: ServiceFacts) -> Flaw | None:
     if role.role is not WorkloadRole.SINGLETON or facts.update.order is not UpdateOrder.START_FIRST:
         return None
     reason = "with start-first, the new container starts while the old one still works"
-    doubt = "" if role.declared else _DOUBT_ABOUT_INSTANCES
-    return Flaw("runs twice in an update", reason, "stop the old container first", doubt)
+    return Flaw("runs twice in an update", reason, "stop the old container first", doubt_about_instances(role))
 
 
 def blocks_its_updates(facts: ServiceFacts) -> bool:

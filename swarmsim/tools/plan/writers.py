@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.analysis.history.writers import TwoWriters
 from swarmsim.api.specs import UpdateOrder
 from swarmsim.scenario.workload.facts import ServiceFacts, stop_grace
-from swarmsim.scenario.workload.flaws import blocks_its_updates, doubt_about_writers, minds_two_writers
+from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, label_of
+from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Level, Suggestion
 from .changes import Action
@@ -65,7 +67,7 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
         return
     data = describe_sources(plan, list(map(label_of, new.data_mounts)))
     message = f"two containers of {plan.short_name(new.name)} can write {data} in a later update"
-    details = filter(None, [_START_FIRST, doubt_about_writers(roles(plan.after)[new.name])])
+    details = filter(None, [_START_FIRST, WriterRisk(WriterCause.START_FIRST, roles(plan.after)[new.name]).doubt])
     fix = suggest(plan, "Stop the old container first.", new.name, ORDER, "stop-first")
     quotes = [quote(plan, new.name, ORDER_KEY)]
     yield finding(plan, "warning", "two-writers", message, [new.name], quotes, details, fix)
@@ -92,47 +94,77 @@ def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[D
 
 
 def _two_writers(plan: Plan) -> Iterator[Diagnostic]:
-    overlaps = sorted((o for rollout in plan.rollouts for o in rollout.overlaps), key=lambda overlap: overlap.length)
-    longest = {overlap.service: overlap for overlap in overlaps}
+    overlaps = [overlap for rollout in plan.rollouts for overlap in rollout.overlaps]
+    longest = {overlap.service: overlap for overlap in sorted(overlaps, key=lambda overlap: overlap.length)}
     for name in plan.with_action(Action.REPLACED, Action.UPDATED):
         new, role, overlap = ServiceFacts(plan.after, name), roles(plan.after)[name], longest.get(name)
-        are_replicas = overlap is not None and len(set(overlap.names)) > 1
         # The old container writes only to what it has mounted itself.
-        data = list(map(label_of, new.data_mounts if are_replicas else plan.kept_mounts(name)))
-        if not minds_two_writers(role) or not data:
+        mounts = new.data_mounts if _are_replicas(overlap) else plan.kept_mounts(name)
+        if not minds_two_writers(role) or not mounts:
             continue
-        is_replaced = plan.changes[name].action is Action.REPLACED
-        level: Level = "error"
-        if is_replaced and new.update.order is UpdateOrder.START_FIRST and (overlap or _may_overlap(plan, new)):
-            key, why = ORDER, _START_FIRST
-            fix: Suggestion | str = suggest(plan, "Stop the old container first.", name, key, "stop-first")
-        elif overlap is not None and are_replicas:
-            if role.store == "database" and not role.group and ServiceFacts(plan.before, name).replicas == 1:
-                continue  # `_second_copy` reports it
-            key, why = "deploy.replicas", f"Two replicas run on {overlap.nodes[0]}."
-            fix = suggest(plan, "Allow one replica per node.", name, "deploy.placement.max_replicas_per_node", 1)
-        elif overlap or (is_replaced and stop_grace(ServiceFacts(plan.before, name).container) > OLD_TASK_TIMEOUT):
-            key, why = "stop_grace_period", "With stop-first, Docker waits only one minute for the old container."
-            fix = "Scale the service to 0, and wait until its container has stopped, before you deploy."
-            level = "error" if overlap else "warning"
-        else:
+        cause = _cause(plan, new, overlap)
+        if cause is None:
             continue
-        message = f"two containers of {plan.short_name(name)} write {describe_sources(plan, data)}"
-        if role.locks_data and new.local_volumes and level == "error":
-            message = f"two containers of {plan.short_name(name)} need {describe_sources(plan, data)} at once"
-            why += " The second one fails, because the first has locked the files."
-        elif level == "warning":
-            message += ", if the old one is slow to stop"
-        elif overlap is not None and len(set(overlap.names)) == 1:
-            message += f" for {format_seconds(overlap.length)}"
-        quotes = [quote(plan, name, tuple(key.split(".")))]
-        details = [why]
-        if doubt := doubt_about_writers(role):
-            level, details = "warning", [why, doubt]
-        if plan.is_locked_out(name):
-            details += [f"{rollout.failed[name]}." for rollout in plan.rollouts if name in rollout.failed][:1]
-            details += what_a_pipeline_sees(plan, name)[0] if plan.fails_on_its_lock(name) else []
-        yield finding(plan, level, "two-writers", message, [name], quotes, details, fix)
+        was_single = role.store == "database" and not role.group and ServiceFacts(plan.before, name).replicas == 1
+        if cause is WriterCause.REPLICAS and was_single:
+            continue  # `_second_copy` reports it
+        data = describe_sources(plan, list(map(label_of, mounts)))
+        yield _describe(plan, new, WriterRisk(cause, role), overlap, data)
+
+
+def _are_replicas(overlap: TwoWriters | None) -> bool:
+    return overlap is not None and len(set(overlap.names)) > 1
+
+
+def _cause(plan: Plan, new: ServiceFacts, overlap: TwoWriters | None) -> WriterCause | None:
+    """Return the cause of the overlap. Without one, return the cause that could lead to one in a real deploy."""
+    is_replaced = plan.changes[new.name].action is Action.REPLACED
+    starts_first = is_replaced and new.update.order is UpdateOrder.START_FIRST
+    if overlap is not None:
+        # No node fails in a plan, so an old container can only remain because it is slow to stop.
+        return cause_of_overlap(starts_first=starts_first, are_replicas=_are_replicas(overlap), outlasted_wait=True)
+    if starts_first and _may_overlap(plan, new):
+        return WriterCause.START_FIRST
+    if is_replaced and stop_grace(ServiceFacts(plan.before, new.name).container) > OLD_TASK_TIMEOUT:
+        return WriterCause.LONG_GRACE
+    return None
+
+
+def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWriters | None, data: str) -> Diagnostic:
+    assert risk.cause is not WriterCause.STALE, f"{new.name} has a stale writer, although no node has failed"
+    name = new.name
+    fix: Suggestion | str
+    if risk.cause is WriterCause.START_FIRST:
+        key, why = ORDER, _START_FIRST
+        fix = suggest(plan, "Stop the old container first.", name, key, "stop-first")
+    elif risk.cause is WriterCause.REPLICAS:
+        assert overlap is not None, f"no run has two replicas of {name} on one node"
+        key, why = "deploy.replicas", f"Two replicas run on {overlap.nodes[0]}."
+        fix = suggest(plan, "Allow one replica per node.", name, "deploy.placement.max_replicas_per_node", 1)
+    else:
+        key, why = "stop_grace_period", "With stop-first, Docker waits only one minute for the old container."
+        fix = "Scale the service to 0, and wait until its container has stopped, before you deploy."
+
+    message = f"two containers of {plan.short_name(name)} write {data}"
+    if risk.cause is WriterCause.LONG_GRACE:
+        message += ", if the old one is slow to stop"
+    elif risk.role.locks_data and new.local_volumes:
+        message = f"two containers of {plan.short_name(name)} need {data} at once"
+        why += " The second one fails, because the first has locked the files."
+    elif overlap is not None and not _are_replicas(overlap):
+        message += f" for {format_seconds(overlap.length)}"
+
+    details = [why]
+    if risk.doubt:
+        details.append(risk.doubt)
+    if plan.is_locked_out(name):
+        details += [f"{rollout.failed[name]}." for rollout in plan.rollouts if name in rollout.failed][:1]
+        if plan.fails_on_its_lock(name):
+            details += what_a_pipeline_sees(plan, name)[0]
+    level: Level = "error" if risk.is_error else "warning"
+    return finding(
+        plan, level, "two-writers", message, [name], [quote(plan, name, tuple(key.split(".")))], details, fix
+    )
 
 
 def _may_overlap(plan: Plan, new: ServiceFacts) -> bool:

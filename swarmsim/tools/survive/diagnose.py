@@ -43,13 +43,13 @@ from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts, stop_grac
 from swarmsim.scenario.workload.flaws import (
     PORT_REASON,
     Flaw,
-    doubt_about_writers,
-    minds_two_writers,
+    doubt_about_instances,
     second_instance,
     split_data,
 )
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
+from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.text import join_and
 from swarmsim.tools.impact.quorums import without_quorum
@@ -106,6 +106,14 @@ def _due_to_the_broken_node(problems: list[ServiceProblem], impacts: Mapping[str
 
 def _from_flaw(cause: Cause, service: str, flaw: Flaw) -> ServiceProblem:
     return ServiceProblem(cause, service, flaw.effect, (), True, flaw.reason, doubt=flaw.doubt, advice=flaw.advice)
+
+
+def _from_writers(
+    risk: WriterRisk, service: str, effect: str, weight: tuple[Micros, ...], *, detail: str, subject: str
+) -> ServiceProblem:
+    cause = Cause.STALE_WRITER if risk.cause is WriterCause.STALE else Cause.TWO_WRITERS
+    doubt = risk.doubt if risk.is_severe else ""
+    return ServiceProblem(cause, service, effect, weight, risk.is_severe, detail=detail, subject=subject, doubt=doubt)
 
 
 class _Diagnosis:
@@ -372,26 +380,26 @@ class _Diagnosis:
     def two_writers(self) -> Iterator[ServiceProblem]:
         for overlap in two_writers(self.history, self.scenario.services):
             name = overlap.service
-            role = self.roles[name] if name in self.scenario.services else None
-            if role is None or not minds_two_writers(role):
+            if name not in self.scenario.services or not minds_two_writers(self.roles[name]):
                 continue
-            starts_first = (self.is_update or self.is_release) and ServiceFacts(self.scenario, name).starts_first
+            are_replicas = len(set(overlap.names)) > 1
+            cause = cause_of_overlap(
+                starts_first=(self.is_update or self.is_release) and ServiceFacts(self.scenario, name).starts_first,
+                are_replicas=are_replicas,
+                outlasted_wait=self._outlasted_the_wait(overlap),
+            )
+            risk, detail = WriterRisk(cause, self.roles[name]), describe_writers(overlap)
             subject = ""  # what the writers differ in; "" for two containers of one replica on one node
-            if len(set(overlap.names)) > 1:
+            if cause is WriterCause.SLOW_STOP:
+                subject, detail = "slow-stop", f"{detail}, because {_WAITS_A_MINUTE}"
+            elif are_replicas:
                 subject = "replicas"
             elif len(set(overlap.nodes)) > 1:
                 subject = "nodes"
-            detail = describe_writers(overlap)
-            if subject != "replicas" and not starts_first and self._outlasted_the_wait(overlap):
-                subject, detail = "slow-stop", f"{detail}, because {_WAITS_A_MINUTE}"
-            cause = Cause.TWO_WRITERS if subject in ("replicas", "slow-stop") or starts_first else Cause.STALE_WRITER
-            if cause is Cause.STALE_WRITER and not subject and role.locks_data:
+            elif cause is WriterCause.STALE and risk.role.locks_data:
                 continue
             effect = f"has two writers for {format_seconds(overlap.length)}"
-            weight = self.is_update, overlap.length
-            severe = cause is Cause.TWO_WRITERS
-            doubt = doubt_about_writers(role) if severe else ""
-            yield ServiceProblem(cause, name, effect, weight, severe, detail, subject, doubt=doubt)
+            yield _from_writers(risk, name, effect, (self.is_update, overlap.length), detail=detail, subject=subject)
 
     def _outlasted_the_wait(self, overlap: TwoWriters) -> bool:
         """Return whether the new container was started because the old one took too long to stop."""
@@ -414,11 +422,15 @@ class _Diagnosis:
             detail = f"its stop_grace_period is {grace // SECOND} s, but {_WAITS_A_MINUTE}"
             if role.role is WorkloadRole.SINGLETON and (may_outlast or has_outlasted):
                 effect = "runs twice in an update" if has_outlasted else "can run twice in an update"
-                severe = has_outlasted and role.declared
-                yield ServiceProblem(Cause.TWO_INSTANCES, name, effect, (), severe, detail, "slow-stop")
+                doubt = doubt_about_instances(role) if has_outlasted else ""
+                severe = has_outlasted and not doubt
+                yield ServiceProblem(
+                    Cause.TWO_INSTANCES, name, effect, (), severe, detail, subject="slow-stop", doubt=doubt
+                )
             elif may_outlast and facts.data_mounts and role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER):
                 effect = f"can have two writers for about {(grace - OLD_TASK_TIMEOUT) // SECOND} s"
-                yield ServiceProblem(Cause.TWO_WRITERS, name, effect, (), False, detail, "slow-stop")
+                risk = WriterRisk(WriterCause.LONG_GRACE, role)
+                yield _from_writers(risk, name, effect, (), detail=detail, subject="slow-stop")
 
     def flaws(self) -> Iterator[ServiceProblem]:
         """Yield the problems that the file itself shows. They are reported with the update, as `plan` does."""
@@ -427,7 +439,8 @@ class _Diagnosis:
         for name in self.scenario.services:
             facts = ServiceFacts(self.scenario, name)
             if flaw := second_instance(facts):
-                yield ServiceProblem(Cause.TWO_INSTANCES, name, flaw.effect, (), not flaw.doubt, flaw.reason)
+                severe = not flaw.doubt
+                yield ServiceProblem(Cause.TWO_INSTANCES, name, flaw.effect, (), severe, flaw.reason, doubt=flaw.doubt)
             if flaw := split_data(facts):
                 yield _from_flaw(Cause.SPLIT_DATA, name, flaw)
         yield from (_from_flaw(Cause.NO_ROUTE, name, flaw) for name, flaw in unrouted(self.scenario))

@@ -43,7 +43,7 @@ class ServiceProblem(NamedTuple):
     #: Selects among the fixes, if the spec alone does not: a needed service, a node label or a phase of the outage.
     subject: str = ""
     accepted: bool = False  # listed in the service's `x-sim: {accept: ...}`
-    #: Why a severe problem only warns, and the option or key that would settle it. Complete sentences, or "".
+    #: Why a serious harm only warns, and the option or key that would settle it. Complete sentences, or "".
     doubt: str = ""
     risk: DataRisk | None = None  # for a problem with data
     advice: str = ""  # for a flaw of the file, which no run has to show: what to do
