@@ -87,11 +87,32 @@ class FailureKind(NamedTuple):
     affects_exit_code: bool = True
     #: What follows the colon in its cases' names, such as `NODE`; "" if it has only one case.
     subject: str = ""
-
-    @property
-    def needs_other_nodes(self) -> bool:
-        """Whether it asks how the swarm does without some of its nodes, which has no answer on one node."""
-        return self.prefix in _WITHOUT_SOME_NODES
+    #: It asks how the swarm does without some of its nodes, which has no answer on one node.
+    needs_other_nodes: bool = False
+    #: Several unrelated nodes fail, which no placement of replicas can be expected to survive.
+    is_unavoidable: bool = False
+    #: Every service is down meanwhile, so no limit on the recovery applies.
+    stops_all_nodes: bool = False
+    #: The nodes that fail are those with one value of a label.
+    stops_a_zone: bool = False
+    #: The node never comes back.
+    loses_node: bool = False
+    #: The managers give up on a node whose containers keep running.
+    isolates_node: bool = False
+    #: A node stays Ready, but every task that starts there fails.
+    fails_new_tasks: bool = False
+    #: Shared storage is away for a while.
+    removes_storage: bool = False
+    #: One container of every service fails, all at the same time.
+    hits_every_service: bool = False
+    #: Those containers keep running without an answer.
+    hangs: bool = False
+    #: Those containers exit with 0.
+    exits_cleanly: bool = False
+    #: Every container is replaced by one that works.
+    replaces_containers: bool = False
+    #: The containers of a new image work at first, and crash after `LATE_CRASH_SECONDS`.
+    crashes_late: bool = False
 
     @property
     def pattern(self) -> str:
@@ -101,8 +122,7 @@ class FailureKind(NamedTuple):
 def kind_of(name: str) -> FailureKind:
     """Return the kind of the named case. A case that the caller defined gets a new kind."""
     prefix = name.partition(":")[0]
-    new_kind = FailureKind(prefix, prefix, lambda scenario: iter(()))
-    return next((kind for kind in KINDS if kind.prefix == prefix), new_kind)
+    return _KINDS_BY_PREFIX.get(prefix) or FailureKind(prefix, prefix, lambda scenario: iter(()))
 
 
 def start_time(scenario: Scenario, later: Micros = 0) -> str:
@@ -341,22 +361,59 @@ def _redeploy(scenario: Scenario) -> Iterator[FailureCase]:
 
 
 _MAIN_KINDS = (
-    FailureKind("off", f"a node loses power for {DURATION_TEXT}", _off, FailureGroup.NODE, subject="NODE"),
-    FailureKind("gone", "a node loses power and never comes back", _gone, FailureGroup.NODE, subject="NODE"),
+    FailureKind(
+        "off",
+        f"a node loses power for {DURATION_TEXT}",
+        _off,
+        FailureGroup.NODE,
+        subject="NODE",
+        needs_other_nodes=True,
+    ),
+    FailureKind(
+        "gone",
+        "a node loses power and never comes back",
+        _gone,
+        FailureGroup.NODE,
+        subject="NODE",
+        needs_other_nodes=True,
+        loses_node=True,
+    ),
     FailureKind(
         "zone",
         f"all nodes of a zone, a rack or a label used in `spread` lose power for {DURATION_TEXT}",
         _zone,
         FailureGroup.NODE,
         subject="LABEL=VALUE",
+        needs_other_nodes=True,
+        stops_a_zone=True,
     ),
-    FailureKind("leader", f"the leader loses power for {DURATION_TEXT}", _leader, FailureGroup.NODE),
-    FailureKind("majority", f"a majority of the managers loses power for {DURATION_TEXT}", _majority),
-    FailureKind("cut", f"the leader is partitioned from the other nodes for {DURATION_TEXT}", _cut, FailureGroup.NODE),
     FailureKind(
-        "reboots", "every node is rebooted gracefully, one after the other", _reboots, FailureGroup.MAINTENANCE
+        "leader", f"the leader loses power for {DURATION_TEXT}", _leader, FailureGroup.NODE, needs_other_nodes=True
     ),
-    FailureKind("update", "every service gets a new image that works", _update, FailureGroup.UPDATE),
+    FailureKind(
+        "majority",
+        f"a majority of the managers loses power for {DURATION_TEXT}",
+        _majority,
+        needs_other_nodes=True,
+        is_unavoidable=True,
+    ),
+    FailureKind(
+        "cut",
+        f"the leader is partitioned from the other nodes for {DURATION_TEXT}",
+        _cut,
+        FailureGroup.NODE,
+        needs_other_nodes=True,
+    ),
+    FailureKind(
+        "reboots",
+        "every node is rebooted gracefully, one after the other",
+        _reboots,
+        FailureGroup.MAINTENANCE,
+        needs_other_nodes=True,
+    ),
+    FailureKind(
+        "update", "every service gets a new image that works", _update, FailureGroup.UPDATE, replaces_containers=True
+    ),
     FailureKind(
         "missing-image", "every service gets an image that does not exist", _missing_image, FailureGroup.RELEASE
     ),
@@ -370,6 +427,7 @@ _MAIN_KINDS = (
         "node for the replacements; to imitate that, the other nodes are paused for up to five attempts",
         _fail_tasks,
         subject="NODE",
+        fails_new_tasks=True,
     ),
 )
 #: These kinds do not affect the exit code by default.
@@ -379,40 +437,55 @@ _ADVISORY_KINDS = (
         f"every service gets an image that crashes after {LATE_CRASH_SECONDS} s",
         _late_crash,
         FailureGroup.RELEASE,
+        crashes_late=True,
     ),
-    FailureKind("drain", "a node is drained for 1 min", _drain, FailureGroup.MAINTENANCE, subject="NODE"),
+    FailureKind(
+        "drain", "a node is drained for 1 min", _drain, FailureGroup.MAINTENANCE, subject="NODE", needs_other_nodes=True
+    ),
     FailureKind(
         "isolate",
         "a node is partitioned for 1 min, while its containers keep running",
         _isolate,
         FailureGroup.NODE,
         subject="NODE",
+        needs_other_nodes=True,
+        isolates_node=True,
     ),
     FailureKind(
-        "registry", f"a node is off for {DURATION_TEXT}, and the registry is down for 2 min", _registry, subject="NODE"
+        "registry",
+        f"a node is off for {DURATION_TEXT}, and the registry is down for 2 min",
+        _registry,
+        subject="NODE",
+        needs_other_nodes=True,
     ),
     FailureKind(
         "credentials",
         f"a node is off for {DURATION_TEXT}, and pulls are refused for 2 min",
         _credentials,
         subject="NODE",
+        needs_other_nodes=True,
     ),
-    FailureKind("memory", f"a node runs out of memory for {DURATION_TEXT}", _memory, subject="NODE"),
-    FailureKind("oom", "one container of every service runs out of memory", _oom),
-    FailureKind("unhealthy", "one container of every service hangs", _unhealthy),
+    FailureKind(
+        "memory", f"a node runs out of memory for {DURATION_TEXT}", _memory, subject="NODE", needs_other_nodes=True
+    ),
+    FailureKind("oom", "one container of every service runs out of memory", _oom, hits_every_service=True),
+    FailureKind("unhealthy", "one container of every service hangs", _unhealthy, hits_every_service=True, hangs=True),
     FailureKind(
         "clean-exit",
         "one container of every service exits with 0; by default only if a service has `condition: on-failure`",
         _clean_exit,
+        hits_every_service=True,
+        exits_cleanly=True,
     ),
-    FailureKind("storage", "all nodes lose their shared storage for 2 min, if the stack has any", _storage),
-    FailureKind("power", f"all nodes lose power for {DURATION_TEXT}", _power),
+    FailureKind(
+        "storage", "all nodes lose their shared storage for 2 min, if the stack has any", _storage, removes_storage=True
+    ),
+    FailureKind(
+        "power", f"all nodes lose power for {DURATION_TEXT}", _power, is_unavoidable=True, stops_all_nodes=True
+    ),
 )
-_WITHOUT_SOME_NODES = (
-    "off", "gone", "zone", "leader", "majority", "cut", "reboots", "drain", "isolate", "registry", "credentials",
-    "memory",
-)  # fmt: skip
 KINDS = (*_MAIN_KINDS, *(kind._replace(affects_exit_code=False) for kind in _ADVISORY_KINDS))
+_KINDS_BY_PREFIX = {kind.prefix: kind for kind in KINDS}
 
 
 def default_cases(scenario: Scenario, placement: Placement | None = None) -> list[FailureCase]:

@@ -142,7 +142,8 @@ def _is_minor(report: Report, symptom: Symptom) -> bool:
         is_tool = _TOOL_IMAGE.search(report.facts(service).image)
         return not is_reached or bool(is_tool) or report.role(service).role is WorkloadRole.SINGLETON
     if cause is Cause.STALE_WRITER:
-        return (not problem.subject and symptom.kind == "isolate") or report.role(service).store != "database"
+        is_isolated = kind_of(symptom.trial.failure).isolates_node
+        return (not problem.subject and is_isolated) or report.role(service).store != "database"
     # The first item of the weight says whether the files that stay behind are data.
     return cause is Cause.EMPTY_VOLUME and not problem.subject and bool(problem.weight) and not problem.weight[0]
 

@@ -62,8 +62,6 @@ from .doubts import with_doubts
 from .lost_data import data_problems
 from .trial import ServiceProblem
 
-#: Failures of several unrelated nodes. No placement of replicas can be expected to survive them.
-_UNAVOIDABLE = ("majority", "power")
 #: Causes that are normal for a single cluster member. Only the loss of the cluster's quorum is reported.
 _NORMAL_FOR_A_MEMBER = (
     Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD,
@@ -84,11 +82,12 @@ def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: M
     problems = [*diagnosis.services(), *diagnosis.clusters(), *diagnosis.zone_risks(), *data]
     problems += [*diagnosis.killed(), *diagnosis.flaws(), *diagnosis.moved_ports(), *diagnosis.quorum()]
     problems += diagnosis.slow_stops()
-    if diagnosis.kind.prefix == "fail-tasks":
+    if diagnosis.kind.fails_new_tasks:
         problems = list(_due_to_the_broken_node(problems, impacts))
     if not failure:
         problems = list(already_broken(result, impacts)) or problems
-    problems = with_doubts(problems, result.scenario, failure, has_limit=within is not None and failure != "power")
+    has_limit = within is not None and not diagnosis.kind.stops_all_nodes
+    problems = with_doubts(problems, result.scenario, failure, has_limit)
     for i, problem in enumerate(problems):
         names = accepted_findings(result.scenario.stack.part_defining(problem.service), problem.service)
         problems[i] = problem._replace(accepted=problem.cause in names or problem.cause.category in names)
@@ -166,13 +165,13 @@ class _Diagnosis:
             return []
         if self.is_release or not self._unavailable_dependency(facts.name):
             return [self._temporary_cause(facts, impact, too_long)]
-        causes: list[Cause | None] = [Cause.DEPENDENCY] if too_long or self.kind.prefix not in _UNAVOIDABLE else []
+        causes: list[Cause | None] = [Cause.DEPENDENCY] if too_long or not self.kind.is_unavoidable else []
         if self._lost_its_only_task(facts):
             causes.append(self._temporary_cause(facts, impact, too_long))
         return causes
 
     def _is_too_long(self, impact: Impact) -> bool:
-        if self.within is None or self.kind.prefix == "power":
+        if self.within is None or self.kind.stops_all_nodes:
             return False
         return impact.longest > self.within or not impact.recovers
 
@@ -191,9 +190,9 @@ class _Diagnosis:
         for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
             impact = self._cluster_impact(group)
             severe = impact.ends_down or self._is_too_long(impact)
-            is_avoidable = self.within is None and self.kind.prefix not in _UNAVOIDABLE
+            is_avoidable = self.within is None and not self.kind.is_unavoidable
             # These failures hit all services together, so no arrangement of the members helps.
-            affects_all = self.kind.prefix in ("unhealthy", "oom", "clean-exit") and len(group) > 1
+            affects_all = self.kind.hits_every_service and len(group) > 1
             if impact and (severe or is_avoidable) and not affects_all:
                 names = join_and([self.scenario.stack.short_name(name) for name in group])
                 share, state = ("all", "down") if isinstance(group, FailoverGroup) else ("most", "without quorum")
@@ -245,7 +244,7 @@ class _Diagnosis:
             return Cause.UPDATE_STUCK
         if self.is_release:
             unnoticed = service.update.now in (UpdateState.COMPLETED, UpdateState.UPDATING)
-            if unnoticed and self.kind.prefix == "late-crash" and not facts.watches_for(LATE_CRASH_SECONDS * SECOND):
+            if unnoticed and self.kind.crashes_late and not facts.watches_for(LATE_CRASH_SECONDS * SECOND):
                 return Cause.SHORT_MONITOR
             if facts.update.failure_action is not FailureAction.ROLLBACK:
                 return Cause.NO_ROLLBACK
@@ -255,7 +254,7 @@ class _Diagnosis:
         specs = list(self.scenario.services.values())
         if not self.failure and any(facts.name in peers for peers in deadlocked_services(specs)):
             return Cause.PEERS
-        if self.kind.prefix == "clean-exit" and facts.restart.condition is RestartCondition.ON_FAILURE:
+        if self.kind.exits_cleanly and facts.restart.condition is RestartCondition.ON_FAILURE:
             return Cause.CLEAN_EXIT
         if (
             any(task.was_killed_starting for task in history.replicas.of(facts.name).tasks)
@@ -281,13 +280,13 @@ class _Diagnosis:
         """Return the reason why the service was briefly down, or degraded for too long. Return None if unavoidable."""
         if self.is_release:
             return Cause.SLOW_ROLLBACK
-        if self.kind.prefix == "storage":
+        if self.kind.removes_storage:
             return Cause.SHARED_STORAGE if remote_mounts(facts.container) else None
-        if self.kind.prefix == "clean-exit" and not too_long:
+        if self.kind.exits_cleanly and not too_long:
             return None  # no different from any other exit
         if self._waits_for_delay(facts, impact):
             return Cause.RESTART_DELAY
-        if self.kind.prefix in _UNAVOIDABLE and not too_long:
+        if self.kind.is_unavoidable and not too_long:
             return None
         if not impact.down:
             return Cause.SLOW_RECOVERY
@@ -322,7 +321,7 @@ class _Diagnosis:
         if cause is Cause.ROLLBACK_FAILS:
             return "paused" if self.impacts[name].paused else ""
         if cause is Cause.NOT_SPREAD:
-            return self.zone_label if self.kind.prefix == "zone" else ""
+            return self.zone_label if self.kind.stops_a_zone else ""
         if cause is Cause.SLOW_RECOVERY:
             longest = max(self.history.downtime[name].outages, key=lambda outage: outage.length)
             phase = main_phase(self.history, name, longest)
@@ -333,7 +332,7 @@ class _Diagnosis:
 
     def zone_risks(self) -> Iterator[ServiceProblem]:
         """Yield the services that survived a zone failure by luck: all their replicas could have been in that zone."""
-        if self.kind.prefix != "zone" or self.within is not None:
+        if not self.kind.stops_a_zone or self.within is not None:
             return
         for name in self.scenario.services:
             facts = ServiceFacts(self.scenario, name)
@@ -409,7 +408,7 @@ class _Diagnosis:
 
     def slow_stops(self) -> Iterator[ServiceProblem]:
         """Report an old container that can outlast Swarm's wait. `two_writers` reports the writers that did."""
-        if self.kind.prefix != "update":
+        if not self.kind.replaces_containers:
             return
         for name, role in self.roles.items():
             facts = ServiceFacts(self.scenario, name)
@@ -434,7 +433,7 @@ class _Diagnosis:
 
     def flaws(self) -> Iterator[ServiceProblem]:
         """Yield the problems that the file itself shows. They are reported with the update, as `plan` does."""
-        if self.kind.prefix != "update":
+        if not self.kind.replaces_containers:
             return
         for name in self.scenario.services:
             facts = ServiceFacts(self.scenario, name)
@@ -453,7 +452,7 @@ class _Diagnosis:
         if not membership.is_quorum(running):
             detail = f"{len(running)} of {len(managers)} managers remain; running containers keep serving"
             yield ServiceProblem(Cause.QUORUM_LOST, "", "nothing is replaced or deployed any more", (), detail=detail)
-        elif self.kind.prefix == "zone" and len(managers) > 2:
+        elif self.kind.stops_a_zone and len(managers) > 2:
             outside = [host.name for host in managers if host.labels.get(self.zone_label) != self.zone]
             if not membership.is_quorum(outside):
                 inside = len(managers) - len(outside)

@@ -50,7 +50,7 @@ def _doubt(problem: ServiceProblem, scenario: Scenario, failure: str) -> str:
     facts, role = ServiceFacts(scenario, problem.service), roles(scenario)[problem.service]
     if problem.cause is Cause.RESTART_POLICY:
         has_no_choice = facts.replicas is None or len(facts.eligible) == 1
-        if kind_of(failure).prefix == "fail-tasks" and has_no_choice:
+        if kind_of(failure).fails_new_tasks and has_no_choice:
             return _NO_OTHER_NODE
         is_server = role.store or role.declared or role.may_run_twice or facts.has_ports
         return _ONE_OFF if facts.restart.condition is RestartCondition.NONE and not is_server else ""

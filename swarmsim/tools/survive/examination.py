@@ -171,7 +171,7 @@ def _on_one_node(surveyor: Surveyor, scenario: Scenario, placement: Placement) -
     """Leave out the failures of the node itself, in which every stack is down. `power` stands for them."""
     cases = (case for case in surveyor.choose(scenario, placement) if not kind_of(case.name).needs_other_nodes)
     # No stack on one node can meet a limit while that node fails every task.
-    return [case for case in cases if case.prefix != "fail-tasks" or surveyor.policy.within is None]
+    return [case for case in cases if not kind_of(case.name).fails_new_tasks or surveyor.policy.within is None]
 
 
 def _load_fixed(spec: RunSpec, path: str, labels: tuple[str, ...]) -> Scenario:

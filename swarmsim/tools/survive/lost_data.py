@@ -24,15 +24,18 @@ def data_problems(scenario: Scenario, history: History, failure: str) -> Iterato
     moves: dict[str, list[LeftBehind]] = {}
     for move in history.data.left_behind:
         moves.setdefault(service_of(move.name), []).append(move)
+    kind = kind_of(failure)
     affected: Counter[str] = Counter()
     risks: dict[str, list[DataRisk]] = {}
     for name in scenario.services:
         restarts = _restarted_tasks(history, name)
-        risks[name] = _risks(scenario, name, moves.get(name, []), is_update=failure == "update") if restarts else []
+        risks[name] = (
+            _risks(scenario, name, moves.get(name, []), is_update=kind.replaces_containers) if restarts else []
+        )
         if risks[name] and risks[name][0].is_certain:
-            has_moved_only = risks[name][0].kind is RiskKind.OTHER_NODE and failure != "update"
+            has_moved_only = risks[name][0].kind is RiskKind.OTHER_NODE and not kind.replaces_containers
             affected[name] = len({move.name for move in moves[name]}) if has_moved_only else restarts
-    is_update = kind_of(failure).group is FailureGroup.UPDATE
+    is_update = kind.group is FailureGroup.UPDATE
     for name, own in risks.items():
         facts = ServiceFacts(scenario, name)
         if own:

@@ -340,7 +340,11 @@ class Report:
             )
         for row in self.survey.rows if with_figures else ():
             impacts = [row.worst_for(name)[0] for name in self.services]
-            if row.failure.name == "power" and any(impacts) and all(impact.recovers for impact in impacts):
+            if (
+                kind_of(row.failure.name).stops_all_nodes
+                and any(impacts)
+                and all(impact.recovers for impact in impacts)
+            ):
                 longest = format_seconds(
                     max(impact.longest for trial in row.trials for impact in trial.impacts.values())
                 )
@@ -350,7 +354,7 @@ class Report:
                 if name := max(seen, key=lambda name: seen[name].rank, default=""):
                     note += f", but {self.short_name(name)} is {time_unreachable(seen[name])}: {seen[name].no_route}"
                 notes.append(note)
-        lossiest_trials = [row.lossiest for row in self.survey.rows if row.failure.name != "power"]
+        lossiest_trials = [row.lossiest for row in self.survey.rows if not kind_of(row.failure.name).stops_all_nodes]
         lossiest = max(lossiest_trials, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
         if lossiest is not None and lossiest.lost:
             # The note reads "most requests lost: ...".
@@ -453,9 +457,10 @@ def _is_inevitable(impact: Impact, trial: Trial) -> bool:
     Every service is down without power or its storage. Every container without a health check can hang forever, and
     none is replaced after a clean exit under `on-failure`. A note or a finding reports these cases instead.
     """
-    if trial.failure in ("power", "storage"):
+    kind = kind_of(trial.failure)
+    if kind.stops_all_nodes or kind.removes_storage:
         return impact.recovers
-    return trial.failure in ("unhealthy", "clean-exit") and not impact.recovers
+    return (kind.hangs or kind.exits_cleanly) and not impact.recovers
 
 
 def time_unreachable(impact: Impact) -> str:

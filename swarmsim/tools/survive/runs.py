@@ -60,7 +60,7 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
     trial.quorums = quorums(result, trial.impacts)
     problems = diagnose(result, trial.failure, trial.impacts, policy.within)
     trial.problems = [p._replace(effect=hide(p.effect), detail=hide(p.detail), doubt=hide(p.doubt)) for p in problems]
-    if trial.failure.startswith("gone:") and len(result.scenario.hosts) == 1 and policy.is_default:
+    if kind_of(trial.failure).loses_node and len(result.scenario.hosts) == 1 and policy.is_default:
         trial.problems = [problem for problem in trial.problems if problem.cause is Cause.QUORUM_LOST]
     for name in result.scenario.services if trial.failure else ():
         if is_unjudged_job(result.scenario, name):

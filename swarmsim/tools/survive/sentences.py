@@ -9,7 +9,7 @@ from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
-from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS
+from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS, kind_of
 from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import capitalize_first, join_and
@@ -161,7 +161,7 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
         out.append(sentence(detail))
         is_local = problem.risk.place in report.facts(service).local_volumes or problem.doubt
         detail = "" if is_local else f"this does not apply if all nodes mount the same storage at {problem.risk.place}"
-    elif cause is Cause.RESTART_POLICY and symptom.kind == "fail-tasks":
+    elif cause is Cause.RESTART_POLICY and kind_of(symptom.trial.failure).fails_new_tasks:
         out += _attempts_on_a_broken_node(report.facts(service), symptom.trial.failure.partition(":")[2])
         detail = detail if everything else ""
     elif cause is Cause.CLUSTER_DOWN:

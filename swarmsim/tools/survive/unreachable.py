@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.scenario.compose.findings import Category
+from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.text import join_and
 from swarmsim.tools.impact.services import Impact
 from .findings import Symptom
@@ -33,7 +34,7 @@ def lost_routes(report: Report, limit: int = 99) -> list[LostRoute]:
 
     `power` would be the worst for most services, so a note reports it instead.
     """
-    trials = [trial for trial in report.survey.trials if trial.failure not in ("", "power")]
+    trials = [trial for trial in report.survey.trials if trial.failure and not kind_of(trial.failure).stops_all_nodes]
     routed = (name for name in report.services if name in report.paths.routed)
     worst = {name: trial for name in routed if (trial := most_unreachable(name, trials, NOTABLE))}
     by_run: dict[str, list[str]] = {}
