@@ -162,11 +162,11 @@ def _limit_is_broken(plan: Plan, name: str, problem: Problem) -> Diagnostic:
 def _assumed_cure(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rollout]) -> Diagnostic:
     """Say what happens if the cure fails. No limit is passed on the hope that the failing image works this time."""
     state, short_name, limit = _state(plan, name), plan.short_name(name), plan.options.max_downtime
+    assert uncured, f"the deploy was not simulated without the cure of {name}"
     available, desired = min(rollout.lacking.get(name, (state.desired, state.desired)) for rollout in uncured)
     goes_down = state.running and not available
-    otherwise = (
-        f"If the new spec fails too, {'it goes down for good' if goes_down else f'it ends at {available}/{desired}'}."
-    )
+    outcome = "it goes down for good" if goes_down else f"it ends at {available}/{desired}"
+    otherwise = f"If the new spec fails too, {outcome}."
     images = {spec.task.container.image for spec in (plan.running.services[name].spec, plan.sent[name])}
     if goes_down and limit is not None and len(images) == 1:
         message = f"the {format_duration(limit)} of --max-downtime is met only if the new settings cure {short_name}"
@@ -199,8 +199,8 @@ def as_repeated_failure(plan: Plan, name: str, diagnostic: Diagnostic) -> Diagno
         details.append("Docker rolls the update back.")
     if available < state.running:
         details.append(f"The deploy takes it from {state.running}/{state.desired} to {available}/{desired}, for good.")
-    elif down := plan.impact(name).down if available else 0:
-        details.append(f"It is down for {format_range([down])} meanwhile.")
+    elif available and plan.impact(name).down:
+        details.append(f"It is down for {format_range([plan.impact(name).down])} meanwhile.")
     fix = (
         "Deploy a spec that has worked. If the cause was outside the spec and is gone, write x-sim: {accept: no-start}."
     )

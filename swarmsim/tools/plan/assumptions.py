@@ -90,7 +90,9 @@ def _stack_name(plan: Plan) -> Iterator[Assumption]:
 
 
 def _constraints(plan: Plan) -> Iterator[Assumption]:
-    for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED) if plan.running.files else ():
+    if not plan.running.files:
+        return
+    for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
         short_name = plan.short_name(name)
         if labels := plan.hide_variables(join_and(plan.assumed_labels(name))):
             brief = f"Some node meets {labels}."

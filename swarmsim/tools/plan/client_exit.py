@@ -23,15 +23,21 @@ def exit_code_for(spec: ServiceSpec, service: ServiceHistory, is_working: bool) 
     if state in UPDATE_PAUSED:
         # The client may have moved on by the time that a container exits after the `monitor` period.
         monitor = (spec.update and spec.update.monitor) or DEFAULT_MONITOR
-        return None if behaviour.run is not None and max(behaviour.run) >= monitor else 1
+        if behaviour.run is not None and max(behaviour.run) >= monitor:
+            return None
+        return 1
     if state is UpdateState.COMPLETED:
         return 0
+    if not is_working:
+        return None
     if service.is_job:
-        return 0 if is_working and service.completed.now and not behaviour.exit else None
+        return 0 if service.completed.now and not behaviour.exit else None
     if state is UpdateState.ROLLBACK_COMPLETED:
-        return 0 if is_working else None
+        return 0
     has_no_node = isinstance(spec.mode, Global) and not service.listed.now
-    return 0 if state is None and is_working and behaviour.run is None and not has_no_node else None
+    if state is not None or behaviour.run is not None or has_no_node:
+        return None
+    return 0
 
 
 def combined(codes: Iterable[int | None]) -> int | None:

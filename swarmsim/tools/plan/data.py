@@ -31,7 +31,7 @@ from swarmsim.tools.diagnostics import excerpts
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Level, Suggestion
 from .changes import Action
 from .host_paths import folder_of, is_relative
-from .locations import finding, quote, suggest
+from .locations import finding, quote, quote_restart, suggest
 from .planner import Plan
 
 _CONSTRAINTS = ("deploy", "placement", "constraints")
@@ -90,12 +90,16 @@ def _risks(plan: Plan, old_name: str, name: str) -> list[DataRisk]:
     if action is Action.REMOVED:
         return [risk for risk in data_risks(before, before) if risk.kind.ends_with_container and old.replicas != 0]
     new = ServiceFacts(plan.after, name)
-    stops = action is Action.REPLACED or (action is Action.UPDATED and (new.replicas == 0 or plan.excluded_nodes(name)))
-    starts = action is not Action.UPDATED or new.replicas is None or (old.replicas == 0 and new.replicas != 0)
+    if action is Action.UPDATED:
+        stops = new.replicas == 0 or bool(plan.excluded_nodes(name))
+        starts = new.replicas is None or (old.replicas == 0 and new.replicas != 0)
+    else:
+        assert action in (Action.CREATED, Action.REPLACED), f"{name} is {action}, so none of its data is at stake"
+        stops, starts = action is Action.REPLACED, True
     risks = []
     for risk in data_risks(before, data_layout(plan.after, name)):
         if risk.kind.ends_with_container:
-            applies = bool(stops) and old.replicas != 0
+            applies = stops and old.replicas != 0
         elif risk.kind is RiskKind.REDEFINED:
             applies = starts and risk.is_certain  # otherwise the finding `ignored` says the same
         else:
@@ -114,7 +118,9 @@ def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRi
         if name != old.name:
             details.insert(0, f"It seems to replace {plan.short_name(old.name)}.")
         details += [*filter(None, [first.doubt]), *_remarks(plan, first)]
-        level: Level = "error" if first.is_certain else "note" if first.is_minor else "warning"
+        level: Level = "error"
+        if not first.is_certain:
+            level = "note" if first.is_minor else "warning"
         message, quotes = f"{plan.short_name(name)} {first.effect}", list(_quotes(plan, name, first))
         fix = _fix(plan, old, name, first)
         yield finding(plan, level, "empty-volume", message, [name], quotes, map(plan.hide_variables, details), fix)
@@ -133,7 +139,7 @@ def _quotes(plan: Plan, name: str, risk: DataRisk) -> Iterator[Excerpt]:
     if name not in plan.sent:
         return
     if risk.kind.ends_with_container:
-        yield quote(plan, name, next((d.key for d in plan.changes[name].differences if d.restarts), ()))
+        yield quote_restart(plan, name)
     elif risk.setting in ("image", "hostname"):
         yield quote(plan, name, (risk.setting,))
     elif risk.setting:
@@ -195,10 +201,9 @@ def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
     """Note a cache that keeps no files. It is meant to start empty, but may hold sessions or queued work."""
     role = roles(plan.before)[old.name]
     if role.store == "cache" and not (old.has_volume or role.group or role.role is WorkloadRole.STATELESS):
-        key = next((difference.key for difference in plan.changes[old.name].differences if difference.restarts), ())
         message, why = f"{plan.short_name(old.name)} starts empty", "It is a cache without a volume."
         fix = "If it may start empty, write x-sim: {accept: empty-volume}."
-        yield finding(plan, "note", "empty-volume", message, [old.name], [quote(plan, old.name, key)], [why], fix)
+        yield finding(plan, "note", "empty-volume", message, [old.name], [quote_restart(plan, old.name)], [why], fix)
 
 
 def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:

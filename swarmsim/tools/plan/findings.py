@@ -12,7 +12,7 @@ from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
-from swarmsim.scenario.workload.roles import FailoverGroup, roles
+from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import capitalize_first, join_and, shell_quote
 from swarmsim.tools.diagnostics import excerpts
@@ -23,7 +23,7 @@ from .changes import Action
 from .data import data_findings
 from .flaws import flaw_findings
 from .ignored import ignored_findings
-from .locations import ORDER, ORDER_KEY, finding, quote, suggest
+from .locations import ORDER, ORDER_KEY, finding, quote, quote_restart, suggest
 from .planner import Plan
 from .requests import request_findings
 from .rollout import Refusal
@@ -118,10 +118,9 @@ def _refused_object(plan: Plan, refusal: Refusal) -> tuple[Excerpt, Suggestion |
     if refusal.name in stack.external[refusal.kind]:
         return excerpts.excerpt(stack, path), f"Create it first, with `docker {refusal.kind} create`."
     if refusal.kind == "network":
-        is_taken = refusal.name in plan.running.networks
-        return excerpts.excerpt(
-            stack, path
-        ), "To use the network that exists, declare it as external." * is_taken or None
+        if refusal.name in plan.running.networks:
+            return excerpts.excerpt(stack, path), "To use the network that exists, declare it as external."
+        return excerpts.excerpt(stack, path), None
     if refusal.name not in getattr(plan.running, section):
         return excerpts.excerpt(stack, path), None
     name = plan.hide_variables(_next_version(refusal.name))
@@ -141,27 +140,34 @@ def _next_version(name: str) -> str:
 
 
 def _lost_quorums(plan: Plan) -> Iterator[Diagnostic]:
-    lost = sorted((item for rollout in plan.rollouts for item in rollout.quorums.items()), key=lambda i: i[1].rank)
-    for group, impact in dict(lost).items():
-        names = join_and([*map(plan.short_name, group)], 6)
-        time = "for good" if impact.ends_down else f"for {format_seconds(impact.down)}"
-        message = f"{names} {'lose their' if len(group) > 1 else 'loses its'} quorum {time}"
-        if isinstance(group, FailoverGroup):
-            message = f"{names} {'are all' if len(group) > 1 else 'is'} down {time}, so no standby can take over"
-        restarted = [name for name in group if plan.changes[name].action is Action.REPLACED] or group
+    lost = [item for rollout in plan.rollouts for item in rollout.quorums.items()]
+    worst = dict(sorted(lost, key=lambda item: item[1].rank))
+    for group, impact in worst.items():
+        message = _without_quorum(plan, group, impact)
         fix: Suggestion | str | None = None
         if len(group) > 1:
+            restarted = [name for name in group if plan.changes[name].action is Action.REPLACED] or group
             why = "Docker updates different services at the same time. Their update_config does not change that."
             fix = "Change one member per deploy, and wait until it has joined again."
             if len(restarted) == 1:
                 why, fix = "Another member is down already.", "Bring that member back before you deploy."
-            keys = [next((d.key for d in plan.changes[name].differences if d.restarts), ()) for name in restarted]
-            quotes = [quote(plan, name, key) for name, key in zip(restarted, keys, strict=True)]
+            quotes = [quote_restart(plan, name) for name in restarted]
         else:
             why, quotes = "Too many replicas are down at once.", [quote(plan, group[0], ("deploy", "update_config"))]
             if ServiceFacts(plan.after, group[0]).update.parallelism != 1:
                 fix = suggest(plan, "Replace one replica at a time.", group[0], "deploy.update_config.parallelism", 1)
         yield finding(plan, "error", "cluster-down", message, group, quotes, [why], fix)
+
+
+def _without_quorum(plan: Plan, group: MemberGroup, impact: Impact) -> str:
+    assert impact.down > 0, f"{group} has kept its quorum"
+    names = join_and([*map(plan.short_name, group)], 6)
+    time = "for good" if impact.ends_down else f"for {format_seconds(impact.down)}"
+    if isinstance(group, FailoverGroup):
+        verb = "are all" if len(group) > 1 else "is"
+        return f"{names} {verb} down {time}, so no standby can take over"
+    verb = "lose their" if len(group) > 1 else "loses its"
+    return f"{names} {verb} quorum {time}"
 
 
 def _shrunk_clusters(plan: Plan) -> Iterator[Diagnostic]:
@@ -204,8 +210,10 @@ def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
         elif plan.is_locked_out(name):
             continue  # `writers.py` reports it, with its cause
         elif failed and roles(plan.after)[name].role is not WorkloadRole.JOB:
-            details = [f"{failed}.", *([f"The reason: {why}."] if (why := plan.impact(name).why) else [])]
-            message, (seen, check) = f"the new tasks of {short_name} fail", what_a_pipeline_sees(plan, name)
+            message, details = f"the new tasks of {short_name} fail", [f"{failed}."]
+            if why := plan.impact(name).why:
+                details.append(f"The reason: {why}.")
+            seen, check = what_a_pipeline_sees(plan, name)
             error = finding(plan, "error", "no-start", message, [name], [quote(plan, name)], [*details, *seen], check)
             yield as_repeated_failure(plan, name, error)
         elif new.replicas is None and not new.matching and plan.changes[name].action is not Action.UNCHANGED:
@@ -226,36 +234,52 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
     name, action = plan.short_name(new.name), plan.changes[new.name].action
     message = f"{name} never gets all its tasks"
     if action is Action.REPLACED:
-        outcome = ", and the service stays down" if plan.impact(new.name).ends_down else ""
-        message = f"the update of {name} never finishes{outcome}"
+        message = f"the update of {name} never finishes"
+        if plan.impact(new.name).ends_down:
+            message += ", and the service stays down"
     details = [f"A new task waits: {plan.why_blocked(new.name)}.", *_unmet_constraint(plan, new.name)]
-    if (count := sum(new.name in rollout.blocked for rollout in plan.rollouts)) < len(plan.rollouts):
+    count = sum(new.name in rollout.blocked for rollout in plan.rollouts)
+    assert count > 0, f"{new.name} is blocked with none of {len(plan.rollouts)} seeds"
+    if count < len(plan.rollouts):
         details.append(f"Docker's choices are random. This happens with {count} of {len(plan.rollouts)} seeds.")
+
     fix: Suggestion | str | None = None
-    old = plan.before.services.get(new.name)
-    has_same_needs = old is not None and (old.task.resources, old.mode) == (new.spec.task.resources, new.spec.mode)
-    lacks_places = new.capacity is not None and (new.replicas or 0) > new.capacity
-    key = "deploy.resources.reservations" if _reserves(new) else "ports" if new.has_host_port else ""
+    key = ""  # the key to blame
     if not new.eligible:
         key, fix = "deploy.placement.constraints", "Correct the constraints, or change a node so that it meets them."
         if unavailable := join_and([host.name for host in new.matching]):
             fix = f"Make {unavailable} available again before you deploy."
-    elif lacks_places:
+    elif new.capacity is not None and (new.replicas or 0) > new.capacity:
         key = "deploy.replicas"
         details.append(f"The nodes have room for only {new.capacity} of its tasks.")
-    elif action is Action.REPLACED and new.update.order is UpdateOrder.START_FIRST and (new.capacity or key):
-        if new.capacity or has_same_needs:
-            details.append("With start-first, the old task keeps its place until the new one runs.")
-            # After this change, real Docker left a task that was already waiting pending in 3 of 9 tries.
-            force = f"If it is already stuck, run `docker service update --force {shell_quote(new.name)}` afterwards."
-            stop_first = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
-            key, fix = ORDER, stop_first._replace(caveats=(force,))
+    elif _waits_for_old_task(plan, new):
+        details.append("With start-first, the old task keeps its place until the new one runs.")
+        # After this change, real Docker left a task that was already waiting pending in 3 of 9 tries.
+        force = f"If it is already stuck, run `docker service update --force {shell_quote(new.name)}` afterwards."
+        stop_first = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
+        key, fix = ORDER, stop_first._replace(caveats=(force,))
+    elif _reserves(new):
+        key = "deploy.resources.reservations"
+    elif new.has_host_port:
+        key = "ports"
+
     quotes = [quote(plan, new.name, tuple(filter(None, key.split("."))))]
     level: Level = "error"
     if new.option_for_nodes and new.replicas is not None and new.eligible and key:
         level = "warning"
         details.append(doubt_about_nodes(new.option_for_nodes))
     return finding(plan, level, "update-stuck", message, [new.name], quotes, details, fix)
+
+
+def _waits_for_old_task(plan: Plan, new: ServiceFacts) -> bool:
+    """Return whether a blocked task would fit in the place that its predecessor keeps."""
+    if plan.changes[new.name].action is not Action.REPLACED or new.update.order is not UpdateOrder.START_FIRST:
+        return False
+    if new.capacity:
+        return True
+    old = plan.before.services[new.name]
+    has_same_needs = (old.task.resources, old.mode) == (new.spec.task.resources, new.spec.mode)
+    return has_same_needs and (_reserves(new) or new.has_host_port)
 
 
 def _reserves(facts: ServiceFacts) -> bool:
@@ -280,8 +304,7 @@ def _downtime(plan: Plan) -> Iterator[Diagnostic]:
         has_room = new.capacity is None and not (new.uses_host_network or _reserves(new))
         if roles(plan.after)[name].may_run_twice and has_room and new.update.order is UpdateOrder.STOP_FIRST:
             fix = suggest(plan, "Start the new task before the old one stops.", name, ORDER, "start-first")
-        keys = [difference.key for difference in plan.changes[name].differences if difference.restarts]
-        yield finding(plan, "error", "downtime", message, [name], [quote(plan, name, next(iter(keys), ()))], (), fix)
+        yield finding(plan, "error", "downtime", message, [name], [quote_restart(plan, name)], (), fix)
     for name in (name for name in plan.with_action(Action.UNCHANGED) if plan.impact(name).ends_down):
         if plan.running.services[name].problem is None:  # otherwise `already_broken.py` reports it
             message = f"{plan.short_name(name)} goes down for good, although the deploy does not change it"

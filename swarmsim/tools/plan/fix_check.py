@@ -48,8 +48,11 @@ class FixCheck:
             if each.suggestions and each.suggestions[0].settings and (each.code, each.message) not in self._results:
                 by_rule.setdefault(each.code, []).append(each)
         for untested in by_rule.values():
-            for batch in [untested] if len(untested) > MAX_ALONE else [[each] for each in untested]:
-                self._test(batch)
+            if len(untested) > MAX_ALONE:
+                self._test(untested)
+            else:
+                for each in untested:
+                    self._test([each])
         return [replace(d, suggestions=self._results.get((d.code, d.message), d.suggestions)) for d in diagnostics]
 
     def _test(self, batch: Sequence[Diagnostic]) -> None:

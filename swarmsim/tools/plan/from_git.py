@@ -55,7 +55,9 @@ class Revision:
 
     def copy(self, file: str | Path) -> str | None:
         """Copy a file out of the revision, and return the path of the copy. Return None if the revision lacks it."""
-        for path in dict.fromkeys((Path(os.path.abspath(file)), Path(file).resolve())) if self._commit else ():
+        if not self._commit:
+            return None
+        for path in dict.fromkeys((Path(os.path.abspath(file)), Path(file).resolve())):
             content = self._read(path, links=0)
             if content is not None:
                 return self._write(file, content)

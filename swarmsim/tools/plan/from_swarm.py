@@ -71,10 +71,10 @@ class RealSwarm:
             self._description,
             services,
             others,
-            {spec.name: spec for spec in networks if not spec.ingress and spec.name not in _PREDEFINED},
-            dict.fromkeys([*secrets, *(str(spec["Name"]) for spec in self._files["secret"])]),
-            configs | {spec.name: spec for spec in map(_config, self._files["config"])},
-            self._complete_kinds(),
+            networks={spec.name: spec for spec in networks if not spec.ingress and spec.name not in _PREDEFINED},
+            secrets=dict.fromkeys([*secrets, *(str(spec["Name"]) for spec in self._files["secret"])]),
+            configs=configs | {spec.name: spec for spec in map(_config, self._files["config"])},
+            complete_kinds=self._complete_kinds(),
             adapt_service=self._adapt_service,
             adapt_network=self._adapt_network,
             assumptions=tuple(self._assumptions()),
@@ -109,12 +109,16 @@ class RealSwarm:
         holders = [] if present.is_job else present.holders
         stored: dict[str, TaskSpec] = {}
         task_specs: list[TaskSpec] = []
-        for state, task in (pair for pair in holders if pair[1].record.data.get("Spec")):
-            stored[state.spec] = self._parse({"Name": spec.name, "TaskTemplate": task.record.data["Spec"]}).task
-            task_specs += [] if stored[state.spec] in task_specs else [stored[state.spec]]
-        nodes = tuple(self._importer.nodes.name_if_up(task.record.node) or "" for _, task in holders if task.is_desired)
+        nodes: list[str] = []
+        for state, task in holders:
+            if task.is_desired:
+                nodes.append(self._importer.nodes.name_if_up(task.record.node) or "")
+            if template := task.record.data.get("Spec"):
+                stored[state.spec] = self._parse({"Name": spec.name, "TaskTemplate": template}).task
+                if stored[state.spec] not in task_specs:
+                    task_specs.append(stored[state.spec])
         previous = self._parse(data["PreviousSpec"], is_running=False) if data.get("PreviousSpec") else None
-        service = RunningService(spec, tuple(task_specs), nodes, present.data_nodes(), previous)
+        service = RunningService(spec, tuple(task_specs), tuple(nodes), present.data_nodes(), previous)
         service = replace(
             service,
             has_unlocated_data=present.has_unlocated_data,
@@ -123,7 +127,9 @@ class RealSwarm:
         )
         if present.is_job or (present.now.is_ordinary and not present.doubtful):
             return service
-        ended = ([task for task in slot if task.has_ended][-1:] for slot in present.slots.values())
+        last_ended = []
+        for slot in present.slots.values():
+            last_ended += [task for task in slot if task.has_ended][-1:]
         return replace(
             service,
             state=self._state(present),
@@ -131,7 +137,7 @@ class RealSwarm:
             stored_specs=stored,
             causes={name: crash_problem(present, crashes, "").cause for name, crashes in present.crashes.items()},
             failed_on={name: tuple({t.node: None for t in crashes}) for name, crashes in present.crashes.items()},
-            last_exit_is_clean=all(task.state == "complete" for last in ended for task in last),
+            last_exit_is_clean=all(task.state == "complete" for task in last_ended),
         )
 
     def _state(self, present: PresentService) -> ServiceNow:

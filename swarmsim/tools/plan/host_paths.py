@@ -33,7 +33,9 @@ def with_paths_as_in(stack: Stack, running: RunningStack, may_be_elsewhere: bool
     other_folders: list[str] = []
 
     def respelled(mount: Mount, new_mounts: list[Mount]) -> Mount:
-        for new in new_mounts if mount.type == "bind" else ():
+        if mount.type != "bind":
+            return mount
+        for new in new_mounts:
             if len({os.path.realpath(os.path.join(folder, source)) for source in (mount.source, new.source)}) == 1:
                 return replace(mount, source=new.source)
             suffix = posixpath.normpath(f"/{new.source}").rstrip("/")  # without a leading `..`

@@ -160,8 +160,9 @@ class Inputs:
         """Return the values that the options gave the last deploy, and the variables for which that is no guess."""
         copies = {file: revision.copy(file) for file in self._overrides.env_file}
         untracked = [file for file in copies if not copies[file]]
-        for file in () if self._has_last_variables else untracked:
-            revision.check_env_not_renamed(file)
+        if not self._has_last_variables:
+            for file in untracked:
+                revision.check_env_not_renamed(file)
         revision.untracked += untracked
         options = replace(self._overrides, env_file=tuple(copy or file for file, copy in copies.items()))
         tracked = (name for file, copy in copies.items() if copy for name in _names_in(file) | _names_in(copy))

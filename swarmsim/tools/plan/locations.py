@@ -36,6 +36,12 @@ def quote(plan: Plan, service: str, key: Key = ()) -> Excerpt:
     return excerpts.excerpt(plan.stack, key_path(plan, service, key))
 
 
+def quote_restart(plan: Plan, service: str) -> Excerpt:
+    """Quote the first changed key that restarts the service, or else its name."""
+    keys = (difference.key for difference in plan.changes[service].differences if difference.restarts)
+    return quote(plan, service, next(keys, ()))
+
+
 def suggest(plan: Plan, text: str, service: str, key: str, value: Any) -> Suggestion:
     """Return a fix that sets a dotted key of the service. `fix_check.py` tests it before it is shown."""
     path = ("services", plan.short_name(service), *key.split("."))

@@ -53,12 +53,15 @@ class KeyChange(NamedTuple):
     is_manual: bool
 
     def __str__(self) -> str:
+        value = self.old or self.new
         if self.old == self.new:
-            change = f"{self.key} changes" + (f" ({self.new})" if self.new not in (HIDDEN, None) else "")
+            change = f"{self.key} changes"
+            if self.new not in (HIDDEN, None):
+                change += f" ({self.new})"
         elif self.old is None or self.new is None:
-            value = self.old or self.new
             change = f"{self.key} is {'removed' if self.new is None else 'added'}"
-            change += f": {value}" if value != HIDDEN else ""
+            if value != HIDDEN:
+                change += f": {value}"
         else:
             change = f"{self.key}: {self.old} → {self.new}"
         return change + (" (undoes a manual change)" if self.is_manual else "")
@@ -213,41 +216,58 @@ class Report:
 
     def outcome(self, name: str) -> str:
         """Describe what happens to a service, such as `replaced: 3 containers restart; degraded for 3.2 s`."""
-        plan, change = self.plan, self.plan.changes[name]
+        plan, action = self.plan, self.plan.changes[name].action
         if plan.is_held_back(name):
             return f"not {plan.requested[name].action}, because Docker refuses the deploy"
-        if change.action is Action.ORPHANED and (state := plan.running.services[name].state) and state.is_down:
-            return "orphaned: it stays as it is, without a running task"
-        if change.action in (Action.REMOVED, Action.ORPHANED):
-            return f"{change.action}: " + ("it keeps running" if change.action is Action.ORPHANED else "it stops")
-        new = ServiceFacts(plan.after, name)
-        count = len(new.eligible) if new.replicas is None else new.replicas
-        count = replaced_slots(plan, name) or count
-        containers = count_of(count, "container")
-        summary = {
-            Action.CREATED: containers,
-            Action.UPDATED: "no container restarts" if count else "it has no containers afterwards",
-            Action.REPLACED: change.reason or f"{containers} {'restarts' if count == 1 else 'restart'}",
-        }[change.action]
-        effect = "never finishes" if plan.why_blocked(name) else describe(plan.impact(name), plan.impacts_by_seed(name))
-        if change.action is Action.REPLACED and not effect and roles(plan.after)[name].role is not WorkloadRole.JOB:
-            effect = "it is down already" if name in plan.rollouts[0].down_before else "no downtime"
-            effect = effect if plan.is_simulated(name) else "the downtime is not known"
-            if plan.is_locked_out(name) and not plan.fails_on_its_lock(name):
-                effect = "the first new container fails, so it is down until its restart"
-        if plan.impact(name).recovers and not plan.impact(name).crashing and self._cannot_start(name):
-            effect = "the new container does not start"
-        if change.action is Action.REPLACED and not change.reason and not any(d.restarts for d in change.differences):
-            is_certain = bool(plan.running.services[name].nodes)
-            summary = (
-                "it must leave its node" if is_certain else "it moves if its node does not meet the new constraints"
-            )
-            summary = (
-                "its waiting task is placed again" if is_certain and plan.excluded_nodes(name) == [""] else summary
-            )
+        if action is Action.REMOVED:
+            return "removed: it stops"
+        if action is Action.ORPHANED:
+            state = plan.running.services[name].state
+            if state and state.is_down:
+                return "orphaned: it stays as it is, without a running task"
+            return "orphaned: it keeps running"
+        summary, effect = self._summary(name), self._effect(name)
+        return f"{action}: {summary}; {effect}" if effect else f"{action}: {summary}"
+
+    def _summary(self, name: str) -> str:
+        """Say what Docker does with the containers of a service that it deploys."""
+        plan, change = self.plan, self.plan.changes[name]
         if all(name in rollout.rolled_back for rollout in plan.rollouts):
-            summary = "the new tasks fail, and it is rolled back"
-        return f"{change.action}: {summary}" + (f"; {effect}" if effect else "")
+            return "the new tasks fail, and it is rolled back"
+        new = ServiceFacts(plan.after, name)
+        desired = len(new.eligible) if new.replicas is None else new.replicas
+        count = replaced_slots(plan, name) or desired
+        if change.action is Action.CREATED:
+            return count_of(count, "container")
+        if change.action is Action.UPDATED:
+            return "no container restarts" if count else "it has no containers afterwards"
+        assert change.action is Action.REPLACED, f"{name} is {change.action}, so it is not deployed"
+        if change.reason:
+            return change.reason
+        if any(difference.restarts for difference in change.differences):
+            return f"{count_of(count, 'container')} {'restarts' if count == 1 else 'restart'}"
+        if not plan.running.services[name].nodes:
+            return "it moves if its node does not meet the new constraints"
+        if plan.excluded_nodes(name) == [""]:
+            return "its waiting task is placed again"
+        return "it must leave its node"
+
+    def _effect(self, name: str) -> str:
+        """Say what the clients of a service notice, or return "" if there is nothing to say."""
+        plan, impact = self.plan, self.plan.impact(name)
+        if impact.recovers and not impact.crashing and self._cannot_start(name):
+            return "the new container does not start"
+        if plan.why_blocked(name):
+            return "never finishes"
+        if measured := describe(impact, plan.impacts_by_seed(name)):
+            return measured
+        if plan.changes[name].action is not Action.REPLACED or roles(plan.after)[name].role is WorkloadRole.JOB:
+            return ""
+        if plan.is_locked_out(name) and not plan.fails_on_its_lock(name):
+            return "the first new container fails, so it is down until its restart"
+        if not plan.is_simulated(name):
+            return "the downtime is not known"
+        return "it is down already" if name in plan.rollouts[0].down_before else "no downtime"
 
     def _cannot_start(self, name: str) -> bool:
         """Return whether the files show that the new containers fail, which the simulation does not know."""
@@ -310,8 +330,10 @@ def describe(impact: Impact, by_seed: Sequence[Impact] = ()) -> str:
     """Describe the worst impact, with the range of its time over the seeds."""
     if not impact.recovers:
         return "stays down" if impact.ends_down else "stays degraded"
-    times = impact.times_among(by_seed) if impact.down or impact.degraded else ()
-    return f"{'down' if impact.down else 'degraded'} for {format_range(times)}" if times else ""
+    if not impact.down and not impact.degraded:
+        return ""
+    state = "down" if impact.down else "degraded"
+    return f"{state} for {format_range(impact.times_among(by_seed))}"
 
 
 # ---- the terminal -------------------------------------------------------------------------------------------
@@ -406,7 +428,8 @@ def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
         yield f"- **{escape(plan.short_name(name))}** {escape(report.outcome(name))}"
         changes = report.key_changes(name)
         yield from (f"  - {markdown.code(c.where.location)} {markdown.code(str(c))}" for c in changes[:MAX_KEYS])
-        yield from [f"  - and {count_of(len(changes) - MAX_KEYS, 'more key')}"] * (len(changes) > MAX_KEYS)
+        if len(changes) > MAX_KEYS:
+            yield f"  - and {count_of(len(changes) - MAX_KEYS, 'more key')}"
     if len(names) > MAX_MARKDOWN_SERVICES:
         yield f"- and {count_of(len(names) - MAX_MARKDOWN_SERVICES, 'more service')}"
     if unchanged := [plan.short_name(name) for name in plan.changes if name not in names]:

@@ -58,8 +58,9 @@ def version_rows(plan: Plan) -> list[list[str]]:
     if set(failed).isdisjoint(rollout.failed):
         return []
     for name, version in end_versions(plan).items():
-        why = rollout.failed.get(name, "") if name in failed else ""
-        why = "a new task never starts" if name in failed and name in rollout.blocked else why
+        why = ""
+        if name in failed:
+            why = "a new task never starts" if name in rollout.blocked else rollout.failed[name]
         if version is Version.MIXED:
             why += f", with {count_of(rollout.old_tasks[name], 'old task')} left"
         rows.append([plan.short_name(name), str(version), _image(plan, name, version), why])
@@ -100,21 +101,27 @@ def client_exit_code(plan: Plan) -> int | None:
     The client may wait forever for a service that is failing now and stays as it is, or for a one-off task.
     """
     codes = {rollout.client_exit_code for rollout in plan.rollouts}
-    for name in plan.sent if not plan.refusals else ():
-        if plan.changes[name].action is not Action.REPLACED:
-            state = plan.running.services[name].state if name in plan.running.services else None
-            is_failing = state is not None and state.running < state.desired
-            is_one_off = roles(plan.after)[name].role is WorkloadRole.JOB and not ServiceFacts(plan.after, name).is_job
-            if is_failing or is_one_off:
-                return None
+    if not plan.refusals and any(_may_wait_forever(plan, name) for name in plan.sent):
+        return None
     return codes.pop() if len(codes) == 1 else None
+
+
+def _may_wait_forever(plan: Plan, name: str) -> bool:
+    if plan.changes[name].action is Action.REPLACED:
+        return False
+    running = plan.running.services.get(name)
+    if running and running.state and running.state.running < running.state.desired:
+        return True
+    return roles(plan.after)[name].role is WorkloadRole.JOB and not ServiceFacts(plan.after, name).is_job
 
 
 def what_a_pipeline_sees(plan: Plan, name: str) -> tuple[list[str], Suggestion | None]:
     """Say how Docker's client ends although the service's new tasks fail, and which command shows a hidden failure."""
     command, code = "docker stack deploy --detach=false", client_exit_code(plan)
+    if code is None:
+        return [], None
     if code != 0:
-        return [] if code is None else [f"{command} exits with {code}."], None
+        return [f"{command} exits with {code}."], None
     sentence = f"{command} still exits with 0, so a pipeline does not notice."
     if all(name in rollout.rolled_back for rollout in plan.rollouts):
         check = f"docker service inspect --format '{{{{.UpdateStatus.State}}}}' {shell_quote(name)}"
@@ -126,8 +133,10 @@ def what_a_pipeline_sees(plan: Plan, name: str) -> tuple[list[str], Suggestion |
 
 def undo_commands(plan: Plan) -> list[str]:
     """Return the commands that undo a failed deploy. A service that Docker has rolled back must be left alone."""
+    if not version_rows(plan):
+        return []
     commands = []
-    for name, version in end_versions(plan).items() if version_rows(plan) else ():
+    for name, version in end_versions(plan).items():
         if plan.changes[name].action is Action.CREATED:
             commands.append(f"docker service rm {shell_quote(name)}")
         elif version is not Version.OLD and roles(plan.after)[name].role is not WorkloadRole.JOB:

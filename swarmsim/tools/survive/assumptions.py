@@ -46,9 +46,10 @@ def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     show_evidence = sum(map(len, assumed.values())) <= limit
     users: dict[str, list[str]] = {}  # the services that have the same dependencies, by the text that lists them
     for name, deps in assumed.items():
-        needed = [
-            "|".join(map(short_name, dep.services)) + (f" ({dep.evidence})" if show_evidence else "") for dep in deps
-        ]
+        needed = []
+        for dep in deps:
+            services = "|".join(map(short_name, dep.services))
+            needed.append(f"{services} ({dep.evidence})" if show_evidence else services)
         if needed:
             users.setdefault(join_and(needed, limit + 1), []).append(short_name(name))
     texts = [f"{join_and(names, limit)} need{'s' if len(names) == 1 else ''} {text}" for text, names in users.items()]
@@ -57,7 +58,9 @@ def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
         singles = ([short_name(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
         names = next(filter(None, singles), ["SERVICE"])
         example = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
-        listed = "; ".join(texts[:limit]) + (f"; {len(texts) - limit} more" if len(texts) > limit else "")
+        listed = "; ".join(texts[:limit])
+        if len(texts) > limit:
+            listed += f"; {len(texts) - limit} more"
         yield Assumption(
             f"entry points, and results marked *, assume that {listed}; confirm with x-sim: {{needs: {example}}}, "
             "or write needs: [] if that is wrong",

@@ -125,6 +125,7 @@ def level(report: Report, symptom: Symptom) -> Level:
 
 def _is_minor(report: Report, symptom: Symptom) -> bool:
     """Return whether few operators would act on a finding that does not fail the command."""
+    assert not symptom.is_error, f"{symptom.key} is an error"
     (cause, service), problem = symptom.key, symptom.problem
     if SurveyFinding(cause, [symptom]).is_generic or cause in (*UNAVOIDABLE_CAUSES, *CHOSEN_CAUSES):
         return True
@@ -313,13 +314,16 @@ def _suggestion(report: Report, symptom: Symptom, remedy: Remedy) -> Suggestion:
     actions = [_action(report, symptom, fix) for fix in remedy.fixes]
     text = f"{sentence(join_and(actions, len(actions)))} {outcome(report.subject(symptom), symptom, remedy)}".strip()
     caveats = [*_effect_elsewhere(report, symptom, remedy), *fix_caveats(report, symptom, remedy)]
-    caveats += [f"First confirm that {confirmation(remedy)}."] if confirmation(remedy) else []
+    if confirmation(remedy):
+        caveats.append(f"First confirm that {confirmation(remedy)}.")
     for fix in remedy.fixes:
         if fix.label is not None:
             command = f"docker node update --label-add {fix.label[1]}=true NODE"
             caveats.append(f"First label the node that has the data: {command}")
-    caveats += [sentence(remedy.assumes)] if remedy.assumes else []
-    caveats += [f"Trade-off: {trade_off(remedy)}."] if trade_off(remedy) else []
+    if remedy.assumes:
+        caveats.append(sentence(remedy.assumes))
+    if trade_off(remedy):
+        caveats.append(f"Trade-off: {trade_off(remedy)}.")
     # Only a change that has passed its tests is shown as a diff.
     return Suggestion(text, _diff(report, remedy) if remedy.after else (), remedy_kind(remedy), tuple(caveats))
 

@@ -131,41 +131,54 @@ class _Diagnosis:
     # -- outages and releases --
     def services(self) -> Iterator[ServiceProblem]:
         for name, impact in self.impacts.items():
-            facts = ServiceFacts(self.scenario, name)
-            if self.failure and self.roles[name].role is WorkloadRole.JOB and facts.container.behaviour.run is None:
+            facts, role = ServiceFacts(self.scenario, name), self.roles[name]
+            if self.failure and role.role is WorkloadRole.JOB and facts.container.behaviour.run is None:
                 continue  # simulated as running, but it would have finished long before a real failure
-            too_long = self._is_too_long(impact)
-            is_permanent = not impact.recovers or impact.crashing or bool(impact.stuck)
-            causes = self._causes(facts, impact, is_permanent)
-            effect = "update paused" if impact.paused and not is_permanent else str(impact)
-            if too_long and not is_permanent and self.within is not None and impact.down <= self.within:
-                # The time spent degraded exceeds `--within`, but `str(impact)` would show only the time spent down.
-                effect = impact.in_full if impact.down else f"degraded {format_seconds(impact.degraded)}"
-            keeps_serving = self.failure and not impact.recovers and not impact.ends_down and not impact.stuck
-            severe = too_long or (is_permanent and not keeps_serving)
-            if self.failure and (group := self.roles[name].group):
+            causes = self._causes(facts, impact)
+            if self.failure and role.group:
                 causes = [cause for cause in causes if cause not in _NORMAL_FOR_A_MEMBER]
-                cluster_impact = self._cluster_impact(group)
-                loses_quorum = cluster_impact.ends_down or self._is_too_long(cluster_impact)
-                severe = loses_quorum or bool(impact.stuck) or (impact.crashing and impact.recovers)
             if Cause.NO_HEALTHCHECK in causes and ContainerTimes.of(self.scenario, name).may_have_image_check:
                 continue
+            effect, severe = self._effect(impact), self._is_severe(impact, role.group)
             for cause in filter(None, causes):
                 subject = self._subject(cause, name)
-                yield ServiceProblem(cause, name, effect, impact.rank, severe, impact.reason, subject)
+                yield ServiceProblem(cause, name, effect, impact.rank, severe, detail=impact.reason, subject=subject)
 
-    def _causes(self, facts: ServiceFacts, impact: Impact, is_permanent: bool) -> list[Cause | None]:
+    def _effect(self, impact: Impact) -> str:
+        if impact.is_permanent:
+            return str(impact)
+        if self._is_too_long(impact):
+            assert self.within is not None, f"{impact} is too long without a limit"
+            if impact.down <= self.within:
+                # The time spent degraded exceeds `--within`, but `str(impact)` would show only the time spent down.
+                return impact.in_full if impact.down else f"degraded {format_seconds(impact.degraded)}"
+        return "update paused" if impact.paused else str(impact)
+
+    def _is_severe(self, impact: Impact, group: MemberGroup) -> bool:
+        if not self.failure:
+            return impact.is_permanent or self._is_too_long(impact)
+        if impact.stuck or (impact.crashing and impact.recovers):
+            return True
+        # A service that is left with fewer replicas keeps serving, and so does a cluster that keeps its quorum.
+        judged = self._cluster_impact(group) if group else impact
+        return judged.ends_down or self._is_too_long(judged)
+
+    def _causes(self, facts: ServiceFacts, impact: Impact) -> list[Cause | None]:
         """Return the causes of an impact that is worth reporting. None stands for a cause that no fix can avoid."""
-        if is_permanent or impact.paused:
+        if impact.is_permanent or impact.paused:
             return [self._permanent_cause(facts, impact)]
         too_long = self._is_too_long(impact)
-        waits_to_restart = self._waits_for_delay(facts, impact) and not self.is_release
-        matters = (impact.down > 0 or waits_to_restart) if self.within is None else too_long
+        matters = too_long
+        if self.within is None:
+            waits_to_restart = self._waits_for_delay(facts, impact) and not self.is_release
+            matters = impact.down > 0 or waits_to_restart
         if not matters:
             return []
         if self.is_release or not self._unavailable_dependency(facts.name):
             return [self._temporary_cause(facts, impact, too_long)]
-        causes: list[Cause | None] = [Cause.DEPENDENCY] if too_long or not self.kind.is_unavoidable else []
+        causes: list[Cause | None] = []
+        if too_long or not self.kind.is_unavoidable:
+            causes.append(Cause.DEPENDENCY)
         if self._lost_its_only_task(facts):
             causes.append(self._temporary_cause(facts, impact, too_long))
         return causes
@@ -187,21 +200,29 @@ class _Diagnosis:
         """
         if not self.failure or self.is_release:
             return
+        is_avoidable = self.within is None and not self.kind.is_unavoidable
         for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
+            if self.kind.hits_every_service and len(group) > 1:
+                continue  # no arrangement of the members helps
             impact = self._cluster_impact(group)
             severe = impact.ends_down or self._is_too_long(impact)
-            is_avoidable = self.within is None and not self.kind.is_unavoidable
-            # These failures hit all services together, so no arrangement of the members helps.
-            affects_all = self.kind.hits_every_service and len(group) > 1
-            if impact and (severe or is_avoidable) and not affects_all:
-                names = join_and([self.scenario.stack.short_name(name) for name in group])
-                share, state = ("all", "down") if isinstance(group, FailoverGroup) else ("most", "without quorum")
-                detail = f"{'a deploy stops' if self.is_update else 'it takes down'} {share} members of {names} at once"
-                effect = f"{state} {'forever' if impact.ends_down else f'for {format_seconds(impact.down)}'}"
-                weight = (impact.ends_down, self.is_update, impact.down)
-                subject = "update" if self.is_update else ""
-                for name in group:
-                    yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail, subject)
+            if impact and (severe or is_avoidable):
+                yield from self._cluster_problems(group, impact, severe)
+
+    def _cluster_problems(self, group: MemberGroup, impact: Impact, severe: bool) -> Iterator[ServiceProblem]:
+        assert impact.down > 0, f"{group} has kept its quorum"
+        share, state = "most", "without quorum"
+        if isinstance(group, FailoverGroup):
+            share, state = "all", "down"
+        subject, action = "", "it takes down"
+        if self.is_update:
+            subject, action = "update", "a deploy stops"
+        names = join_and([self.scenario.stack.short_name(name) for name in group])
+        detail = f"{action} {share} members of {names} at once"
+        time = "forever" if impact.ends_down else f"for {format_seconds(impact.down)}"
+        effect, weight = f"{state} {time}", (impact.ends_down, self.is_update, impact.down)
+        for name in group:
+            yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail=detail, subject=subject)
 
     @staticmethod
     def _waits_for_delay(facts: ServiceFacts, impact: Impact) -> bool:
@@ -243,14 +264,7 @@ class _Diagnosis:
         if impact.stuck:
             return Cause.UPDATE_STUCK
         if self.is_release:
-            unnoticed = service.update.now in (UpdateState.COMPLETED, UpdateState.UPDATING)
-            if unnoticed and self.kind.crashes_late and not facts.watches_for(LATE_CRASH_SECONDS * SECOND):
-                return Cause.SHORT_MONITOR
-            if facts.update.failure_action is not FailureAction.ROLLBACK:
-                return Cause.NO_ROLLBACK
-            if unnoticed:
-                return Cause.NO_ROLLBACK if facts.update.max_failure_ratio else Cause.SHORT_MONITOR
-            return Cause.ROLLBACK_FAILS
+            return self._release_cause(facts)
         specs = list(self.scenario.services.values())
         if not self.failure and any(facts.name in peers for peers in deadlocked_services(specs)):
             return Cause.PEERS
@@ -276,8 +290,23 @@ class _Diagnosis:
             return Cause.DEPENDENCY
         return Cause.NO_RECOVERY if self.failure else Cause.NO_START
 
+    def _release_cause(self, facts: ServiceFacts) -> Cause:
+        """Return the reason why Docker does not undo a broken release."""
+        unnoticed = self.history.services.by_name[facts.name].update.now in (
+            UpdateState.COMPLETED,
+            UpdateState.UPDATING,
+        )
+        if unnoticed and self.kind.crashes_late and not facts.watches_for(LATE_CRASH_SECONDS * SECOND):
+            return Cause.SHORT_MONITOR
+        if facts.update.failure_action is not FailureAction.ROLLBACK:
+            return Cause.NO_ROLLBACK
+        if unnoticed:
+            return Cause.NO_ROLLBACK if facts.update.max_failure_ratio else Cause.SHORT_MONITOR
+        return Cause.ROLLBACK_FAILS
+
     def _temporary_cause(self, facts: ServiceFacts, impact: Impact, too_long: bool) -> Cause | None:
         """Return the reason why the service was briefly down, or degraded for too long. Return None if unavoidable."""
+        assert not impact.is_permanent, f"{facts.name} does not return to normal: {impact}"
         if self.is_release:
             return Cause.SLOW_ROLLBACK
         if self.kind.removes_storage:
@@ -316,17 +345,17 @@ class _Diagnosis:
             if any(status.reason is Reason.PENDING for status in final_statuses(self.history, name)):
                 return "pending"
             return "rejected" if rejection_error(self.history, service) else ""
-        if cause is Cause.ONE_WRITER:
-            return "update" if self.is_update else ""
-        if cause is Cause.ROLLBACK_FAILS:
-            return "paused" if self.impacts[name].paused else ""
-        if cause is Cause.NOT_SPREAD:
-            return self.zone_label if self.kind.stops_a_zone else ""
+        if cause in (Cause.ONE_WRITER, Cause.SLOW_RECOVERY) and self.is_update:
+            return "update"
+        if cause is Cause.ROLLBACK_FAILS and self.impacts[name].paused:
+            return "paused"
+        if cause is Cause.NOT_SPREAD and self.kind.stops_a_zone:
+            return self.zone_label
         if cause is Cause.SLOW_RECOVERY:
             longest = max(self.history.downtime[name].outages, key=lambda outage: outage.length)
             phase = main_phase(self.history, name, longest)
-            if self.is_update or phase is None:
-                return "update" if self.is_update else ""
+            if phase is None:
+                return ""
             return "detection" if phase.reason in _UNNOTICED else phase.name
         return ""
 

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from swarmsim.api.specs import RestartCondition
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
+from swarmsim.scenario.survival.failure_cases import FailureGroup, FailureKind, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.roles import roles
 from .trial import ServiceProblem
@@ -39,23 +39,39 @@ def with_doubts(
 
 
 def _doubt(problem: ServiceProblem, scenario: Scenario, failure: str) -> str:
-    if problem.cause in (Cause.PINNED, Cause.ONE_NODE):
-        facts = ServiceFacts(scenario, problem.service)
-        has_own_node = problem.cause is Cause.PINNED and not facts.seems_to_share_its_data
-        return _CHOSEN if has_own_node or not facts.option_for_nodes else doubt_about_nodes(facts.option_for_nodes)
+    assert problem.severe, f"{problem.key} only warns anyway"
     if problem.cause in (Cause.NO_ROLLBACK, Cause.SHORT_MONITOR):
         return _BY_HAND
-    if problem.cause not in (Cause.RESTART_POLICY, *_LACK_OF_NODES):
-        return ""
-    facts, role = ServiceFacts(scenario, problem.service), roles(scenario)[problem.service]
+    if problem.cause in (Cause.PINNED, Cause.ONE_NODE):
+        return _about_constraint(problem.cause, ServiceFacts(scenario, problem.service))
     if problem.cause is Cause.RESTART_POLICY:
-        has_no_choice = facts.replicas is None or len(facts.eligible) == 1
-        if kind_of(failure).fails_new_tasks and has_no_choice:
-            return _NO_OTHER_NODE
-        is_server = role.store or role.declared or role.may_run_twice or facts.has_ports
-        return _ONE_OFF if facts.restart.condition is RestartCondition.NONE and not is_server else ""
-    is_planned = kind_of(failure).group in (FailureGroup.UPDATE, FailureGroup.RELEASE)
-    if facts.replicas is None or (problem.cause is Cause.CLUSTER_DOWN and is_planned):
+        return _about_restarts(ServiceFacts(scenario, problem.service), kind_of(failure))
+    if problem.cause in _LACK_OF_NODES:
+        return _about_room(problem.cause, ServiceFacts(scenario, problem.service), kind_of(failure))
+    return ""
+
+
+def _about_constraint(cause: Cause, facts: ServiceFacts) -> str:
+    has_own_node = cause is Cause.PINNED and not facts.seems_to_share_its_data
+    if has_own_node or not facts.option_for_nodes:
+        return _CHOSEN
+    return doubt_about_nodes(facts.option_for_nodes)
+
+
+def _about_restarts(facts: ServiceFacts, kind: FailureKind) -> str:
+    has_no_choice = facts.replicas is None or len(facts.eligible) == 1
+    if kind.fails_new_tasks and has_no_choice:
+        return _NO_OTHER_NODE
+    role = roles(facts.scenario)[facts.name]
+    is_server = role.store or role.declared or role.may_run_twice or facts.has_ports
+    if facts.restart.condition is RestartCondition.NONE and not is_server:
+        return _ONE_OFF
+    return ""
+
+
+def _about_room(cause: Cause, facts: ServiceFacts, kind: FailureKind) -> str:
+    is_planned = kind.group in (FailureGroup.UPDATE, FailureGroup.RELEASE)
+    if facts.replicas is None or (cause is Cause.CLUSTER_DOWN and is_planned):
         return ""  # this happens on any nodes
     return doubt_about_nodes(facts.option_for_nodes) if facts.option_for_nodes else ""
 

@@ -21,7 +21,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.tools.diagnostics.ranking import Harm, harm_of
-from swarmsim.tools.impact.services import deploy_error
+from swarmsim.tools.impact.services import Impact, deploy_error
 from .runs import judge, run_until_settled, try_all
 from .trial import FailureTrials, Policy, ServiceProblem, SymptomKey, Trial
 
@@ -50,6 +50,11 @@ class Symptom:
     def kind(self) -> str:
         """The kind of the worst failure."""
         return kind_of(self.trial.failure).prefix
+
+    @property
+    def impact(self) -> Impact:
+        """The effect of the worst failure on the service."""
+        return self.trial.impacts.get(self.problem.service, Impact())
 
     def harm(self, scenario: Scenario) -> Harm:
         is_lasting = self.problem.severe and kind_of(self.trial.failure).affects_exit_code
@@ -220,12 +225,15 @@ class Surveyor:
         failures = self.choose(scenario, _placement(deployment))
         only_warn = {failure.name for failure in failures if not kind_of(failure.name).affects_exit_code}
         first_seed_only = () if self.all_seeds else only_warn
-        runs = try_all(load, failures, self.seeds, spec_of, self.policy, self.progress, self.jobs, first_seed_only)
+        runs = try_all(
+            load, failures, self.seeds, spec_of, self.policy, self.progress, jobs=self.jobs, single_seed=first_seed_only
+        )
         rows = list(runs) if failures else []
         serving = (times[0].since for times in deployment.history.services.served.values())
         survey = Survey(scenario, start, max(deployment.history.entries.steady_at, *serving, 0), rows)
         if full := next((trial for trial in (start, *survey.trials) if trial.overcommitted), None):
-            survey.warn(f"{f'with {full.failure}, ' if full.failure else ''}{full.overcommitted}")
+            when = f"with {full.failure}, " if full.failure else ""
+            survey.warn(f"{when}{full.overcommitted}")
         return survey
 
 

@@ -65,24 +65,16 @@ def measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) -> 
     before, (cause, service) = symptom.problem.effect, symptom.key
     trials = [trial for trial in survey.trials if kind_of(trial.failure).prefix == symptom.kind]
     all_judged = bool(trials) and all(trial.is_judged for trial in trials)
-    is_timed = cause not in _RESOLVED_TEXTS
-    same_kind = Survey(
-        survey.scenario,
-        survey.start,
-        survey.ready_after,
-        [row for row in survey.rows if row.failure.prefix == symptom.kind],
-    )
-    if remaining := same_kind.symptoms.get(symptom.key) or (None if is_timed else survey.symptoms.get(symptom.key)):
-        if all_judged and not is_timed and symptom.key not in problems_in(survey, symptom.kind):
+    rows = [row for row in survey.rows if row.failure.prefix == symptom.kind]
+    remaining = Survey(survey.scenario, survey.start, survey.ready_after, rows).symptoms.get(symptom.key)
+    if remaining is None and cause in _RESOLVED_TEXTS:
+        remaining = survey.symptoms.get(symptom.key)
+    if remaining is not None:
+        is_in_same_kind = symptom.key in problems_in(survey, symptom.kind)
+        if all_judged and cause in _RESOLVED_TEXTS and not is_in_same_kind:
             # The symptom remains only in other kinds of failure, whose times would look like the fix's effect.
             return Remedy(fixes, before, f"{_RESOLVED_TEXTS[cause]}, except in {join_and(list(remaining.failures), 3)}")
-        after = remaining.problem.effect
-        is_sentence = cause.category is Category.DATA and after != before  # `afterwards it has two writers for 2.8 s`
-        impact = remaining.trial.impacts.get(service) if remaining.problem.weight else None
-        remedy = Remedy(fixes, before, f"it {after}" if is_sentence else after, compares=is_timed, impact=impact)
-        has_ended = symptom.problem.severe and not remaining.problem.severe  # the outage is no longer a lasting one
-        remedy = remedy._replace(leaves_finding=symptom.key in problems_in(survey, symptom.kind) and not has_ended)
-        return _with_unreachable(remedy, service, trials)
+        return _with_unreachable(_symptom_remains(fixes, symptom, remaining, is_in_same_kind), service, trials)
     # If other services keep the stack from coming up, they have findings of their own.
     if survey.ready_after is None and (symptom.trial.failure or any(name == service for _, name in survey.symptoms)):
         return Remedy(fixes, before, "the stack does not come up", leaves_finding=True)
@@ -90,13 +82,35 @@ def measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) -> 
         return Remedy(fixes, before, _RESOLVED_TEXTS.get(cause, "it starts"), removes=True)
     if not all_judged:
         return Remedy(fixes, before)
+    return _symptom_is_gone(fixes, symptom, trials)
+
+
+def _symptom_remains(fixes: tuple[Fix, ...], symptom: Symptom, remaining: Symptom, is_in_same_kind: bool) -> Remedy:
+    assert remaining.key == symptom.key, f"{remaining.key} is compared with {symptom.key}"
+    (cause, service), before, after = symptom.key, symptom.problem.effect, remaining.problem.effect
+    if cause.category is Category.DATA and after != before:
+        after = f"it {after}"  # `afterwards it has two writers for 2.8 s`
+    has_ended = symptom.problem.severe and not remaining.problem.severe  # the outage is no longer a lasting one
+    return Remedy(
+        fixes,
+        before,
+        after,
+        compares=cause not in _RESOLVED_TEXTS,
+        impact=remaining.trial.impacts.get(service) if remaining.problem.weight else None,
+        leaves_finding=is_in_same_kind and not has_ended,
+    )
+
+
+def _symptom_is_gone(fixes: tuple[Fix, ...], symptom: Symptom, trials: Sequence[Trial]) -> Remedy:
+    assert trials, f"no run has repeated {symptom.kind}"
+    cause, service = symptom.key
     # Losing the only manager is a separate finding, and would hide the effect of this fix.
     trials = [trial for trial in trials if all(p.cause is not Cause.NO_MANAGER for p in trial.problems)] or trials
     worst = max((trial.impacts.get(service, Impact()) for trial in trials), key=lambda impact: impact.rank)
     after = _RESOLVED_TEXTS.get(cause, str(worst))
-    compares = is_timed and bool(symptom.problem.weight)
-    remedy = Remedy(fixes, before, after, removes=True, compares=compares, impact=worst)
-    if compares and worst.is_permanent and worst.rank[:4] >= symptom.trial.impacts.get(service, Impact()).rank[:4]:
+    compares = cause not in _RESOLVED_TEXTS and bool(symptom.problem.weight)
+    remedy = Remedy(fixes, symptom.problem.effect, after, removes=True, compares=compares, impact=worst)
+    if compares and worst.is_permanent and worst.rank[:4] >= symptom.impact.rank[:4]:
         return remedy._replace(removes=False, leaves_finding=True)  # the outage only has another cause now
     return _with_unreachable(remedy, service, trials)
 
@@ -110,7 +124,7 @@ def _with_unreachable(remedy: Remedy, service: str, trials: Sequence[Trial]) -> 
 
 def may_be_luck(remedy: Remedy, symptom: Symptom) -> bool:
     """Return whether a remedy replaces one outage that ends by another that is not clearly shorter."""
-    before, after = symptom.trial.impacts.get(symptom.problem.service, Impact()), remedy.impact
+    before, after = symptom.impact, remedy.impact
     is_brief = before.down and not (before.is_permanent or before.paused)
     if not (remedy.compares and remedy.removes and is_brief) or after is None:
         return False
@@ -138,7 +152,7 @@ def with_means(remedy: Remedy, before: float, after: float) -> Remedy:
 
 def as_advice(remedy: Remedy, symptom: Symptom) -> Remedy | None:
     """Turn a remedy that leaves its finding into advice if it at least halves the outage. Otherwise return None."""
-    before, after = symptom.trial.impacts.get(symptom.problem.service, Impact()), remedy.impact
+    before, after = symptom.impact, remedy.impact
     if not remedy.compares or after is None or not (before.recovers and after.recovers):
         return None
     if after.longest > before.longest / 2 or after.down > before.down:

@@ -237,18 +237,8 @@ class Report:
         if self.facts(service).replicas == 0:
             return "no replicas"
         direct, trial = self.worst(service, group) or (Impact(), None)
-        # Show the impact of assumed dependencies instead, marked `*`, in two cases: they stay down and the service
-        # itself does not, or they are down for a while and the service itself keeps serving.
-        behind = self.paths.behind(service) if group in _DEPENDENCY_GROUPS else ()
-        indirect = self.worst_on(behind, group, self.paths.may_be_apart(service, behind))
-        keeps_serving = direct.recovers and not direct.down and not direct.stuck
-        is_worse = not direct.ends_down if indirect.ends_down else keeps_serving
-        if indirect and is_worse and any(dependency.evidence for dependency in self.paths.dependencies[service]):
-            return f"{indirect}*"
-        # A declared dependency is simulated, but only its time down, so `direct` lacks the time without a route.
-        is_declared = not any(dependency.evidence for dependency in self.paths.dependencies[service])
-        if is_declared and indirect.no_route and indirect.rank > direct.rank:
-            return str(indirect)
+        if indirect := self._through_dependencies(service, group, direct):
+            return indirect
         if direct.down and direct.recovers and self._port_moves(service, group):
             return f"{direct}, moves"
         if trial is None or not direct:
@@ -256,7 +246,28 @@ class Report:
             return next((risk for row in rows for risk in row.data_risks(service)), "ok")
         seeds = (other for other in self.survey.trials if other.failure == trial.failure)
         text = direct.describe(other.impacts.get(service, Impact()) for other in seeds)
-        return f"{text} ({kind_of(trial.failure).prefix})" if name_kind and group is FailureGroup.OTHER else text
+        if name_kind and group is FailureGroup.OTHER:
+            return f"{text} ({kind_of(trial.failure).prefix})"
+        return text
+
+    def _through_dependencies(self, service: str, group: FailureGroup, direct: Impact) -> str:
+        """Describe the impact on the service's dependencies if the table shows it instead of `direct`, or return ""."""
+        if group not in _DEPENDENCY_GROUPS:
+            return ""
+        behind = self.paths.behind(service)
+        indirect = self.worst_on(behind, group, self.paths.may_be_apart(service, behind))
+        if not indirect:
+            return ""
+        if not any(dependency.evidence for dependency in self.paths.dependencies[service]):
+            # A declared dependency is simulated, but only its time down, so `direct` lacks the time without a route.
+            return str(indirect) if indirect.no_route and indirect.rank > direct.rank else ""
+        # Show the impact of assumed dependencies, marked `*`, in two cases: they stay down and the service itself does
+        # not, or they are down for a while and the service itself keeps serving.
+        if indirect.ends_down:
+            is_worse = not direct.ends_down
+        else:
+            is_worse = direct.recovers and not direct.down and not direct.stuck
+        return f"{indirect}*" if is_worse else ""
 
     @cached_property
     def times(self) -> dict[str, ContainerTimes]:
@@ -292,8 +303,10 @@ class Report:
 
     def worst_on(self, path: Sequence[PathStep], group: str, needs_routes: bool = False) -> Impact:
         """Return the worst impact on a request path in a group of failures, or in the one failure named `group`."""
+        if not path:
+            return Impact()
         impacts = []
-        for trial in self._trials_of(group) if path else ():
+        for trial in self._trials_of(group):
             down = trial.seen_on(path, needs_routes=False)
             seen = trial.seen_on(path, needs_routes) if trial.unreachable else down
             impacts.append(seen if seen.outlasts(down, NOTABLE) else down)
@@ -327,9 +340,13 @@ class Report:
 
         `with_figures` adds the times after a power failure, and those of an update under other assumptions.
         """
-        notes = [f"the fixes could not be tested: {self.repair.error}"] if self.repair.error else []
-        notes += assumptions(self.paths, limit) if self.survey.rows and with_assumptions else []
-        notes += self.time_lines() if self.survey.rows and limit > 9 else []
+        notes = []
+        if self.repair.error:
+            notes.append(f"the fixes could not be tested: {self.repair.error}")
+        if self.survey.rows and with_assumptions:
+            notes += assumptions(self.paths, limit)
+        if self.survey.rows and limit > 9:
+            notes += self.time_lines()
         if with_figures and self.alternatives:
             # A `limit` below 10 means a shortened report, which has room for only one service here.
             shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
@@ -338,22 +355,8 @@ class Report:
                 "containers are assumed to stop and start quickly, unless x-sim sets `stop` and `listen`. "
                 f"An update leaves {cases}"
             )
-        for row in self.survey.rows if with_figures else ():
-            impacts = [row.worst_for(name)[0] for name in self.services]
-            if (
-                kind_of(row.failure.name).stops_all_nodes
-                and any(impacts)
-                and all(impact.recovers for impact in impacts)
-            ):
-                longest = format_seconds(
-                    max(impact.longest for trial in row.trials for impact in trial.impacts.values())
-                )
-                note = f"with {row.failure.description} (power), all services are back after {longest}"
-                routed = (name for name in self.services if name in self.paths.routed)
-                seen = {n: t.unreachable[n] for n in routed if (t := most_unreachable(n, row.trials, NOTABLE))}
-                if name := max(seen, key=lambda name: seen[name].rank, default=""):
-                    note += f", but {self.short_name(name)} is {time_unreachable(seen[name])}: {seen[name].no_route}"
-                notes.append(note)
+        if with_figures:
+            notes += self._after_power_failure()
         lossiest_trials = [row.lossiest for row in self.survey.rows if not kind_of(row.failure.name).stops_all_nodes]
         lossiest = max(lossiest_trials, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
         if lossiest is not None and lossiest.lost:
@@ -367,6 +370,25 @@ class Report:
             accepted = (f"{finding.cause} ({self.names(finding)})" for finding in self.accepted)
             notes.append(f"accepted in x-sim: {', '.join(accepted)}")
         return notes
+
+    def _after_power_failure(self) -> list[str]:
+        """Return a note on the time until all services are back, unless some are not."""
+        row = next((row for row in self.survey.rows if kind_of(row.failure.name).stops_all_nodes), None)
+        if row is None:
+            return []
+        worst = [row.worst_for(name)[0] for name in self.services]
+        if not any(worst) or not all(impact.recovers for impact in worst):
+            return []
+        longest = max(impact.longest for trial in row.trials for impact in trial.impacts.values())
+        note = f"with {row.failure.description} (power), all services are back after {format_seconds(longest)}"
+        unreachable = {}
+        for name in self.services:
+            if name in self.paths.routed and (trial := most_unreachable(name, row.trials, NOTABLE)):
+                unreachable[name] = trial.unreachable[name]
+        if unreachable:
+            name, seen = max(unreachable.items(), key=lambda item: item[1].rank)
+            note += f", but {self.short_name(name)} is {time_unreachable(seen)}: {seen.no_route}"
+        return [note]
 
     def _never_restarted(self) -> list[str]:
         """Return the services that are reported as lost, but may be one-off tasks that finished long ago."""

@@ -62,8 +62,8 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
     trial.problems = [p._replace(effect=hide(p.effect), detail=hide(p.detail), doubt=hide(p.doubt)) for p in problems]
     if kind_of(trial.failure).loses_node and len(result.scenario.hosts) == 1 and policy.is_default:
         trial.problems = [problem for problem in trial.problems if problem.cause is Cause.QUORUM_LOST]
-    for name in result.scenario.services if trial.failure else ():
-        if is_unjudged_job(result.scenario, name):
+    for name in result.scenario.services:
+        if trial.failure and is_unjudged_job(result.scenario, name):
             trial.impacts.pop(name, None)
             trial.unreachable.pop(name, None)
     trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}

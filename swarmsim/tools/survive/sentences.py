@@ -86,14 +86,16 @@ def sentence(text: str) -> str:
 
 def predicate(report: Report, symptom: Symptom) -> str:
     """Say what happens and when, for a subject in the singular."""
-    problem, (cause, service) = symptom.problem, symptom.key
+    problem, cause = symptom.problem, symptom.problem.cause
     node = "its node" if cause in _ON_ITS_NODE else "a node"
     failure = symptom.trial.failure
     when = _WHEN.get(symptom.kind, "in {failure}").format(node=node, subject=failure.partition(":")[2], failure=failure)
-    if cause is Cause.QUORUM_LOST and len(report.survey.scenario.hosts) == 1:
-        return "stops if its only node is lost"
+    if cause is Cause.QUORUM_LOST:
+        if len(report.survey.scenario.hosts) == 1:
+            return "stops if its only node is lost"
+        return "loses its quorum if one manager is lost"
     if cause.category is Category.QUORUM:
-        return "loses its quorum " + ("if one manager is lost" if cause is Cause.QUORUM_LOST else when)
+        return f"loses its quorum {when}"
     if problem.risk is not None and problem.risk.kind.ends_with_container:
         return f"{problem.risk.effect} whenever its container is replaced"
     if problem.risk is not None:
@@ -116,8 +118,12 @@ def predicate(report: Report, symptom: Symptom) -> str:
         return f"{problem.effect} {when}"
     if not problem.weight:  # a risk that no run has shown
         return problem.effect
-    impact = symptom.trial.impacts.get(service, Impact())
-    if not failure and not impact.recovers:
+    return _outage(report, symptom, when)
+
+
+def _outage(report: Report, symptom: Symptom, when: str) -> str:
+    cause, impact = symptom.problem.cause, symptom.impact
+    if not symptom.trial.failure and not impact.recovers:
         return "does not start" if impact.ends_down else "does not start all its replicas"
     if cause is Cause.ROLLBACK_FAILS and impact.paused and impact.recovers:
         return f"is left in a paused rollback {when}"
@@ -149,38 +155,55 @@ def _state(impact: Impact, within: Micros | None = None) -> str:
 def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
     """Explain a symptom in complete sentences."""
     problem, (cause, service) = symptom.problem, symptom.key
+    if cause is Cause.QUORUM_LOST and len(report.survey.scenario.hosts) == 1:
+        return []
     wording = WORDINGS[cause]
     if cause is Cause.PINNED and report.facts(service).seems_to_share_its_data:
         wording = WORDINGS[Cause.ONE_NODE]
     nodes = [host.name for host in report.facts(service).eligible] if service else []
     out = [wording.reason.format(node=join_and(nodes), needed=report.short_name(problem.subject))]
-    detail = problem.detail if wording.needs_detail or (everything and cause is not Cause.NO_ROLLBACK) else ""
-    if cause is Cause.QUORUM_LOST and len(report.survey.scenario.hosts) == 1:
-        return []
+
+    detail = ""
+    if wording.needs_detail or (everything and cause is not Cause.NO_ROLLBACK):
+        detail = problem.detail
     if problem.risk is not None and problem.risk.kind.is_about_nodes:
         out.append(sentence(detail))
-        is_local = problem.risk.place in report.facts(service).local_volumes or problem.doubt
-        detail = "" if is_local else f"this does not apply if all nodes mount the same storage at {problem.risk.place}"
+        detail = ""
+        if problem.risk.place not in report.facts(service).local_volumes and not problem.doubt:
+            detail = f"this does not apply if all nodes mount the same storage at {problem.risk.place}"
     elif cause is Cause.RESTART_POLICY and kind_of(symptom.trial.failure).fails_new_tasks:
         out += _attempts_on_a_broken_node(report.facts(service), symptom.trial.failure.partition(":")[2])
-        detail = detail if everything else ""
+        if not everything:
+            detail = ""
     elif cause is Cause.CLUSTER_DOWN:
-        out += ["In an update, Swarm does not wait for a member to rejoin."] if problem.subject == "update" else []
+        if problem.subject == "update":
+            out.append("In an update, Swarm does not wait for a member to rejoin.")
         detail = ""
-    elif cause in (Cause.KILLED, Cause.PORT_MOVES, Cause.QUORUM_IN_ZONE):
-        out.append(f"In the simulation, {'it is ' if cause is Cause.KILLED else ''}{problem.effect}.")
-    if detail and problem.weight and cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER):
-        out.append(f"The writers are {detail}.")
-    elif symptom.trial is report.survey.comparison or cause is Cause.ALREADY_BROKEN:  # no failure shows this problem
-        out.append(sentence(detail))
-    elif detail and is_timed(cause) and not symptom.trial.impacts.get(service, Impact()).stuck:
-        out.append(f"State at the end: {detail}.")
-    elif detail:
-        out.append(sentence(detail))
-    within, impact = report.policy.within, symptom.trial.impacts.get(service, Impact())
+    elif cause is Cause.KILLED:
+        out.append(f"In the simulation, it is {problem.effect}.")
+    elif cause in (Cause.PORT_MOVES, Cause.QUORUM_IN_ZONE):
+        out.append(f"In the simulation, {problem.effect}.")
+    out.append(_detail_as_sentence(report, symptom, detail))
+
+    within, impact = report.policy.within, symptom.impact
     if within is not None and is_timed(cause) and impact.recovers and impact.longest > within:
         out.append(f"Recovery takes {format_seconds(impact.longest)}, and --within allows {format_seconds(within)}.")
-    return list(filter(None, [*out, "" if symptom.is_error else problem.doubt]))
+    if not symptom.is_error:
+        out.append(problem.doubt)
+    return list(filter(None, out))
+
+
+def _detail_as_sentence(report: Report, symptom: Symptom, detail: str) -> str:
+    cause = symptom.problem.cause
+    if detail and symptom.problem.weight and cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER):
+        return f"The writers are {detail}."
+    if symptom.trial is report.survey.comparison or cause is Cause.ALREADY_BROKEN:  # no failure shows this problem
+        return sentence(detail)
+    if not detail:
+        return ""
+    if is_timed(cause) and not symptom.impact.stuck:
+        return f"State at the end: {detail}."
+    return sentence(detail)
 
 
 def _attempts_on_a_broken_node(facts: ServiceFacts, node: str) -> list[str]:
@@ -216,27 +239,31 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
     """State the measured effect of a remedy on the service called `name`, or return "" if it was not tested."""
     if not remedy.after:
         return ""
-    before, after = symptom.trial.impacts.get(symptom.problem.service, Impact()), remedy.impact
     if remedy.means is not None:
         old, new = map(format_seconds, remedy.means)
         return f"Then {name} is back after {new} instead of {old}, on average over several seeds."
     if remedy.after == remedy.before:
         return "In the simulation, this alone did not help."
-    if after is None or not is_timed(symptom.problem.cause):
-        is_data = symptom.problem.cause.category is Category.DATA
-        text = f"Then {remedy.after}" if remedy.removes or is_data else f"Result: {remedy.after}"
-        if is_data and after is not None and after.recovers and after.down and not before.down:
-            text += f", but is down for {format_seconds(after.down)} instead of 0 s"
-        return f"{text}."
-    if not after and symptom.problem.cause in (
-        Cause.PINNED,
-        Cause.ONE_NODE,
-    ):  # the task ran on a node that did not fail
+    cause, before, after = symptom.problem.cause, symptom.impact, remedy.impact
+    if cause.category is Category.DATA:
+        if after is not None and after.recovers and after.down and not before.down:
+            return f"Then {remedy.after}, but is down for {format_seconds(after.down)} instead of 0 s."
+        return f"Then {remedy.after}."
+    if after is None or not is_timed(cause):
+        return f"Then {remedy.after}." if remedy.removes else f"Result: {remedy.after}."
+    if not after and cause in (Cause.PINNED, Cause.ONE_NODE):  # the task ran on a node that did not fail
         return f"Then {name} no longer depends on that node."
-    if after.recovers and not (after.down or after.crashing or after.stuck or after.paused):
-        fewer = f", with fewer replicas for {format_seconds(after.degraded)}" if after.degraded else ""
-        return f"Then {name} keeps serving{fewer}."
+    return f"Then {name} {_outage_after(before, after)}."
+
+
+def _outage_after(before: Impact, after: Impact) -> str:
+    if after.is_permanent or (after.paused and not after.down):
+        return _state(after)
+    if not after.down:
+        if after.degraded:
+            return f"keeps serving, with fewer replicas for {format_seconds(after.degraded)}"
+        return "keeps serving"
     old, new = format_seconds(before.down), format_seconds(after.down)
-    both_end = all(i.recovers and i.down and not (i.crashing or i.stuck) for i in (before, after))
-    instead = f" instead of {old}" if both_end and old != new else ""
-    return f"Then {name} {_state(after).replace('is down for', 'is back after')}{instead}."
+    if before.down and not before.is_permanent and old != new:
+        return f"is back after {new} instead of {old}"
+    return f"is back after {new}"

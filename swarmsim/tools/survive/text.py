@@ -46,15 +46,12 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
     """Return the report's lines. `table` adds the table of failures; `everything` also turns off all shortening."""
     shown = diagnostics(report, everything)
     start = report.survey.start
+    shapes = report.all_shapes if everything else [report]
     sections = (
         _head(report, everything),
         diagnostics_text.lines(shown, everything),
         _folded(report, everything),
-        *(
-            section
-            for own in (report.all_shapes if everything else [report])
-            for section in _tables(own, everything, table)
-        ),
+        *(section for own in shapes for section in _tables(own, everything, table)),
         paragraph(report.not_checked) if report.not_checked else [],
         _notes(report, everything, table),
         _not_judged(report),
@@ -105,21 +102,27 @@ def _last_line(report: Report, elapsed: float) -> str:
 def _head(report: Report, everything: bool) -> list[str]:
     scenario = report.survey.scenario
     if everything or report.survey.ready_after is None:
-        nodes, warnings = list(map(report.hide_variables, node_assumptions(scenario))), scenario.warnings
+        nodes = list(map(report.hide_variables, node_assumptions(scenario)))
+        shown = warnings = scenario.warnings
     else:
         nodes, warnings = _assumed(report.assumed_nodes), _without_externals(report)
+        shown = warnings[:MAX_WARNINGS]
+    out = [*paragraph(scenario.describe_now()), report.title]
     if report.guess is not None:
-        nodes = [*paragraph(report.guess.sentence), *(nodes if everything or len(report.nodes) > 1 else [])]
-    shown = warnings if everything or report.survey.ready_after is None else warnings[:MAX_WARNINGS]
-    out = [*paragraph(scenario.describe_now()), report.title, *nodes]
-    out += [line for text in shown for line in diagnostics_text.file_warning(text, everything)]
+        out += paragraph(report.guess.sentence)
+    if report.guess is None or everything or len(report.nodes) > 1:
+        out += nodes
+    for text in shown:
+        out += diagnostics_text.file_warning(text, everything)
     if len(shown) < len(warnings):
         out.append(f"  and {len(warnings) - len(shown)} more; --all shows them")
     if report.survey.ready_after is None:
         first, *reasons = report.why_not_up
         out += ["", *paragraph(f"error: {first}")]
-        out += [line for text in reasons for line in paragraph(text, "   = ", "     ")]
-        out += [] if report.survey.findings else [f"   repeat: {report.survey.start.command}"]
+        for text in reasons:
+            out += paragraph(text, "   = ", "     ")
+        if not report.survey.findings:
+            out.append(f"   repeat: {report.survey.start.command}")
     return out
 
 
@@ -146,10 +149,15 @@ def _services(report: Report, everything: bool) -> list[str]:
     table = align_table(report.service_table(limit=limit))
     if any(len(line) > WIDTH for line in table):
         table = align_table(report.service_table(name_kinds=False, limit=limit))
-    scope = f" the worst {limit} of {len(report.services)} services" if limit and limit < len(report.services) else ""
-    heading = f"Longest time down (no replica serves) or degraded (only some do),{scope or ' over all seeds'}:"
-    legend = ["* rests on a guess of what the service needs"] if any("*" in line for line in table) else []
-    return [heading, *table, *legend] if table else []
+    if not table:
+        return []
+    scope = "over all seeds"
+    if limit and limit < len(report.services):
+        scope = f"the worst {limit} of {len(report.services)} services"
+    out = [f"Longest time down (no replica serves) or degraded (only some do), {scope}:", *table]
+    if any("*" in line for line in table):
+        out.append("* rests on a guess of what the service needs")
+    return out
 
 
 def _entry_points(report: Report, everything: bool) -> list[str]:
@@ -163,10 +171,15 @@ def _entry_points(report: Report, everything: bool) -> list[str]:
 
 def _unreachable(report: Report, everything: bool) -> list[str]:
     routes = lost_routes(report, 99 if everything else MAX_NAMES)
+    if not routes:
+        return []
     shown = routes if everything else routes[:MAX_ENTRIES]
-    out = [line for text, trial in shown for line in (*paragraph(text, "- "), f"  repeat: {trial.command}")]
-    out += [f"and {len(routes) - len(shown)} more; --all shows them"] if len(shown) < len(routes) else []
-    return [f"{HEADING}:", *out] if out else []
+    out = [f"{HEADING}:"]
+    for text, trial in shown:
+        out += [*paragraph(text, "- "), f"  repeat: {trial.command}"]
+    if len(shown) < len(routes):
+        out.append(f"and {len(routes) - len(shown)} more; --all shows them")
+    return out
 
 
 def _notes(report: Report, everything: bool, has_failures: bool) -> list[str]:
@@ -219,24 +232,37 @@ def _failures(report: Report) -> list[str]:
     head, *body = align_table([["--failure", "what happens", "median", "worst"], *table])
     out = ["Time until all services have recovered, as the median and the worst of the seeds:", head]
     for row, line in zip(rows, body, strict=True):
-        by_impact: dict[str, list[str]] = {}
-        worst = {name: row.worst_for(name)[0] for name in report.services}
-        for name, impact in sorted(worst.items(), key=lambda item: item[1].rank, reverse=True):
-            if impact:
-                text = f"{impact.in_full}: {impact.reason}" if impact.reason else impact.in_full
-                by_impact.setdefault(text, []).append(report.short_name(name))
-        for name in report.services:
-            if trial := most_unreachable(name, row.trials):
-                seen = trial.unreachable[name]
-                by_impact.setdefault(f"{seen} (seed {trial.seed}): {seen.no_route}", []).append(report.short_name(name))
-        below = [f"{', '.join(names)}: {text}" for text, names in by_impact.items()]
-        below += [f"{', '.join(map(report.short_name, report.jobs))}: not judged"] if report.jobs else []
-        problems = row.problems
-        below += [f"{p.cause.summary}: {p.detail or p.effect}" for p in problems if p.cause.category == "quorum"]
-        below += [f"two writers: {p.detail}" for p in problems if p.cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER)]
-        below += [f"data left behind: {join_commas(row.left_behind, MAX_LISTED_NAMES)}"] if row.left_behind else []
-        below += [format_requests(row.lossiest)] if row.lossiest.lost or row.lossiest.misdirected else []
-        out += [line, *(part for text in below for part in wrap(text, WIDTH, "    ", "      "))]
+        out.append(line)
+        for text in (*_affected_services(report, row), *_other_effects(row)):
+            out += wrap(text, WIDTH, "    ", "      ")
+    return out
+
+
+def _affected_services(report: Report, row: FailureTrials) -> list[str]:
+    """Return a line for each impact of a failure, with the services that have it, worst first."""
+    by_impact: dict[str, list[str]] = {}
+    worst = {name: row.worst_for(name)[0] for name in report.services}
+    for name, impact in sorted(worst.items(), key=lambda item: item[1].rank, reverse=True):
+        if impact:
+            text = f"{impact.in_full}: {impact.reason}" if impact.reason else impact.in_full
+            by_impact.setdefault(text, []).append(report.short_name(name))
+    for name in report.services:
+        if trial := most_unreachable(name, row.trials):
+            seen = trial.unreachable[name]
+            by_impact.setdefault(f"{seen} (seed {trial.seed}): {seen.no_route}", []).append(report.short_name(name))
+    if report.jobs:
+        by_impact["not judged"] = list(map(report.short_name, report.jobs))
+    return [f"{', '.join(names)}: {text}" for text, names in by_impact.items()]
+
+
+def _other_effects(row: FailureTrials) -> list[str]:
+    problems = row.problems
+    out = [f"{p.cause.summary}: {p.detail or p.effect}" for p in problems if p.cause.category == "quorum"]
+    out += [f"two writers: {p.detail}" for p in problems if p.cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER)]
+    if row.left_behind:
+        out.append(f"data left behind: {join_commas(row.left_behind, MAX_LISTED_NAMES)}")
+    if row.lossiest.lost or row.lossiest.misdirected:
+        out.append(format_requests(row.lossiest))
     return out
 
 
