@@ -101,7 +101,8 @@ def layout_of(facts: ServiceFacts, container: ContainerSpec, program: ProgramFol
     version = digest(container.image, *(config.name for config in container.configs))
     # An external volume has no labels, and the spec does not say what is behind it.
     backings = {m.source: backing_of(m) for m in mounts if m.type == "volume" and "labels" in m.options}
-    return DataLayout(replace(container, mounts=mounts), folders, program, is_certain, _nodes(facts), version, backings)
+    container = replace(container, mounts=mounts)
+    return DataLayout(container, folders, program, is_certain, _nodes(facts), version=version, backings=backings)
 
 
 def expanded(mount: Mount, service: str) -> Mount:

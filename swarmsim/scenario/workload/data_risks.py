@@ -222,9 +222,7 @@ def _other_files(folder: Folder, mount: Mount, path: str, old: DataLayout, new: 
     place, replacement = label_of(mount), mount_at(new.container.mounts, path)
     # To abandon a volume is a decision of this deploy, so it counts unless the files are known to be replaceable.
     doubt = _DOUBTS[folder.worth] if folder.worth is Worth.REPLACEABLE else ""
-    risk = DataRisk(
-        kind=RiskKind.OTHER_STORAGE, place=place, reason="", worth=folder.worth, doubt=doubt, old=mount, new=replacement
-    )
+    risk = DataRisk(RiskKind.OTHER_STORAGE, place, "", folder.worth, doubt=doubt, old=mount, new=replacement)
     files = files_at(mount, mount.target)
     moved = next((other for other in new.container.mounts if files & files_at(other, other.target)), None)
     inner = (other for other in new.container.mounts if other is not replacement and is_within(other.target, [path]))
@@ -312,15 +310,7 @@ def _hidden(folder: Folder, mount: Mount, path: str, old: DataLayout, new: DataL
 
 def _other_node(folder: Folder, mount: Mount, kept: Mount, old: DataLayout, new: DataLayout) -> Iterator[DataRisk]:
     place, behaviour = label_of(mount), new.container.behaviour
-    risk = DataRisk(
-        kind=RiskKind.REDEFINED,
-        place=place,
-        reason="",
-        worth=folder.worth,
-        doubt=_DOUBTS[folder.worth],
-        old=mount,
-        new=kept,
-    )
+    risk = DataRisk(RiskKind.REDEFINED, place, "", folder.worth, doubt=_DOUBTS[folder.worth], old=mount, new=kept)
     backings = old.backings.get(mount.source), new.backings.get(mount.source)
     is_redefined = None not in backings and backings[0] != backings[1]
     if not is_redefined and (not kept.local_data or not mount.local_data or behaviour.is_shared(kept.source)):

@@ -49,7 +49,7 @@ def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Diagnostic]:
     if nodes := join_and([node for node in paused if node in plan.running.services[name].nodes]):
         message = f"the old task of {plan.short_name(name)} stays on {nodes}"
         why = "Docker does not update a global service on a paused node until that is active again."
-        yield finding(plan, "warning", "update-stuck", message, [name], [quote(plan, name)], [why])
+        yield finding(plan, "warning", "update-stuck", message, [name], [quote(plan, name)], details=[why])
 
 
 def _not_in_dump(plan: Plan, name: str) -> Iterator[Diagnostic]:
@@ -60,13 +60,13 @@ def _not_in_dump(plan: Plan, name: str) -> Iterator[Diagnostic]:
         why = "Its update is unfinished, or a task has just ended, so it may be down or go down."
         level: Level = "warning" if plan.options.max_downtime is None else "error"
         rule = "already-broken" if level == "warning" else "downtime"
-        yield finding(plan, level, rule, message, [name], quotes, [why], "Read the swarm again.")
+        yield finding(plan, level, rule, message, [name], quotes, details=[why], fix="Read the swarm again.")
     is_freed = not ServiceFacts(plan.before, name).matching and ServiceFacts(plan.after, name).matching
     if running.has_unlocated_data and is_freed:
         why = "No node meets its old constraints. If it has run before, its data stayed on a node that is not listed."
         fix = "Bring that node back, or restore the data on the new one first."
         message = f"{short_name} may start without its data"
-        yield finding(plan, "warning", "empty-volume", message, [name], quotes, [why], fix)
+        yield finding(plan, "warning", "empty-volume", message, [name], quotes, details=[why], fix=fix)
 
 
 def _findings_of(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rollout]) -> Iterator[Diagnostic]:
@@ -86,11 +86,13 @@ def _findings_of(plan: Plan, name: str, problem: Problem, uncured: Sequence[Roll
 
 
 def _finding(
-    plan: Plan, level: Level, rule: str, message: str, name: str, problem: Problem, *details: str
+    plan: Plan, level: Level, rule: str, message: str, name: str, problem: Problem, *, details: Sequence[str] = ()
 ) -> Diagnostic:
     """Return a finding with the problem's cause. No message begins with the name, because those are grouped."""
     cause = plan.hide_variables(problem.cause)
-    return finding(plan, level, rule, message, [name], [quote(plan, name)], [cause, *details], _ask(plan, name))
+    return finding(
+        plan, level, rule, message, [name], [quote(plan, name)], details=[cause, *details], fix=_ask(plan, name)
+    )
 
 
 def _state(plan: Plan, name: str) -> ServiceNow:
@@ -142,7 +144,9 @@ def _stays_broken(plan: Plan, name: str, problem: Problem, available: int, desir
         outcome = "it stays down"
     message = f"the service {short_name} is at {state.running}/{state.desired} now, and {outcome} after this deploy"
     hints = ["If it is meant to end, write x-sim: {role: job}."] if problem.code == "finished" else []
-    return _finding(plan, level, "no-start" if state.failures else "already-broken", message, name, problem, *hints)
+    return _finding(
+        plan, level, "no-start" if state.failures else "already-broken", message, name, problem, details=hints
+    )
 
 
 def _limit_is_broken(plan: Plan, name: str, problem: Problem) -> Diagnostic:
@@ -156,7 +160,7 @@ def _limit_is_broken(plan: Plan, name: str, problem: Problem) -> Diagnostic:
     elif available < desired:
         outlook = f"It is left at {available}/{desired} after this deploy."
     hints = ["If it is meant to end, write x-sim: {role: job}."] if problem.code == "finished" else []
-    return _finding(plan, "error", "downtime", message, name, problem, outlook, *hints)
+    return _finding(plan, "error", "downtime", message, name, problem, details=[outlook, *hints])
 
 
 def _assumed_cure(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rollout]) -> Diagnostic:
@@ -170,9 +174,9 @@ def _assumed_cure(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rol
     images = {spec.task.container.image for spec in (plan.running.services[name].spec, plan.sent[name])}
     if goes_down and limit is not None and len(images) == 1:
         message = f"the {format_duration(limit)} of --max-downtime is met only if the new settings cure {short_name}"
-        return _finding(plan, "error", "downtime", message, name, problem, otherwise)
+        return _finding(plan, "error", "downtime", message, name, problem, details=[otherwise])
     message = f"the tasks of {short_name} are failing now, and the plan assumes that the deploy cures that"
-    return _finding(plan, "warning", "no-start", message, name, problem, otherwise)
+    return _finding(plan, "warning", "no-start", message, name, problem, details=[otherwise])
 
 
 def _may_stay_pending(plan: Plan, name: str, problem: Problem) -> Diagnostic:
@@ -183,7 +187,7 @@ def _may_stay_pending(plan: Plan, name: str, problem: Problem) -> Diagnostic:
     message = f"the waiting task of {plan.short_name(name)} may stay pending after its old task has stopped"
     why = "The scheduler can drop a waiting task when its service changes. Only an update that replaces it is safe."
     level: Level = "warning" if plan.options.max_downtime is None else "error"
-    return _finding(plan, level, "update-stuck", message, name, problem, why)
+    return _finding(plan, level, "update-stuck", message, name, problem, details=[why])
 
 
 def as_repeated_failure(plan: Plan, name: str, diagnostic: Diagnostic) -> Diagnostic:

@@ -123,7 +123,9 @@ def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRi
             level = "note" if first.is_minor else "warning"
         message, quotes = f"{plan.short_name(name)} {first.effect}", list(_quotes(plan, name, first))
         fix = _fix(plan, old, name, first)
-        yield finding(plan, level, "empty-volume", message, [name], quotes, map(plan.hide_variables, details), fix)
+        yield finding(
+            plan, level, "empty-volume", message, [name], quotes, details=map(plan.hide_variables, details), fix=fix
+        )
 
 
 def _remarks(plan: Plan, risk: DataRisk) -> Iterator[str]:
@@ -203,7 +205,9 @@ def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
     if role.store == "cache" and not (old.has_volume or role.group or role.role is WorkloadRole.STATELESS):
         message, why = f"{plan.short_name(old.name)} starts empty", "It is a cache without a volume."
         fix = "If it may start empty, write x-sim: {accept: empty-volume}."
-        yield finding(plan, "note", "empty-volume", message, [old.name], [quote_restart(plan, old.name)], [why], fix)
+        yield finding(
+            plan, "note", "empty-volume", message, [old.name], [quote_restart(plan, old.name)], details=[why], fix=fix
+        )
 
 
 def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
@@ -222,7 +226,7 @@ def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
             "If it has written files there, copy them out with `docker cp` before the deploy, and then into the volume."
         )
         quotes = [quote(plan, old.name, ("volumes",))]
-        yield finding(plan, "warning", "empty-volume", message, [old.name], quotes, [why], fix)
+        yield finding(plan, "warning", "empty-volume", message, [old.name], quotes, details=[why], fix=fix)
 
 
 def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
@@ -234,7 +238,7 @@ def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[D
     why = "The image reads such a variable only if its data folder is empty. Clients that need the new value fail."
     fix = "If the value differs, make the same change in the running program with its own tools when you deploy."
     quotes = [quote(plan, new.name, ("environment", variables[0]))]
-    yield finding(plan, "warning", "first-start", message, [new.name], quotes, [why], fix)
+    yield finding(plan, "warning", "first-start", message, [new.name], quotes, details=[why], fix=fix)
 
 
 def _unusable(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
@@ -245,13 +249,13 @@ def _unusable(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diag
     if not new.has_volume and any(replace(mount, read_only=True) in new.container.mounts for mount in mounts):
         message, quotes = f"{name} cannot write its data", [quote(plan, new.name, ("volumes",))]
         why = "The deploy makes its data read-only."
-        yield finding(plan, "error", "no-start", message, [new.name], quotes, [why], "Remove :ro.")
+        yield finding(plan, "error", "no-start", message, [new.name], quotes, details=[why], fix="Remove :ro.")
     has_old_files = share_files(mounts, new.container.mounts)
     if has_old_files and old.replicas != 0 and (risk := version_risk(old.container, new.container)):
         level: Level = "error" if risk.is_certain else "warning"
         message = f"{name} {'does' if risk.is_certain else 'may'} not start on its old data"
         quotes = [quote(plan, new.name, ("image",))]
-        yield finding(plan, level, "no-start", message, [new.name], quotes, [risk.reason], risk.advice)
+        yield finding(plan, level, "no-start", message, [new.name], quotes, details=[risk.reason], fix=risk.advice)
 
 
 def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Diagnostic]:
@@ -259,4 +263,4 @@ def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Dia
         sources = describe_sources(plan, list(map(label_of, old.data_mounts)))
         message = f"{plan.short_name(old.name)} leaves its data behind"
         why = f"Nothing uses {sources} any more. Docker does not delete the data."
-        yield finding(plan, "warning", "empty-volume", message, [old.name], (), [why])
+        yield finding(plan, "warning", "empty-volume", message, [old.name], details=[why])

@@ -69,13 +69,13 @@ def _refused(plan: Plan) -> Iterator[Diagnostic]:
         if refusal.kind in ("service", "reference"):
             message = f"Docker refuses the service {plan.short_name(refusal.name)}"
             quoted, fix = _refused_service(plan, refusal)
-            yield finding(plan, "error", "refused", message, [refusal.name], [quoted], details, fix)
+            yield finding(plan, "error", "refused", message, [refusal.name], [quoted], details=details, fix=fix)
         else:
             quoted, fix = _refused_object(plan, refusal)
             message = (
                 f"Docker refuses the {refusal.kind} {origin.object_key(plan.stack, f'{refusal.kind}s', refusal.name)}"
             )
-            yield finding(plan, "error", "refused", message, [], [quoted], details, fix)
+            yield finding(plan, "error", "refused", message, [], [quoted], details=details, fix=fix)
 
 
 def _already_applied(plan: Plan, refusal: Refusal) -> str:
@@ -156,7 +156,7 @@ def _lost_quorums(plan: Plan) -> Iterator[Diagnostic]:
             why, quotes = "Too many replicas are down at once.", [quote(plan, group[0], ("deploy", "update_config"))]
             if ServiceFacts(plan.after, group[0]).update.parallelism != 1:
                 fix = suggest(plan, "Replace one replica at a time.", group[0], "deploy.update_config.parallelism", 1)
-        yield finding(plan, "error", "cluster-down", message, group, quotes, [why], fix)
+        yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix)
 
 
 def _without_quorum(plan: Plan, group: MemberGroup, impact: Impact) -> str:
@@ -187,7 +187,7 @@ def _shrunk_clusters(plan: Plan) -> Iterator[Diagnostic]:
             why = "The cluster still counts the members that are gone, so it has no quorum."
             fix = "Take one member at a time out of the cluster with its own tools, and then out of the file."
             quotes = [quote(plan, name, ("deploy", "replicas")) for name in kept if is_changed[name]]
-            yield finding(plan, "error", "cluster-down", message, group, quotes, [why], fix)
+            yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix)
             continue
         replaced = [name for name in kept if actions[name] is Action.REPLACED and ServiceFacts(plan.after, name).size]
         if len(group) > 1 and after < before and replaced and after - len(replaced) < needed:
@@ -195,7 +195,9 @@ def _shrunk_clusters(plan: Plan) -> Iterator[Diagnostic]:
             message = f"{names} lose their quorum while {join_and([*map(plan.short_name, replaced)])} restarts"
             why = "The deploy also takes members away, and the cluster still counts them."
             fix = "Remove a member and restart another in separate deploys."
-            yield finding(plan, "error", "cluster-down", message, group, [quote(plan, replaced[0])], [why], fix)
+            yield finding(
+                plan, "error", "cluster-down", message, group, [quote(plan, replaced[0])], details=[why], fix=fix
+            )
 
 
 def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
@@ -214,14 +216,18 @@ def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
             if why := plan.impact(name).why:
                 details.append(f"The reason: {why}.")
             seen, check = what_a_pipeline_sees(plan, name)
-            error = finding(plan, "error", "no-start", message, [name], [quote(plan, name)], [*details, *seen], check)
+            error = finding(
+                plan, "error", "no-start", message, [name], [quote(plan, name)], details=[*details, *seen], fix=check
+            )
             yield as_repeated_failure(plan, name, error)
         elif new.replicas is None and not new.matching and plan.changes[name].action is not Action.UNCHANGED:
             was_running = name in plan.running.services and bool(plan.possible_nodes(name))
             quotes = [quote(plan, name, ("deploy", "placement", "constraints"))]
             message = f"{short_name} runs on no node"
             details = _unmet_constraint(plan, name) or ["No node meets its constraints."]
-            yield finding(plan, "error" if was_running else "warning", "no-start", message, [name], quotes, details)
+            yield finding(
+                plan, "error" if was_running else "warning", "no-start", message, [name], quotes, details=details
+            )
 
 
 def _unmet_constraint(plan: Plan, name: str) -> list[str]:
@@ -268,7 +274,7 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
     if new.option_for_nodes and new.replicas is not None and new.eligible and key:
         level = "warning"
         details.append(doubt_about_nodes(new.option_for_nodes))
-    return finding(plan, level, "update-stuck", message, [new.name], quotes, details, fix)
+    return finding(plan, level, "update-stuck", message, [new.name], quotes, details=details, fix=fix)
 
 
 def _waits_for_old_task(plan: Plan, new: ServiceFacts) -> bool:
@@ -304,12 +310,12 @@ def _downtime(plan: Plan) -> Iterator[Diagnostic]:
         has_room = new.capacity is None and not (new.uses_host_network or _reserves(new))
         if roles(plan.after)[name].may_run_twice and has_room and new.update.order is UpdateOrder.STOP_FIRST:
             fix = suggest(plan, "Start the new task before the old one stops.", name, ORDER, "start-first")
-        yield finding(plan, "error", "downtime", message, [name], [quote_restart(plan, name)], (), fix)
+        yield finding(plan, "error", "downtime", message, [name], [quote_restart(plan, name)], fix=fix)
     for name in (name for name in plan.with_action(Action.UNCHANGED) if plan.impact(name).ends_down):
         if plan.running.services[name].problem is None:  # otherwise `already_broken.py` reports it
             message = f"{plan.short_name(name)} goes down for good, although the deploy does not change it"
             why = f"The reason: {plan.hide_variables(plan.impact(name).why)}."
-            yield finding(plan, "error", "downtime", message, [name], [quote(plan, name)], [why])
+            yield finding(plan, "error", "downtime", message, [name], [quote(plan, name)], details=[why])
     for name in plan.with_action(Action.UPDATED):
         if plan.sent[name].mode == Replicated(0) != plan.running.services[name].spec.mode:
             message, quotes = f"{plan.short_name(name)} is scaled to 0", [quote(plan, name, ("deploy", "replicas"))]
@@ -321,7 +327,7 @@ def _downtime(plan: Plan) -> Iterator[Diagnostic]:
         if is_too_long(impact) and set(services).isdisjoint(too_long):
             message = f"{plan.hide_variables(entry.name)} is down for {format_seconds(impact.down)}, {above}"
             why = f"It needs {join_and([*map(plan.short_name, services)], 6)}, which the deploy restarts or creates."
-            yield finding(plan, "error", "downtime", message, services, [quote(plan, services[0])], [why])
+            yield finding(plan, "error", "downtime", message, services, [quote(plan, services[0])], details=[why])
 
 
 # ---- surprises ----------------------------------------------------------------------------------------------
@@ -338,7 +344,7 @@ def _may_not_start(plan: Plan) -> Iterator[Diagnostic]:
             why = "On the host network, it cannot open a port that the old container on its node still has."
             stop_first = suggest(plan, "Stop the old task first.", name, ORDER, "stop-first")
             message, quotes = f"a new container of {short_name} may not start", [quote(plan, name, ORDER_KEY)]
-            yield finding(plan, "warning", "no-start", message, [name], quotes, [why], stop_first)
+            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=stop_first)
         # A path that holds data has a finding of its own.
         paths = [path for path in new.assumed_host_paths if path not in new.data_sources]
         if is_replaced and paths and new.replicas == 1:
@@ -346,7 +352,7 @@ def _may_not_start(plan: Plan) -> Iterator[Diagnostic]:
             why = "Docker does not copy host paths, and a node rejects a task whose path it does not have."
             fix = "Pin the service, or use configs. If every node has the path, list it in x-sim: {shared: […]}."
             message, quotes = f"{short_name} may move to a node without {shown}", [quote(plan, name, ("volumes",))]
-            yield finding(plan, "warning", "no-start", message, [name], quotes, [why], fix)
+            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix)
 
 
 def _manual(plan: Plan) -> Iterator[Diagnostic]:
@@ -355,7 +361,9 @@ def _manual(plan: Plan) -> Iterator[Diagnostic]:
             message = f"the deploy undoes a change to {plan.short_name(name)}: {join_and([*map('.'.join, keys)], 6)}"
             why = "It came from `docker service update` or `scale`, or from the last deploy, if that had another file."
             fix = "To keep the change, add it to the file."
-            yield finding(plan, "warning", "manual-change", message, [name], [quote(plan, name, keys[0])], [why], fix)
+            yield finding(
+                plan, "warning", "manual-change", message, [name], [quote(plan, name, keys[0])], details=[why], fix=fix
+            )
 
 
 def _orphans(plan: Plan) -> Iterator[Diagnostic]:

@@ -38,7 +38,7 @@ def _later_updates(plan: Plan, new: ServiceFacts) -> Diagnostic:
     why = f"With start-first, the old task keeps its place, and because of {limit} no node has another."
     fix = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
     quotes = [quote(plan, new.name, ORDER_KEY)]
-    return finding(plan, "warning", "update-stuck", message, [new.name], quotes, [why], fix)
+    return finding(plan, "warning", "update-stuck", message, [new.name], quotes, details=[why], fix=fix)
 
 
 def _lost_routes(plan: Plan) -> Iterator[Diagnostic]:
@@ -58,4 +58,6 @@ def _finding(
     details = filter(None, [f"{capitalize_first(flaw.reason)}.", flaw.doubt])
     advice = Suggestion(f"{capitalize_first(flaw.advice)}.", label="advice")
     quotes = [quote(plan, name, tuple(key.split(".")))]
-    return finding(plan, "warning" if flaw.doubt else level, rule, message, [name], quotes, details, fix or advice)
+    return finding(
+        plan, "warning" if flaw.doubt else level, rule, message, [name], quotes, details=details, fix=fix or advice
+    )

@@ -39,7 +39,14 @@ def _networks(plan: Plan) -> Iterator[Diagnostic]:
             fix = "Give the network a new name. That restarts the services that use it."
             why = "Docker never changes a network that exists."
             yield finding(
-                plan, "warning", "ignored", message + " setting" + "s" * (len(keys) > 1), [], quotes, [why], fix
+                plan,
+                "warning",
+                "ignored",
+                message + " setting" + "s" * (len(keys) > 1),
+                [],
+                quotes,
+                details=[why],
+                fix=fix,
             )
 
 
@@ -68,7 +75,9 @@ def _kept_image(plan: Plan, name: str) -> Iterator[Diagnostic]:
             f"With --resolve-image {mode}, Docker keeps the running image while the file names the same one as before."
         )
         fix = "To go back to the file's image, deploy with --resolve-image always."
-        yield finding(plan, "warning", "ignored", message, [name], [quote(plan, name, ("image",))], [why], fix)
+        yield finding(
+            plan, "warning", "ignored", message, [name], [quote(plan, name, ("image",))], details=[why], fix=fix
+        )
 
 
 def _volumes(plan: Plan, name: str) -> Iterator[Diagnostic]:
@@ -82,7 +91,7 @@ def _volumes(plan: Plan, name: str) -> Iterator[Diagnostic]:
             message = f"the volume {plan.hide_variables(new.source)} keeps its old settings"
             why = "A node that already has a volume ignores its new driver, options and labels. Other nodes use them."
             level: Level = "warning"
-            yield finding(plan, level, "ignored", message, [name], [quote(plan, name, ("volumes",))], [why])
+            yield finding(plan, level, "ignored", message, [name], [quote(plan, name, ("volumes",))], details=[why])
 
 
 def _host_ports(plan: Plan, name: str) -> Iterator[Diagnostic]:
@@ -92,7 +101,9 @@ def _host_ports(plan: Plan, name: str) -> Iterator[Diagnostic]:
         message = f"the containers of {plan.short_name(name)} keep their old ports"
         why = "Docker does not replace a task for new ports if its placement changes too, and still fits its node."
         fix = f"After the deploy, run `docker service update --force {name}`."
-        yield finding(plan, "warning", "ignored", message, [name], [quote(plan, name, ("ports",))], [why], fix)
+        yield finding(
+            plan, "warning", "ignored", message, [name], [quote(plan, name, ("ports",))], details=[why], fix=fix
+        )
 
 
 def _unsupported_keys(plan: Plan) -> Iterator[Diagnostic]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
 from typing import Any
 
 from swarmsim.blocks import Excerpt
@@ -58,10 +57,12 @@ def finding(
     message: str,
     services: Sequence[str],
     quotes: Iterable[Excerpt] = (),
+    *,
     details: Iterable[str] = (),
     fix: Suggestion | str | None = None,
 ) -> Diagnostic:
     """Return a diagnostic about services, given by full name. It is only a note if all of them accept its rule."""
+    assert rule in RULES, f"`{rule}` is not a rule of `plan`"
     names = (rule, "data") if rule in DATA_RULES else (rule,)
     accepted = [origin.accepted_findings(plan.stack, service) for service in services]
     if rule != "refused" and accepted and all(set(names) & set(listed) for listed in accepted):
@@ -74,5 +75,14 @@ def finding(
     harm = harm_of(version, rule, services)
     if (level, rule, harm) == ("warning", "two-writers", Harm.REPLACEABLE_DATA):
         level = "note"
-    diagnostic = Diagnostic(level, rule, message, short_names, tuple(quotes), tuple(details), suggestions)
-    return replace(diagnostic, title=RULES[rule].title, harm=harm)
+    return Diagnostic(
+        level,
+        rule,
+        message,
+        services=short_names,
+        excerpts=tuple(quotes),
+        details=tuple(details),
+        suggestions=suggestions,
+        title=RULES[rule].title,
+        harm=harm,
+    )

@@ -54,7 +54,14 @@ def _counted(plan: Plan, requests: RequestCount, stale: StaleList | None) -> Dia
     quotes = [quote(plan, name)] if name in plan.sent else []
     details, fix = _explain(plan, requests, stale)
     return finding(
-        plan, "warning", "lost-requests", message + _assumptions(plan, requests), [name], quotes, details, fix
+        plan,
+        "warning",
+        "lost-requests",
+        message + _assumptions(plan, requests),
+        [name],
+        quotes,
+        details=details,
+        fix=fix,
     )
 
 
@@ -102,4 +109,6 @@ def _about(
     names = join_and(list(dict.fromkeys(plan.hide_variables(stale.entry.name) for stale in lists)))
     services = [stale.service for stale in lists]
     quotes = [quote(plan, name, ("deploy", "labels")) for name in services[:3]]
-    return finding(plan, level, "lost-requests", f"requests to {names} {effect}", services, quotes, details, fix)
+    return finding(
+        plan, level, "lost-requests", f"requests to {names} {effect}", services, quotes, details=details, fix=fix
+    )

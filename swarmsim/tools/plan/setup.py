@@ -39,7 +39,18 @@ def setup_of(plan: Comparison, is_cured: bool = True) -> Setup:
     running = _running_specs(plan, {name: spec for name, (spec, _) in states.items()})
     now = {name: state for name, (_, state) in states.items()}
     down = plan.running.down if now else ()
-    return Setup(cluster, running, new, plan.options.prune, _groups(plan), first, known, requests, now, down)
+    return Setup(
+        cluster,
+        running=running,
+        new=new,
+        prune=plan.options.prune,
+        groups=_groups(plan),
+        first=first,
+        known_times=known,
+        requests=requests,
+        now=now,
+        down=down,
+    )
 
 
 def _request(plan: Comparison, text: str) -> DeployClient:

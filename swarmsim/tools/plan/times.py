@@ -71,7 +71,9 @@ def _killed(plan: Plan) -> Iterator[Diagnostic]:
         )
         is_restarted = plan.changes[name].action is Action.REPLACED
         quotes = [quote(plan, name, ("stop_grace_period",))]
-        yield finding(plan, "warning" if is_restarted else "note", "killed", message, [name], quotes, details, fix)
+        yield finding(
+            plan, "warning" if is_restarted else "note", "killed", message, [name], quotes, details=details, fix=fix
+        )
 
 
 def _stricter_checks(plan: Plan) -> Iterator[Diagnostic]:
@@ -84,7 +86,7 @@ def _stricter_checks(plan: Plan) -> Iterator[Diagnostic]:
             )
             fix = f"Set start_period to at least {format_duration(max(ready))}."
             quotes = [quote(plan, name, ("healthcheck",))]
-            yield finding(plan, "warning", "no-start", message, [name], quotes, [why], fix)
+            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix)
 
 
 def _discarded_starts(plan: Plan) -> Iterator[Diagnostic]:
@@ -104,7 +106,14 @@ def _discarded_starts(plan: Plan) -> Iterator[Diagnostic]:
             why = f"The swarm had {starts[name].describe(plan.short_name(name))}."
             fix = "If you know how long a start takes without a pull or a wait, give that with x-sim: {start: 20s}."
             yield finding(
-                plan, level, "downtime", _may_break(plan, name, limit), [name], [quote(plan, name)], [why], fix
+                plan,
+                level,
+                "downtime",
+                _may_break(plan, name, limit),
+                [name],
+                [quote(plan, name)],
+                details=[why],
+                fix=fix,
             )
 
 
@@ -127,7 +136,9 @@ def _slow_hints(plan: Plan) -> Iterator[Diagnostic]:
             why = f"If it needs its whole {_periods(list(keys))}, the time down is {format_range([down])}."
             key = ("healthcheck", "start_period") if "listen" in keys else ("stop_grace_period",)
             quotes = [quote(plan, name, key)]
-            yield finding(plan, "warning", "downtime", message, [name], quotes, [why], how_to_know_times(plan, keys))
+            yield finding(
+                plan, "warning", "downtime", message, [name], quotes, details=[why], fix=how_to_know_times(plan, keys)
+            )
 
 
 def _may_break(plan: Plan, name: str, limit: Micros) -> str:

@@ -92,7 +92,7 @@ def version_findings(plan: Plan) -> Iterator[Diagnostic]:
     released = {versions[name] for name in plan.with_action(Action.CREATED, Action.REPLACED)}
     if len(released) > 1 or Version.MIXED in released:
         details.append("The stack then runs two releases.")
-    yield finding(plan, "warning", "mixed-versions", message, list(versions), (), details, _way_back(plan))
+    yield finding(plan, "warning", "mixed-versions", message, list(versions), (), details=details, fix=_way_back(plan))
 
 
 def client_exit_code(plan: Plan) -> int | None:

@@ -54,7 +54,14 @@ def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
             why = f"--prune does not wait for {plan.short_name(other)} to stop before {name} starts."
         message = f"{name} and {plan.short_name(other)} write the same data"
         yield finding(
-            plan, "error", "two-writers", message, [new.name], [quote(plan, new.name, ("volumes",))], [why], fix
+            plan,
+            "error",
+            "two-writers",
+            message,
+            [new.name],
+            [quote(plan, new.name, ("volumes",))],
+            details=[why],
+            fix=fix,
         )
 
 
@@ -70,7 +77,7 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
     details = filter(None, [_START_FIRST, WriterRisk(WriterCause.START_FIRST, roles(plan.after)[new.name]).doubt])
     fix = suggest(plan, "Stop the old container first.", new.name, ORDER, "stop-first")
     quotes = [quote(plan, new.name, ORDER_KEY)]
-    yield finding(plan, "warning", "two-writers", message, [new.name], quotes, details, fix)
+    yield finding(plan, "warning", "two-writers", message, [new.name], quotes, details=details, fix=fix)
 
 
 def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
@@ -84,13 +91,13 @@ def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[D
         )
         fix = suggest(plan, "Keep one replica.", new.name, "deploy.replicas", 1)
         quotes = [quote(plan, new.name, ("deploy", "replicas"))]
-        yield finding(plan, "error", "two-writers", message, [new.name], quotes, [why], fix)
+        yield finding(plan, "error", "two-writers", message, [new.name], quotes, details=[why], fix=fix)
     elif old.replicas == 1 and (new.replicas or 0) > 1 and len(new.eligible) > 1 and not role.needs_one_writer:
         if (volumes := [source for source in old.data_sources if source in new.local_volumes]) and not role.group:
             message = f"the further replicas of {plan.short_name(new.name)} may not see its data"
             why = f"Each node has its own copy of {describe_sources(plan, volumes)}."
             quotes, advice = [quote(plan, new.name, ("deploy", "replicas"))], "Keep one replica, or use shared storage."
-            yield finding(plan, "warning", "empty-volume", message, [new.name], quotes, [why], advice)
+            yield finding(plan, "warning", "empty-volume", message, [new.name], quotes, details=[why], fix=advice)
 
 
 def _two_writers(plan: Plan) -> Iterator[Diagnostic]:
@@ -163,7 +170,14 @@ def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWrite
             details += what_a_pipeline_sees(plan, name)[0]
     level: Level = "error" if risk.is_error else "warning"
     return finding(
-        plan, level, "two-writers", message, [name], [quote(plan, name, tuple(key.split(".")))], details, fix
+        plan,
+        level,
+        "two-writers",
+        message,
+        [name],
+        [quote(plan, name, tuple(key.split(".")))],
+        details=details,
+        fix=fix,
     )
 
 

@@ -71,14 +71,14 @@ class DataPlace(NamedTuple):
     def from_json(cls, keys: Mapping[str, Any]) -> DataPlace:
         program, others, major = keys.get("program"), keys.get("other_targets"), keys.get("postgres_major")
         return cls(
-            str(keys["image"]),
-            [MountPlace(*(str(mount[field]) for field in MountPlace._fields)) for mount in keys["mounts"]],
-            {key: str(text) for key, text in keys["pins"].items()},
-            None if keys["nodes"] is None else list(map(str, keys["nodes"])),
-            bool(keys["fills_nodes"]),
-            None if program is None else ProgramPlace(*(str(program[field]) for field in ProgramPlace._fields)),
-            None if others is None else list(map(str, others)),
-            None if major is None else str(major),
+            image=str(keys["image"]),
+            mounts=[MountPlace(*(str(mount[field]) for field in MountPlace._fields)) for mount in keys["mounts"]],
+            pins={key: str(text) for key, text in keys["pins"].items()},
+            nodes=None if keys["nodes"] is None else list(map(str, keys["nodes"])),
+            fills_nodes=bool(keys["fills_nodes"]),
+            program=None if program is None else ProgramPlace(*(str(program[field]) for field in ProgramPlace._fields)),
+            other_targets=None if others is None else list(map(str, others)),
+            postgres_major=None if major is None else str(major),
         )
 
 
@@ -195,14 +195,14 @@ class _Locator(ServiceFacts):
         pins = layout.nodes.pins if has_local_data else ()
         nodes = [host.name for host in self.matching] if pins and not self.option_for_nodes else None
         return DataPlace(
-            _masked(scenario, self.image),
-            list(map(self._describe, mounts)),
-            {digest(_pin_text(pin).lower()): _masked(scenario, _pin_text(pin)) for pin in pins},
-            nodes,
-            nodes is not None and (self.replicas or 0) >= len(nodes),
-            self._program_place,
-            [_masked(scenario, mount.target) for mount in layout.container.mounts if mount not in mounts],
-            postgres_major(layout.container) if mounts and layout.program else "",
+            image=_masked(scenario, self.image),
+            mounts=list(map(self._describe, mounts)),
+            pins={digest(_pin_text(pin).lower()): _masked(scenario, _pin_text(pin)) for pin in pins},
+            nodes=nodes,
+            fills_nodes=nodes is not None and (self.replicas or 0) >= len(nodes),
+            program=self._program_place,
+            other_targets=[_masked(scenario, mount.target) for mount in layout.container.mounts if mount not in mounts],
+            postgres_major=postgres_major(layout.container) if mounts and layout.program else "",
         )
 
     @staticmethod
@@ -216,8 +216,15 @@ class _Locator(ServiceFacts):
             return ProgramPlace("", "", "", "", "", "", version)
         target, below = self._split(program.path)
         name = program.node_name if program.node_name in ("", RANDOM_NAME) else digest(program.node_name)
-        digests = digest(below), digest(program.path), name
-        return ProgramPlace(_masked(self.scenario, target), *digests, program.setting, program.volume, version)
+        return ProgramPlace(
+            mount=_masked(self.scenario, target),
+            below=digest(below),
+            path=digest(program.path),
+            node_name=name,
+            setting=program.setting,
+            volume=program.volume,
+            version=version,
+        )
 
     def _split(self, path: str) -> tuple[str, str]:
         mount = mount_at(self.layout.container.mounts, path)

@@ -73,7 +73,15 @@ def _problem(facts: ServiceFacts, risk: DataRisk, is_update: bool) -> ServicePro
     weight = True, is_database, risk.kind.ends_with_container, risk.kind is not RiskKind.ANY_NODE, is_update
     subject = "" if risk.kind.is_about_nodes else str(risk.kind)
     return ServiceProblem(
-        Cause.EMPTY_VOLUME, facts.name, effect, weight, True, risk.reason, subject, doubt=risk.doubt, risk=risk
+        Cause.EMPTY_VOLUME,
+        facts.name,
+        effect,
+        weight,
+        True,
+        detail=risk.reason,
+        subject=subject,
+        doubt=risk.doubt,
+        risk=risk,
     )
 
 
