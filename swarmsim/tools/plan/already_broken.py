@@ -26,6 +26,7 @@ from .sick_start import assumes_cure, failed_before, is_outdated
 
 #: The problems that end by themselves, and those that concern only the service's history.
 _PASSING = ("starting", "restarting", "updating", "rolled-back")
+_REPAIR_FIRST = "Repair it in a deploy of its own, and plan that one without --max-downtime."
 
 
 def present_findings(plan: Plan) -> Iterator[Diagnostic]:
@@ -154,13 +155,16 @@ def _limit_is_broken(plan: Plan, name: str, problem: Problem) -> Diagnostic:
     limit, short_name = format_duration(plan.options.max_downtime), plan.short_name(name)
     message = f"the {limit} of --max-downtime cannot be met, because {short_name} is down already"
     available, desired = _worst_end(plan, name) or (1, 1)
-    outlook = "It is expected to run after this deploy. To judge a repair, leave out --max-downtime."
-    if not available:
-        outlook = "It stays down after this deploy."
-    elif available < desired:
-        outlook = f"It is left at {available}/{desired} after this deploy."
-    hints = ["If it is meant to end, write x-sim: {role: job}."] if problem.code == "finished" else []
-    return _finding(plan, "error", "downtime", message, name, problem, details=[outlook, *hints])
+    details = ["This downtime began before the deploy, but it counts against the limit."]
+    if available >= desired:
+        details.append("It is expected to run after this deploy. To judge a repair, leave out --max-downtime.")
+    elif available:
+        details += [f"It is left at {available}/{desired} after this deploy.", _REPAIR_FIRST]
+    else:
+        details += ["It stays down after this deploy.", _REPAIR_FIRST]
+    if problem.code == "finished":
+        details.append("If it is meant to end, write x-sim: {role: job}.")
+    return _finding(plan, "error", "downtime", message, name, problem, details=details)
 
 
 def _assumed_cure(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rollout]) -> Diagnostic:
