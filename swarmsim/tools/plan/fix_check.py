@@ -1,12 +1,14 @@
 """Tests the diffs that a plan offers: it plans the deploy again with each, on every shape and with the first seed.
 
 A diff is offered only if its finding goes away, and nothing else becomes an error or puts data or a start at risk.
+Otherwise the finding says why it has no fix.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose import origin
@@ -27,6 +29,13 @@ MAX_ALONE = 4
 _Key = tuple[str, str]
 
 
+class _Offer(NamedTuple):
+    """The result of testing a finding's fix."""
+
+    suggestions: tuple[Suggestion, ...] = ()
+    details: tuple[str, ...] = ()  # why there is no suggestion
+
+
 def is_harm(diagnostic: Diagnostic) -> bool:
     """Return whether a finding rules a change out. For data, a start or an address, a mere risk is enough."""
     is_risk = diagnostic.level == "warning" and diagnostic.code in (*DATA_RULES, "no-start", "update-stuck")
@@ -39,7 +48,7 @@ class FixCheck:
     def __init__(self, plans: Sequence[Plan], by_shape: Sequence[Sequence[Diagnostic]]) -> None:
         self._plans = plans
         self._known = [{key for each in own if is_harm(each) for key in _keys(each)} for own in by_shape]
-        self._results: dict[tuple[str, str], tuple[Suggestion, ...]] = {}  # by the rule and the message
+        self._results: dict[tuple[str, str], _Offer] = {}  # by the rule and the message
 
     def tested(self, diagnostics: Sequence[Diagnostic]) -> list[Diagnostic]:
         """Return the diagnostics with the effect of each diff, and without the diffs that fail the test."""
@@ -53,7 +62,13 @@ class FixCheck:
             else:
                 for each in untested:
                     self._test([each])
-        return [replace(d, suggestions=self._results.get((d.code, d.message), d.suggestions)) for d in diagnostics]
+        return list(map(self._with_result, diagnostics))
+
+    def _with_result(self, diagnostic: Diagnostic) -> Diagnostic:
+        offer = self._results.get((diagnostic.code, diagnostic.message))
+        if offer is None:
+            return diagnostic
+        return replace(diagnostic, suggestions=offer.suggestions, details=(*diagnostic.details, *offer.details))
 
     def _test(self, batch: Sequence[Diagnostic]) -> None:
         settings = [setting for each in batch for setting in each.suggestions[0].settings]
@@ -61,7 +76,8 @@ class FixCheck:
             fixed = [_with_settings(plan, settings) for plan in self._plans]
             by_shape = [findings(plan) for plan in fixed]
         except SwarmsimError:  # the text still says what to do
-            self._results |= {(d.code, d.message): (d.suggestions[0]._replace(diff=(), settings=()),) for d in batch}
+            for each in batch:
+                self._results[each.code, each.message] = _Offer((each.suggestions[0]._replace(diff=(), settings=()),))
             return
         for each in batch:
             harms = list(self._harms(each, by_shape, is_alone=len(batch) == 1))
@@ -85,17 +101,26 @@ def _keys(diagnostic: Diagnostic) -> set[_Key]:
     return {(diagnostic.code, name) for name in diagnostic.services or [""]}
 
 
-def _offer(diagnostic: Diagnostic, harms: Sequence[Diagnostic], before: Plan, after: Plan) -> tuple[Suggestion, ...]:
+def _offer(diagnostic: Diagnostic, harms: Sequence[Diagnostic], before: Plan, after: Plan) -> _Offer:
     fix = diagnostic.suggestions[0]._replace(settings=())
     if harms and diagnostic.code != "downtime" and all(harm.code == "downtime" for harm in harms):
-        return (Suggestion(f"{fix.text} But then {harms[0].message}.", label="advice"),)
+        return _Offer((Suggestion(f"{fix.text} But then {harms[0].message}.", label="advice"),))
     if harms:
-        return ()
+        return _Offer(details=(_why_withheld(diagnostic, harms[0]),))
     for name in (name for name in before.sent if (before.short_name(name),) == diagnostic.services):
         if after.impact(name).down and not before.impact(name).down:
             times = format_range([after.impact(name).down])
             fix = fix._replace(text=f"{fix.text} Then {before.short_name(name)} is down for {times}.")
-    return (fix,)
+    return _Offer((fix,))
+
+
+def _why_withheld(diagnostic: Diagnostic, harm: Diagnostic) -> str:
+    """Name the key but not its value, so that the sentence cannot be taken for advice."""
+    path, _ = diagnostic.suggestions[0].settings[0]
+    result = f"then {harm.message}"
+    if (harm.code, harm.message) == (diagnostic.code, diagnostic.message):
+        result = "the finding remains"
+    return f"No fix is offered. A change of `{path[-1]}` was tested, but {result}."
 
 
 def with_edits(scenario: Scenario, settings: Sequence[Setting]) -> Scenario:

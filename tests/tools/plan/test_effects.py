@@ -237,3 +237,18 @@ def test_a_fix_states_the_downtime_that_it_costs(plan: PlanChange) -> None:
 
     assert fix["diff"] and "Then proxy is down for" in fix["text"]
     assert not advice["diff"] and "But then proxy is down for" in advice["text"]
+
+
+def test_a_fix_that_fails_its_test_is_replaced_by_the_reason(plan: PlanChange) -> None:
+    files = {"volumes": ["rows:/data"], "x-sim": {"role": "stateful"}}
+
+    withheld = plan({"files": files}, {"files": files | {"deploy": {"replicas": 2}}})
+    offered = plan(
+        {"files": files}, {"files": files | RESTART | {"deploy": {"update_config": {"order": "start-first"}}}}
+    )
+
+    assert withheld.rules() == offered.rules() == ["two-writers"]
+    assert not withheld.data["findings"][0]["fixes"]
+    assert "A change of `max_replicas_per_node` was tested, but then files never gets all its tasks." in withheld.text
+    assert offered.data["findings"][0]["fixes"]
+    assert "No fix is offered" not in offered.text
