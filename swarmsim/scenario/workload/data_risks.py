@@ -69,6 +69,11 @@ class DataRisk(NamedTuple):
         return not self.doubt
 
     @property
+    def is_due_to_image(self) -> bool:
+        """Whether the new version of the image has another data folder."""
+        return self.kind is RiskKind.OTHER_FOLDER and self.setting == "image"
+
+    @property
     def seems_shared(self) -> bool:
         """Whether the task moves, but its files seem to be on storage that all nodes share."""
         return self.kind.is_about_nodes and self.new is not None and looks_like_network_path(self.new)

@@ -49,17 +49,36 @@ def data_findings(plan: Plan) -> Iterator[Diagnostic]:
     }
     for name, own in risks.items():
         old = ServiceFacts(plan.before, predecessors[name])
-        yield from _describe_risks(plan, old, name, sparing_minorities(plan.before, old.name, own, affected))
-        if plan.changes[name].action is Action.REMOVED:
+        reported = sparing_minorities(plan.before, old.name, own, affected)
+        is_removed = plan.changes[name].action is Action.REMOVED
+        if not is_removed and (name == old.name or name in plan.successors(old.name)):
+            yield from _with_old_data(plan, old, ServiceFacts(plan.after, name), reported)
+        else:
+            yield from _describe_risks(plan, old, name, reported)
+        if is_removed:
             yield from _removed(plan, old, has_successor=list(predecessors.values()).count(name) > 1)
-        elif name == old.name or name in plan.successors(old.name):
-            new = ServiceFacts(plan.after, name)
-            yield from _unusable(plan, old, new)
-            yield from _first_start(plan, old, new)
         if plan.changes[name].action is Action.REPLACED:
             yield from _first_mounts(plan, old)
         if not own and plan.changes[name].action is Action.REPLACED:
             yield from _emptied_cache(plan, old)
+
+
+def _with_old_data(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Diagnostic]:
+    """Yield the findings on a service that is meant to go on with the data of `old`.
+
+    A new version that cannot open the old files may also look in another folder, as PostgreSQL 18 does. That is one
+    error. If the file accepts it, the folder gets its own finding again, so that accepting one does not hide the other.
+    """
+    version = _other_version(plan, old, new)
+    other_risks = [risk for risk in risks if not risk.is_due_to_image]
+    if version is not None and version.level == "error" and other_risks != risks:
+        moved = "The new version also looks for its data in another folder, so follow the image's instructions for it."
+        version, risks = replace(version, details=(*version.details, moved)), other_risks
+    yield from _describe_risks(plan, old, new.name, risks)
+    yield from _read_only(plan, old, new)
+    if version is not None:
+        yield version
+    yield from _first_start(plan, old, new)
 
 
 def describe_sources(plan: Plan, sources: list[str]) -> str:
@@ -165,7 +184,7 @@ def _volume_name_path(plan: Plan, risk: DataRisk) -> tuple[str, str, str] | None
 
 def _fix(plan: Plan, old: ServiceFacts, name: str, risk: DataRisk) -> Suggestion | str:
     path = _volume_name_path(plan, risk)
-    if risk.kind is RiskKind.OTHER_FOLDER and risk.setting == "image":
+    if risk.is_due_to_image:
         return "Keep the version, or follow the image's instructions for this upgrade."
     if path and risk.old and risk.new and replace(risk.new, source=risk.old.source) == risk.old:
         return _keep_volume_name(plan, risk.old.source, path)
@@ -241,21 +260,28 @@ def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[D
     yield finding(plan, "warning", "first-start", message, [new.name], quotes, details=[why], fix=fix)
 
 
-def _unusable(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
-    """Report a database that sees its old files, but cannot use them."""
-    mounts, name = data_mounts(old.container), plan.short_name(new.name)
-    if not mounts or roles(plan.before)[old.name].store != "database":
+def _read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
+    """Report a database that sees its old files, but cannot write them."""
+    if roles(plan.before)[old.name].store != "database" or new.has_volume:
         return
-    if not new.has_volume and any(replace(mount, read_only=True) in new.container.mounts for mount in mounts):
-        message, quotes = f"{name} cannot write its data", [quote(plan, new.name, ("volumes",))]
+    if any(replace(mount, read_only=True) in new.container.mounts for mount in data_mounts(old.container)):
+        message, quotes = f"{plan.short_name(new.name)} cannot write its data", [quote(plan, new.name, ("volumes",))]
         why = "The deploy makes its data read-only."
         yield finding(plan, "error", "no-start", message, [new.name], quotes, details=[why], fix="Remove :ro.")
-    has_old_files = share_files(mounts, new.container.mounts)
-    if has_old_files and old.replicas != 0 and (risk := version_risk(old.container, new.container)):
-        level: Level = "error" if risk.is_certain else "warning"
-        message = f"{name} {'does' if risk.is_certain else 'may'} not start on its old data"
-        quotes = [quote(plan, new.name, ("image",))]
-        yield finding(plan, level, "no-start", message, [new.name], quotes, details=[risk.reason], fix=risk.advice)
+
+
+def _other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Diagnostic | None:
+    """Report a database whose new version cannot open the old files."""
+    mounts = data_mounts(old.container)
+    if not mounts or roles(plan.before)[old.name].store != "database" or old.replicas == 0:
+        return None
+    risk = version_risk(old.container, new.container)
+    if risk is None or not share_files(mounts, new.container.mounts):
+        return None
+    level: Level = "error" if risk.is_certain else "warning"
+    message = f"{plan.short_name(new.name)} {'does' if risk.is_certain else 'may'} not start on its old data"
+    quotes = [quote(plan, new.name, ("image",))]
+    return finding(plan, level, "no-start", message, [new.name], quotes, details=[risk.reason], fix=risk.advice)
 
 
 def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Diagnostic]:
