@@ -18,7 +18,7 @@ PATCHES = sorted((ROOT / "examples/extending").glob("*.patch"))
 def apply(patch: Path, folder: Path) -> list[str]:
     """Apply the patch as the page says, and return its new tests. It has little context, so that it lasts longer."""
     subprocess.run(["git", "apply", "--unidiff-zero", str(patch)], check=True, cwd=folder)
-    return re.findall(r"^\+\+\+ b/(tests/.+)$", patch.read_text(encoding="utf-8"), re.MULTILINE)
+    return re.findall(r"^--- /dev/null\n\+\+\+ b/(tests/.+)$", patch.read_text(encoding="utf-8"), re.MULTILINE)
 
 
 def test_the_page_links_to_every_patch() -> None:
