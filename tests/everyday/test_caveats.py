@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
 
 from swarmsim.analysis.report.page import quiet_lines
 from swarmsim.analysis.report.why import explain
-from .world import SECOND, on, page, run, service
+from .world import SECOND, on, page, run, service, verdict
 
 
 @pytest.mark.parametrize("order", ["start-first", "stop-first"])
@@ -36,3 +38,53 @@ def test_a_reused_connection_gets_a_caveat_and_keeps_the_digest() -> None:
 
     assert ("stays with its task" in page(fresh), "stays with its task" in page(reused)) == (False, True)
     assert fresh.digest == reused.digest
+
+
+CRASH = {"at": "10s", "crash": "w1"}
+
+
+@pytest.mark.parametrize("key", ["restored_within", "reachable_within"])
+@pytest.mark.parametrize(
+    ("deploy", "command", "reason"),
+    [
+        (on("w1"), {"at": "20s", "scale": "web", "replicas": 0}, "web was scaled to 0"),
+        (on("w1"), {"at": "20s", "remove": "web"}, "web was removed"),
+        ({"mode": "global"}, {"at": "20s", "drain": "w1"}, "w1 was drained"),
+        ({"mode": "global"}, {"at": "50s", "drain": "w1"}, ""),  # w1 was marked DOWN before
+        ({"replicas": 3}, {"at": "50s", "scale": "web", "replicas": 0}, ""),  # the replica was replaced before
+        ({"replicas": 3}, {"at": "11s", "drain": "w1"}, ""),  # the drain only makes the replacement start sooner
+    ],
+)
+def test_an_outage_that_only_a_command_ended_gets_a_caveat(
+    key: str, deploy: dict[str, Any], command: dict[str, Any], reason: str
+) -> None:
+    result = run({"web": service(deploy)}, CRASH, command, expect=[{"service": "web", key: "60s"}])
+
+    back = verdict(result, f"web {key.replace('_', ' ')} 60s")
+    assert back.state == "PASS"
+    assert back.caveat == (reason and f"the outage that began at 10.0 s ended only because {reason}")
+
+
+@pytest.mark.parametrize(
+    ("updates", "caveat"),
+    [
+        ({"20s": []}, "web stopped publishing port 80/tcp at 20.0 s"),
+        ({"20s": [], "30s": ["81:80"]}, "web stopped publishing port 80/tcp at 20.0 s"),
+        ({"20s": [], "80s": ["80:80"]}, "web did not publish port 80/tcp for 60.0 s from 20.0 s"),
+        ({"20s": [], "40s": ["80:80"]}, ""),
+        ({"20s": [], "30s": ["80:8080"]}, ""),
+        ({"20s": ["80:80", "81:80"]}, ""),
+    ],
+)
+def test_reachable_within_gets_a_caveat_if_a_published_port_is_removed(
+    updates: dict[str, list[str]], caveat: str
+) -> None:
+    timeline = [{"at": at, "update": "web", "ports": ports} for at, ports in updates.items()]
+    expect = [{"service": "web", "reachable_within": "30s"}]
+
+    back = verdict(
+        run({"web": service(more={"ports": ["80:80"]})}, *timeline, expect=expect), "web reachable within 30s"
+    )
+
+    assert back.state == "PASS"
+    assert back.caveat == caveat

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 
 from swarmsim.api.states import Availability, NodeState
 from swarmsim.api.values import Micros
+from swarmsim.trace.events import NodeChanged
 from swarmsim.trace.partitions import ESP, GOSSIP, VXLAN
 from ..history import History, View
 from ..history.constraints import explain_for_service
@@ -29,6 +31,42 @@ def excluded_clients(history: History) -> dict[Period, list[str]]:
         for period in merge_periods(by_node[node]):
             by_period.setdefault(period, []).append(node)
     return by_period
+
+
+def removed_ports(history: History, name: str) -> Iterator[tuple[str, Period]]:
+    """Yield each port of the routing mesh that an update took from the service, such as `80/tcp`, with that period."""
+    published: set[str] = set()
+    removed: dict[str, Micros] = {}
+    for write in history.services.by_name[name].events:
+        if write.event.action == "REMOVE":
+            continue
+        ports = {re.sub(r"^\*:|->\d+", "", port) for port in write.event.ports}  # from `*:80->8080/tcp`
+        for port in sorted(ports.intersection(removed)):
+            yield port, Period(removed.pop(port), write.at)
+        removed.update(dict.fromkeys(sorted(published - ports), write.at))
+        published = ports
+    for port, since in removed.items():
+        yield port, Period(since, FOREVER)
+
+
+def command_that_ended(history: History, name: str, at: Micros) -> str:
+    """Say which command ended an outage at that time by lowering the desired replicas, or return "".
+
+    A global service also desires fewer when a failed node is marked DOWN, but that is the swarm's own recovery.
+    """
+    service = history.services.by_name[name]
+    if service.desired.at(at) >= service.desired.at(at - 1):
+        return ""
+    if not service.stored.at(at):
+        return f"{name} was removed"
+    if service.mode != "global":
+        return f"{name} was scaled to {service.desired.at(at)}"
+    nodes = {write.event.id: write.event for write in history.trace.of(NodeChanged) if write.at <= at}
+    for id, node in nodes.items():
+        is_dropped = service.needed_nodes.includes(id, at - 1) and not service.needed_nodes.includes(id, at)
+        if is_dropped and node.availability is Availability.DRAIN and node.state is not NodeState.DOWN:
+            return f"{node.node} was drained"
+    return ""
 
 
 def undesired_replicas(history: History, names: Sequence[str], since: Micros) -> Iterator[str]:

@@ -18,8 +18,10 @@ service. A PASS gets a warning if no outage overlaps the period, unless `nothing
 period starts when that entry began.
 
 A PASS of `reachable_within` has a caveat if a blocked port kept some nodes from being clients (see `history.routes`)
-for longer than the limit, because requests to them would have been lost. Without `until`, both expectations have one if
-a global service lacks a replica that is no longer desired (see `caveats`).
+for longer than the limit, because requests to them would have been lost. So it has if an update removed a published
+port, for good or for longer than the limit. Both expectations have one if an outage ended only because of a `scale`, a
+removal or a `drain`, and, without `until`, if a global service lacks a replica that is no longer desired (see
+`caveats`).
 """
 
 from __future__ import annotations
@@ -44,7 +46,7 @@ from ..history.step_function import FOREVER, Period, merge_periods
 from . import related
 from .answer import Answer, Property, empty_period
 from .cause_texts import because_of, describe_further_causes
-from .caveats import NOT_DESIRED, UNREACHABLE, excluded_clients, undesired_replicas
+from .caveats import NOT_DESIRED, UNREACHABLE, command_that_ended, excluded_clients, removed_ports, undesired_replicas
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
 
 REACHABLE_WITHIN = "reachable_within"
@@ -84,8 +86,11 @@ class RestoredWithin(Property):
                 return Answer(PASS, answer.seen, deadline=other.deadline).with_caveat(UNREACHABLE, other.seen)
             if other.state is UNKNOWN:
                 return answer._replace(seen=f"{answer.seen}, but {other.seen}")
-        elif e.subject == "service" and (caveat := _describe_excluded_clients(e, history, end)):
-            return answer.with_caveat(UNREACHABLE, caveat)
+        elif e.subject == "service":
+            if caveat := _describe_excluded_clients(e, history, end) or _describe_removed_port(e, history, end):
+                return answer.with_caveat(UNREACHABLE, caveat)
+        if e.subject == "service" and (caveat := _describe_ending_command(e, history)):
+            return answer.with_caveat(NOT_DESIRED, caveat)
         if e.subject == "service" and e.until is None:
             for caveat in undesired_replicas(history, _services(e, history), e.from_):
                 return answer.with_caveat(NOT_DESIRED, caveat)
@@ -102,6 +107,28 @@ def _describe_excluded_clients(e: BoundExpectation, history: History, end: Micro
         if is_in_period and period.since <= deadline_of(recovery, e) and _is_late(recovery, e, end):
             time = f"for {format_seconds(min(period.until, end) - period.since)} from {format_seconds(period.since)}"
             return f"clients on {join_and(nodes)} were left out {time}, because overlay traffic or gossip was blocked"
+    return ""
+
+
+def _describe_removed_port(e: BoundExpectation, history: History, end: Micros) -> str:
+    """Name a port that a service stopped publishing, for good or for too long, or return ""."""
+    for name in _services(e, history):
+        for port, period in removed_ports(history, name):
+            if not (e.from_ < period.until and period.since < (e.until or FOREVER)):
+                continue
+            if period.until == FOREVER:
+                return f"{name} stopped publishing port {port} at {format_seconds(period.since)}"
+            if _is_late(RecoveryPeriod(name, *period), e, end):
+                time = f"for {format_seconds(period.length)} from {format_seconds(period.since)}"
+                return f"{name} did not publish port {port} {time}"
+    return ""
+
+
+def _describe_ending_command(e: BoundExpectation, history: History) -> str:
+    """Name a command that ended an outage although the lost replica never came back, or return ""."""
+    for recovery in recoveries(e, history):
+        if _is_covered(recovery, e) and (command := command_that_ended(history, recovery.service, recovery.until)):
+            return f"the outage that began at {format_seconds(recovery.since)} ended only because {command}"
     return ""
 
 

@@ -20,8 +20,8 @@ _OTHER_VERDICTS = {
     "fired. With a component or `--strict`, it also reports violations that no other verdict shows.",
     "strict": "With `--strict`, the outcome is neither a SwarmKit limitation nor `not judged`, no service is "
     "left without replicas, no PASS has a caveat, and the experiment did not miss.\n\nIt appears only as a FAIL. A "
-    "caveat is an unreachable service behind `restored_within`, a node without overlay traffic behind "
-    "`reachable_within`, a replica of a global service that is missing but no longer desired behind either, or a "
+    "caveat is an unreachable service behind `restored_within`, a node without overlay traffic or a removed port "
+    "behind `reachable_within`, a lost replica that never came back but is no longer desired behind either, or a "
     "leader that cannot commit behind `leader: any` or `convergence`. "
     "See docs/checks.md#warnings.",
     "EXPECTATION": "An entry of the scenario's `expect` holds.\n\nEach has a verdict that is named after its text. "

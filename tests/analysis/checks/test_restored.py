@@ -70,7 +70,8 @@ def test_a_replica_that_is_back_in_the_last_microsecond_is_restored() -> None:
 def test_an_outage_that_ends_because_its_service_is_removed_says_so() -> None:
     verdict = of_web("30s", at("10s", crash="w1"), at("20s", remove="web"))
 
-    assert verdict.seen == "after 10.0 s, when fewer replicas were desired; the deadline was at 40.0 s"
+    caveat = "the outage that began at 10.0 s ended only because web was removed"
+    assert verdict.seen == f"after 10.0 s, when fewer replicas were desired, but {caveat}"
 
 
 def test_the_limit_is_compared_with_the_measure_recovery_to_the_microsecond() -> None:
