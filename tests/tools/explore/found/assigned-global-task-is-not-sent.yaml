@@ -1,5 +1,5 @@
 # `explore` found `assigned-global-task-is-not-sent` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 2, workers: 1, network: {latency: 100ms}}
 networks:
   net: {}

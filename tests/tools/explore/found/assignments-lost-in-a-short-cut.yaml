@@ -1,5 +1,5 @@
 # `explore` found `assignments-lost-in-a-short-cut` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 2}
 services:
   web: {image: "web:1"}

@@ -1,5 +1,5 @@
 # `explore` found `availability-of-a-volume-not-seen` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 0, defaults: {plugins: ["csi:extra-storage"]}, nodes: {m3: {labels: {zone: a}}}}
 services:
   extra1: {image: "extra1:1", deploy: {placement: {constraints: ["node.labels.zone == a"]}}, volumes: [{type: cluster, source: "group:extra-disks", target: "/data"}]}

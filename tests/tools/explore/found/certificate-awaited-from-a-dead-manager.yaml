@@ -1,5 +1,5 @@
 # `explore` found `certificate-awaited-from-a-dead-manager` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 1}
 timeline:
   - {at: 320ms, stop_engine: m1, for: 200s}

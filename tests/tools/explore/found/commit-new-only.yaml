@@ -1,5 +1,5 @@
 # `explore` found `commit-new-only` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, only: raft, raft: {transport: datagrams, check_quorum: false, pre_vote: true, tick: clock, election: 1s..2s, heartbeat: 200ms, empty_probes: true}}
 without: [commit-new-only]
 timeline:

@@ -1,5 +1,5 @@
 # `explore` found `commit-own-term` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, only: raft, network: {latency: 50ms}, raft: {transport: datagrams, pre_vote: true, empty_probes: true, check_quorum: false}}
 without: [commit-own-term]
 timeline:

@@ -1,5 +1,5 @@
 # `explore` found `constraints-not-enforced` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 1, network: {latency: 100ms}, defaults: {plugins: ["csi:extra-storage"]}}
 networks:
   net: {}

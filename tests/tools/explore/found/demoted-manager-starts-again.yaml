@@ -1,5 +1,5 @@
 # `explore` found `demoted-manager-starts-again` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 2, workers: 0}
 timeline:
   - {at: 1s, demote: m2}

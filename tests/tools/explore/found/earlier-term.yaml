@@ -1,5 +1,5 @@
 # `explore` found `earlier-term` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 5, only: raft, network: {latency: 50ms}, raft: {transport: datagrams, check_quorum: false, tick: clock, election: 1s..2s, heartbeat: 200ms, fsync: 20ms..200ms, spare: [m4, m5]}}
 without: [earlier-term]
 timeline:

@@ -1,5 +1,5 @@
 # `explore` found `ended-tasks-are-orphaned` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 1}
 services:
   extra2: {image: "extra2:1", deploy: {replicas: 3}}

@@ -1,5 +1,5 @@
 # `explore` found `endpoints-hidden-for-good` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 0}
 services:
   agent: {image: "agent:1", networks: [net], deploy: {mode: global}}

@@ -1,5 +1,5 @@
 # `explore` found `freed-address-goes-unnoticed` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra2-holder: {image: "extra2-holder:1", deploy: {replicas: 2}, networks: [extra2-net]}

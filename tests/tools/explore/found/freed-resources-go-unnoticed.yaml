@@ -1,5 +1,5 @@
 # `explore` found `freed-resources-go-unnoticed` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra1-job: {image: "extra1-job:1", deploy: {resources: {reservations: {cpus: "3"}}, mode: global-job}, x-sim: {run: 1s}}

@@ -1,5 +1,5 @@
 # `explore` found `freed-vxlan-id-given-at-once` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 timeline:
   - {at: 40s, remove_network: extra6-net}

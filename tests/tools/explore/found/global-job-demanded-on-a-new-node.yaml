@@ -1,5 +1,5 @@
 # `explore` found `global-job-demanded-on-a-new-node` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 2, network: {latency: 100ms}}
 services:
   agent: {image: "agent:1", networks: [net]}

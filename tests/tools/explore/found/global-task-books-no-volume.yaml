@@ -1,5 +1,5 @@
 # `explore` found `global-task-books-no-volume` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 1, defaults: {plugins: ["csi:extra-storage"]}}
 services:
   extra3: {image: "extra3:1", deploy: {mode: global}, volumes: [{type: cluster, source: "group:extra-disks", target: "/data"}]}

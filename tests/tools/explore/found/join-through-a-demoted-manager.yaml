@@ -1,5 +1,5 @@
 # `explore` found `join-through-a-demoted-manager` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 0}
 timeline:
   - {at: 30s, demote: m3}

@@ -1,5 +1,5 @@
 # `explore` found `joint-consensus` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 4, only: raft, raft: {transport: datagrams, check_quorum: true, batch: false, spare: [m4]}}
 without: [joint-consensus]
 timeline:

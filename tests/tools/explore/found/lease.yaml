@@ -1,5 +1,5 @@
 # `explore` found `lease` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 5, only: raft, raft: {batch: false, empty_probes: true, spare: [m4, m5]}}
 without: [lease]
 timeline:

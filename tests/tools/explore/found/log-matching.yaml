@@ -1,5 +1,5 @@
 # `explore` found `log-matching` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, only: raft, raft: {transport: datagrams, tick: clock, election: 1s..2s, heartbeat: 200ms, empty_probes: true, check_quorum: false}}
 without: [log-matching]
 timeline:

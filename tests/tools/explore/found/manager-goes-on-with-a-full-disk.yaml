@@ -1,5 +1,5 @@
 # `explore` found `manager-goes-on-with-a-full-disk` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 5, only: raft, raft: {pre_vote: true, tick: clock, election: 1s..2s, heartbeat: 200ms, empty_probes: true, spare: [m4, m5]}}
 timeline:
   - {at: 30s, reorder: leader, for: 10s, share: "30%", by: 9370ms}

@@ -1,5 +1,5 @@
 # `explore` found `member-that-caught-up-is-blamed` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 2, workers: 1}
 timeline:
   - {at: 5s, promote: w1}

@@ -1,5 +1,5 @@
 # `explore` found `new-leader-forgets-attempts` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 0}
 services:
   extra2: {image: "extra2:1"}

@@ -1,5 +1,5 @@
 # `explore` found `new-leader-forgets-ports` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 1}
 services:
   extra2: {image: "extra2:1", ports: ["80"]}

@@ -1,5 +1,5 @@
 # `explore` found `newer-snapshot-only` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 4, only: raft, network: {latency: 50ms}, raft: {transport: datagrams, check_quorum: false, tick: clock, election: 1s..2s, heartbeat: 200ms, empty_probes: true}, swarm: {snapshot_interval: 2, log_entries_for_slow_followers: 0}}
 without: [newer-snapshot-only]
 timeline:

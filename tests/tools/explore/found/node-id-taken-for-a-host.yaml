@@ -1,5 +1,5 @@
 # `explore` found `node-id-taken-for-a-host` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 2}
 timeline:
   - {at: 30s, leave: w2}

@@ -1,5 +1,5 @@
 # `explore` found `node-without-topology-fits-nowhere` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0, defaults: {plugins: ["csi:extra-storage"]}}
 services:
   extra3: {image: "extra3:1", volumes: [{type: cluster, source: "group:extra-disks", target: "/data"}]}

@@ -1,5 +1,5 @@
 # `explore` found `one-task-per-slot` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra5: {image: "extra5:1"}

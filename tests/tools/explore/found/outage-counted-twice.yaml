@@ -1,5 +1,5 @@
 # `explore` found `outage-counted-twice` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 2, workers: 0}
 services:
   extra1: {image: "extra1:1"}

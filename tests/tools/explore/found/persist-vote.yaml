@@ -1,5 +1,5 @@
 # `explore` found `persist-vote` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, only: raft, raft: {transport: datagrams, check_quorum: false, batch: false, empty_probes: true}}
 without: [persist-vote]
 timeline:

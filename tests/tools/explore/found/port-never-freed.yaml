@@ -1,5 +1,5 @@
 # `explore` found `port-never-freed` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra4: {image: "extra4:1", ports: ["18002:81"]}

@@ -1,5 +1,5 @@
 # `explore` found `pre-vote` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 4, only: raft, raft: {transport: datagrams, pre_vote: true, spare: [m4]}}
 without: [pre-vote]
 timeline:

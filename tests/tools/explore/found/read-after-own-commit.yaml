@@ -1,5 +1,5 @@
 # `explore` found `read-after-own-commit` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, only: raft, raft: {transport: datagrams, pre_vote: true, batch: false, empty_probes: true}}
 without: [read-after-own-commit]
 timeline:

@@ -1,5 +1,5 @@
 # `explore` found `read-quorum` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 5, only: raft, raft: {transport: datagrams, check_quorum: false, tick: clock, election: 1s..2s, heartbeat: 200ms, batch: false}}
 without: [read-quorum]
 timeline:

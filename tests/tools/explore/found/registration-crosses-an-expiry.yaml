@@ -1,5 +1,5 @@
 # `explore` found `registration-crosses-an-expiry` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 0, network: {latency: 100ms}}
 networks:
   net: {}

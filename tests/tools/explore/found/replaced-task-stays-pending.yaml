@@ -1,5 +1,5 @@
 # `explore` found `replaced-task-stays-pending` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra5: {image: "extra5:1", deploy: {resources: {reservations: {cpus: "1000"}}}}

@@ -1,5 +1,5 @@
 # `explore` found `restart-delay` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0, network: {latency: 100ms}}
 services:
   extra1: {image: "extra1:1"}

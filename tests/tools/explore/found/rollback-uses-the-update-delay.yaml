@@ -1,5 +1,5 @@
 # `explore` found `rollback-uses-the-update-delay` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra4: {image: "extra4:1", deploy: {replicas: 3, update_config: {failure_action: rollback}, rollback_config: {delay: 7s}}}

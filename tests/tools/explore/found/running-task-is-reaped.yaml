@@ -1,5 +1,5 @@
 # `explore` found `running-task-is-reaped` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 2, workers: 2}
 services:
   agent: {image: "agent:1"}

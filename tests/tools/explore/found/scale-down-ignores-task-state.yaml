@@ -1,5 +1,5 @@
 # `explore` found `scale-down-ignores-task-state` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra6: {image: "extra6:1", deploy: {replicas: 7, restart_policy: {delay: 40s}}}

@@ -1,5 +1,5 @@
 # `explore` found `secret-driver-asked-once` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra6: {image: "extra6:1", deploy: {replicas: 3}, secrets: [extra-key]}

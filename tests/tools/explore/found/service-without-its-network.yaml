@@ -1,5 +1,5 @@
 # `explore` found `service-without-its-network` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra6: {image: "extra6:1", networks: [extra6-net]}

@@ -1,5 +1,5 @@
 # `explore` found `silence-goes-unnoticed` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 0}
 timeline:
   - {at: 40s, stop_engine: m1, for: 200s}

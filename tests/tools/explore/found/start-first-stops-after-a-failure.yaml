@@ -1,5 +1,5 @@
 # `explore` found `start-first-stops-after-a-failure` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra1: {image: "extra1:1", deploy: {update_config: {order: start-first}, rollback_config: {parallelism: 2}}}

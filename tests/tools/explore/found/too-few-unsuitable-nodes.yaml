@@ -1,5 +1,5 @@
 # `explore` found `too-few-unsuitable-nodes` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 2}
 services:
   extra6: {image: "extra6:1", deploy: {replicas: 2, resources: {reservations: {memory: "5G"}}, placement: {constraints: ["node.hostname == w2"]}}}

@@ -1,5 +1,5 @@
 # `explore` found `update-delay-ignored` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 services:
   extra2: {image: "extra2:1", deploy: {replicas: 2, update_config: {delay: 3s, failure_action: continue}}}

@@ -1,5 +1,5 @@
 # `explore` found `update-demanded-on-a-paused-node` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 2}
 services:
   extra1: {image: "extra1:1", deploy: {mode: global}}

@@ -1,5 +1,5 @@
 # `explore` found `update-never-ends-after-an-election` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 2}
 services:
   extra2: {image: "extra2:1", deploy: {replicas: 4, update_config: {delay: 3s}}}

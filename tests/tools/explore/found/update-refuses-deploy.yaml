@@ -1,5 +1,5 @@
 # `explore` found `update-refuses-deploy` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 2, network: {latency: 100ms}, defaults: {plugins: ["csi:extra-storage"]}, nodes: {w1: {labels: {zone: a}}, m1: {labels: {zone: b}}}}
 networks:
   net: {}

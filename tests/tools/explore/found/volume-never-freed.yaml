@@ -1,5 +1,5 @@
 # `explore` found `volume-never-freed` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0, defaults: {plugins: ["csi:extra-storage"]}}
 services:
   extra1: {image: "extra1:1", volumes: [{type: cluster, source: extra-data, target: "/data", read_only: true}]}

@@ -1,5 +1,5 @@
 # `explore` found `vote-for-a-newcomer-is-forgotten` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 2, workers: 1}
 timeline:
   - {at: "9.5s", promote: w1}

@@ -1,5 +1,5 @@
 # `explore` found `vxlan-id-given-twice` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 1, workers: 0}
 networks:
   extra2-vxlan1: {driver_opts: {com.docker.network.driver.overlay.vxlanid_list: "5000"}}

@@ -1,5 +1,5 @@
 # `explore` found `waiting-tasks-are-not-spread` with this scenario.
-# Saved by swarmsim 0.4.0: scenario.
+# Saved by swarmsim 0.5.0: scenario.
 cluster: {managers: 3, workers: 2}
 services:
   web: {image: "web:1", deploy: {replicas: 4}}
