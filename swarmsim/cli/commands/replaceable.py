@@ -11,6 +11,7 @@ import csv
 import json
 import os
 import re
+from collections import deque
 from collections.abc import Collection
 from contextlib import suppress
 
@@ -52,7 +53,7 @@ _SIGNATURES = {
     "junit": r"(<\?xml[^>]*>\s*)?<testsuites?\b",
     "figure": r"<\?xml.{0,20000}?<dc:title>swarmsim</dc:title>"
     r"|.PNG\r\n.{0,1000}?Software\0swarmsim|%PDF.*/Creator \(swarmsim\)",
-    "markdown": r"## (PASS|FAIL)\\?: (\d+ outage, \d+ data, |[^\n]*\n\n[^\n]*: \d+ services? on \d+ managers? and )",
+    "markdown": r"## (PASS|FAIL)\\?: (\d+ outage, \d+ data, |[^\n]*\n\n[^\n]*: \d+ services? on (one node|\d+ man))",
     "plan markdown": r"## (PASS|FAIL): [^\n]*\n\nPlan for the stack ",
     "csv": r"[^\n]{0,65536}\bseed,state,recovered\b",
     "grades": r"submission,stage,state,passed,runs,failure,again(,score(,points(,notes)?)?)?\r?\n",
@@ -63,6 +64,8 @@ _SIGNATURES = {
     "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(# Saved by swarmsim [^\n]*\n)?"
     r"(version:[^\n]*\n)?services: \{\}\s*\Z",
 }
+#: The start of the last line of a Markdown report, in all releases. Any other line was appended by the user.
+_LAST_LINES = {"plan markdown": ("Repeat with `",), "markdown": ("</details>", "With `", "- ")}
 _OWN_JUNIT = r'(<\?xml[^>]*>\s*)?<testsuite name="swarmsim" tests="\d+" failures='
 #: A JSON report has all these keys, in any order, because it may have been reformatted.
 _JSON_KEYS = {
@@ -155,7 +158,7 @@ def is_own_report(path: str, format_name: str) -> bool:
 
 
 def _find_user_addition(path: str, kind: str, encoding: str, measures: Collection[str]) -> str | None:
-    """Describe the first column or top-level key that a user added to a report, or return None."""
+    """Describe the first column, top-level key or last line that a user added to a report, or return None."""
     with open(path, encoding=encoding, errors="replace", newline="") as stream:
         if kind == "csv":
             with suppress(csv.Error):
@@ -173,6 +176,10 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
             known = {"student", *stages, "total", "deductions", "notes"}
             header = stream.readline(_MAX_BYTES).strip().split(",")
             return next((f"the column {describe_value(name)}" for name in header if name not in known), None)
+        elif kind in _LAST_LINES:
+            last = deque(filter(str.strip, limited_lines(stream)), maxlen=1)
+            if last and not last[0].startswith(_LAST_LINES[kind]):
+                return "text at its end"
         elif kind in _JSON_KEYS:
             with suppress(ValueError, RecursionError):
                 keys = json.load(stream, object_hook=tuple)  # keeps no values, because a report can be large

@@ -91,3 +91,26 @@ def test_a_file_that_is_not_our_own_report_is_kept_even_with_force(command: Comm
     assert command(f"run missing.yaml {flag} mine --force").code == 2
 
     assert Path("mine").read_text() == text
+
+
+REPORTING = ["plan app.yml --from app.yml", "survive app.yml --failure update"]
+
+
+@pytest.mark.parametrize("line", REPORTING)
+@pytest.mark.parametrize("nodes", ["", "--managers 1 --workers 0", "--managers 1 --workers 1"])
+def test_a_command_replaces_its_own_reports_for_any_number_of_nodes(command: Command, line: str, nodes: str) -> None:
+    line += f" {nodes} --seeds 1 -j 1 --markdown p.md --sarif p.sarif --json p.json --junit p.xml"
+
+    assert [command(line).code, command(line).code] == [0, 0]
+
+
+@pytest.mark.parametrize("line", REPORTING)
+def test_a_markdown_report_with_notes_at_its_end_is_neither_replaced_nor_removed(command: Command, line: str) -> None:
+    line += " --seeds 1 -j 1 --markdown p.md"
+    command(line)
+    text = Path("p.md").read_text() + "\n## Notes\n\nAsk first.\n"
+    Path("p.md").write_text(text)
+
+    assert "has text at its end" in command(line).err
+    assert command(f"{line} --no-such-option").code == 2
+    assert Path("p.md").read_text() == text
