@@ -121,23 +121,22 @@ def _with_causes(name: str, history: History, recorded: Recorded | None) -> Iter
 
 
 def first_exact(a: History, b: History) -> Iterator[str]:
-    """Yield the lines about the first event that differs in any field. Like the digest, this ignores gossip."""
+    """Yield the lines about the first event that differs in any field that is part of the digest."""
     events = ([recorded for recorded in run.trace if type(recorded.event) not in ev.GOSSIP_EVENTS] for run in (a, b))
     for x, y in zip_longest(*events):
-        if x is None or y is None or (x.at, type(x.event), x.event) != (y.at, type(y.event), y.event):
+        is_same_kind = x is not None and y is not None and type(x.event) is type(y.event)
+        differences = list(_field_differences(x, y)) if is_same_kind else []
+        if differences or not is_same_kind:
             yield "First difference in the traces:"
-            yield from (*_with_causes("A", a, x), *_with_causes("B", b, y))
-            if x is not None and y is not None and type(x.event) is type(y.event):
-                fields = zip(
-                    ("at", *x.event._fields),
-                    (x.at, *x.event),
-                    (y.at, *y.event),
-                    strict=True,
-                )
-                for name, in_a, in_b in fields:
-                    if in_a != in_b:
-                        yield f"  {name}: {to_json_value(in_a)} in A, {to_json_value(in_b)} in B"
+            yield from (*_with_causes("A", a, x), *_with_causes("B", b, y), *differences)
             return
+
+
+def _field_differences(x: Recorded, y: Recorded) -> Iterator[str]:
+    unhashed = ev.UNHASHED_FIELDS.get(type(x.event), ())  # an earlier release's trace may lack them
+    for name, in_a, in_b in zip(("at", *x.event._fields), (x.at, *x.event), (y.at, *y.event), strict=True):
+        if in_a != in_b and name not in unhashed:
+            yield f"  {name}: {to_json_value(in_a)} in A, {to_json_value(in_b)} in B"
 
 
 def _outcome_lines(a: ComparedRun, b: ComparedRun) -> Iterator[str]:

@@ -85,3 +85,15 @@ def test_twice_shows_where_the_second_run_differs(capsys: pytest.CaptureFixture[
     out = output(capsys, "test crash.yaml --twice --with-component fickle:Fickle", 4)
 
     assert len(set(re.findall(r"^ +[AB] .* web\.1 .*?\b([mw]\d)\b", out, re.MULTILINE))) == 2
+
+
+def test_a_field_that_an_earlier_release_did_not_record_is_no_difference(capsys: pytest.CaptureFixture[str]) -> None:
+    output(capsys, "run crash.yaml --out '' --trace new.jsonl --set expect=[]", 0)
+    lines = re.sub(r'"declared":"\w+",', "", Path("new.jsonl").read_text()).splitlines()
+    lines[-1] = lines[-1].replace('"why":"', '"why":"once ', 1)
+    Path("old.jsonl").write_text("\n".join(lines) + "\n")
+
+    text = output(capsys, "diff old.jsonl new.jsonl")
+
+    assert "declared" not in text
+    assert "why: once " in text
