@@ -25,7 +25,7 @@ from swarmsim.scenario.workload.first_start import ignored_variables
 from swarmsim.scenario.workload.images import COMMAND
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, label_of, share_files
-from swarmsim.scenario.workload.versions import version_risk
+from swarmsim.scenario.workload.versions import VersionRisk, version_risk
 from swarmsim.text import capitalize_first, join_and
 from swarmsim.tools.diagnostics import excerpts
 from swarmsim.tools.diagnostics.diagnostic import Diagnostic, Level, Suggestion
@@ -37,6 +37,10 @@ from .planner import Plan
 _CONSTRAINTS = ("deploy", "placement", "constraints")
 #: The constraint that a fix prints if the node with the data is not known.
 UNKNOWN_NODE = "node.hostname == NODE"
+_RESTORE_A_DUMP = (
+    "Keep the version and its volume. Or take a dump first, restore it in the new version, and write "
+    "x-sim: {accept: empty-volume} for this deploy."
+)
 
 
 def data_findings(plan: Plan) -> Iterator[Diagnostic]:
@@ -78,6 +82,8 @@ def _with_old_data(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list
     yield from _read_only(plan, old, new)
     if version is not None:
         yield version
+    else:
+        yield from _mount_of_old_version(plan, old, new)
     yield from _first_start(plan, old, new)
 
 
@@ -137,11 +143,15 @@ def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRi
         if name != old.name:
             details.insert(0, f"It seems to replace {plan.short_name(old.name)}.")
         details += [*filter(None, [first.doubt]), *_remarks(plan, first)]
+        fix = _fix(plan, old, name, first)
+        if kind is RiskKind.OTHER_STORAGE and (version := _version_risk(plan, old, name)):
+            details.append(version.reason)
+            if version.is_certain:  # neither the old volume nor a copy of its files would work
+                fix = _RESTORE_A_DUMP
         level: Level = "error"
         if not first.is_certain:
             level = "note" if first.is_minor else "warning"
         message, quotes = f"{plan.short_name(name)} {first.effect}", list(_quotes(plan, name, first))
-        fix = _fix(plan, old, name, first)
         yield finding(
             plan, level, "empty-volume", message, [name], quotes, details=map(plan.hide_variables, details), fix=fix
         )
@@ -270,13 +280,30 @@ def _read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Dia
         yield finding(plan, "error", "no-start", message, [new.name], quotes, details=[why], fix="Remove :ro.")
 
 
+def _version_risk(plan: Plan, old: ServiceFacts, name: str) -> VersionRisk | None:
+    if not data_mounts(old.container) or roles(plan.before)[old.name].store != "database":
+        return None
+    return version_risk(old.container, ServiceFacts(plan.after, name).container)
+
+
+def _mount_of_old_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
+    """Report a new volume at a data folder that the new version has given up, as PostgreSQL 18 has."""
+    before, after = data_layout(plan.before, old.name), data_layout(plan.after, new.name)
+    risk = _version_risk(plan, old, new.name)
+    if risk is None or not risk.is_certain or before.program is None or after.program is None or after.program.setting:
+        return
+    is_still_mounted = any(mount.source and mount.target == before.program.path for mount in after.container.mounts)
+    if is_still_mounted and any(own.kind.ends_with_container for own in data_risks(after, after)):
+        message, quotes = f"{plan.short_name(new.name)} does not use its volume", [quote(plan, new.name, ("volumes",))]
+        why = f"The new version keeps its data in {after.program.path}, where no volume is mounted."
+        fix = "Mount the volume where the instructions of the new image say."
+        yield finding(plan, "error", "no-start", message, [new.name], quotes, details=[why], fix=fix)
+
+
 def _other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Diagnostic | None:
     """Report a database whose new version cannot open the old files."""
-    mounts = data_mounts(old.container)
-    if not mounts or roles(plan.before)[old.name].store != "database" or old.replicas == 0:
-        return None
-    risk = version_risk(old.container, new.container)
-    if risk is None or not share_files(mounts, new.container.mounts):
+    risk = _version_risk(plan, old, new.name)
+    if risk is None or old.replicas == 0 or not share_files(data_mounts(old.container), new.container.mounts):
         return None
     level: Level = "error" if risk.is_certain else "warning"
     message = f"{plan.short_name(new.name)} {'does' if risk.is_certain else 'may'} not start on its old data"
