@@ -13,6 +13,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.text import join_and
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, is_file_name, output_option
 from .parallelism import Dask, Jobs, runs_on
@@ -152,8 +153,11 @@ def test(
 class _BaselineCheck:
     """The work of `--baseline`: compare the outage times with those in the file, or write them to it."""
 
-    def __init__(self, baseline: Baseline | None, tolerance: float, writes: bool) -> None:
+    def __init__(
+        self, baseline: Baseline | None, tolerance: float, writes: bool, replaced: Baseline | None = None
+    ) -> None:
         self.baseline = baseline
+        self.replaced = replaced  # the file's content, if it has other seeds, so that none of its times can be kept
         self.tolerance = tolerance
         self.writes = writes
         self.not_in_baseline: list[str] = []
@@ -180,7 +184,7 @@ class _BaselineCheck:
         seeds_text = seeds_argument(seeds or ())
         existing = read_baseline(path) if is_file_name(path) and Path(path).exists() else None
         if existing is None or (update and existing.seeds != seeds_text):
-            return cls(Baseline(path, seeds_text), fraction, True)
+            return cls(Baseline(path, seeds_text), fraction, True, replaced=existing)
         if existing.seeds != seeds_text:
             instead = f"write --seeds {existing.seeds}" if existing.seeds else "omit --seeds"
             raise SwarmsimError(f"{path}: was recorded with different seeds; {instead}, or use --update-baseline")
@@ -203,8 +207,13 @@ class _BaselineCheck:
     def finish(self, reports: list[FileReport], outputs: Outputs) -> None:
         if self.baseline is None:
             return
-        if self.writes:
+        if self.replaced is not None and (failed := self.replaced.not_measured_again(reports)):
+            why = f"it has other seeds, and would lose the times of {join_and(failed, 3)}, which did not pass"
+            self.warnings.append(f"{self.baseline.path} was not updated: {why}")
+        elif self.writes:
             self.baseline.record(reports)
+            if self.replaced is not None and (dropped := sorted(self.replaced.by_file.keys() - self.baseline.by_file)):
+                self.warnings.append(f"the times of {join_and(dropped, 3)} were dropped, because they had other seeds")
             outputs.write("baseline", [self.baseline.text()])
             echo(f"{self.baseline.path} written")
         for name in self.not_in_baseline:

@@ -129,6 +129,11 @@ class Baseline:
         """Return whether the file passed, but has no times to compare with."""
         return report.state == "PASS" and self._key(report) not in self.by_file
 
+    def not_measured_again(self, reports: Iterable[FileReport]) -> list[str]:
+        """Return the files that have times here, but did not pass."""
+        failed = (report for report in reports if report.state not in ("PASS", "SKIPPED"))
+        return [report.file for report in failed if self._key(report) in self.by_file]
+
     def new_services(self, report: FileReport) -> list[str]:
         """Return the services of a passing file that have no time to compare with, such as a renamed one."""
         times = self.by_file.get(self._key(report))

@@ -286,3 +286,28 @@ def test_an_update_remembers_the_release_of_the_times_that_it_keeps(file: Path) 
     assert app.main(["test", "other.yaml", "--baseline", "times.json", "--update-baseline"]) == 0
     assert json.loads(Path("times.json").read_text())["earlier releases"] == {file.name: "0.3.0"}
     assert app.main(["test", file.name, "--baseline", "times.json"]) == 0
+
+
+def test_an_update_with_other_seeds_keeps_the_baseline_if_one_of_its_files_fails(
+    file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert compared() == 0
+    before = times()
+    file.write_text(file.read_text() + "bogus: 1\n")
+
+    assert compared("--seeds", "3", "--update-baseline") == 2
+
+    assert times() == before
+    assert "kept/times.json was not updated" in capsys.readouterr().out
+
+
+def test_an_update_with_other_seeds_names_the_files_that_it_drops(
+    file: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    Path("other.yaml").write_text(file.read_text())
+    assert compared() == 0
+
+    assert app.main(["test", file.name, "--baseline", "kept/times.json", "--update-baseline"]) == 0
+
+    assert list(times()) == ["../killed.yaml"]
+    assert "the times of ../other.yaml were dropped" in capsys.readouterr().out
