@@ -149,7 +149,9 @@ def survive(
         examination.find_remedies(report, everything=shows_all_fixes)
         if fix is not None:
             examination.write_override(report, fix)
-    if write_baseline:
+    if write_baseline and old_baseline is not None and report.survey.ready_after is None:
+        echo(f"warning: {baseline} was not updated, because the stack does not come up and no failure was tried")
+    elif write_baseline:
         outputs.write_json("survive baseline", baseline_as_json(report))
         echo(f"{baseline} written; from now on, only findings that are new or worse fail")
     if fix is not None and report.with_override is not None:

@@ -50,6 +50,17 @@ def test_a_finding_that_got_worse_fails_until_the_baseline_is_updated(survive: S
     assert survive("site.yml", options).code == 0
 
 
+def test_a_stack_that_does_not_come_up_does_not_replace_the_baseline(survive: Survive) -> None:
+    options = "--managers 1 --workers 0 --failure update --baseline known.json"
+    survive({"app": {}}, options)
+    recorded = Path("known.json").read_text()
+
+    out = survive({"app": on("node.id == 2ivku8v2gvtg4")}, f"{options} --update-baseline")
+
+    assert "known.json was not updated" in out.text
+    assert Path("known.json").read_text() == recorded
+
+
 def test_a_baseline_does_not_excuse_a_stack_that_does_not_come_up(survive: Survive) -> None:
     stack = {"app": on("node.id == 2ivku8v2gvtg4")}
 
