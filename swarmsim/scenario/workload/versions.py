@@ -1,7 +1,8 @@
 """Decides whether the version in a database's new image can open the files of the old one.
 
 - PostgreSQL opens only the files of its own major version.
-- MySQL has no downgrade in place to an earlier release series (its manual, "Downgrading MySQL").
+- MySQL has no downgrade in place to an earlier release series (its manual, "Downgrading MySQL"), and no upgrade that
+  skips one ("Upgrade Paths").
 - MongoDB opens the files of its own release series and the one before (its manual, `setFeatureCompatibilityVersion`).
 
 Only the first is certain. For the others, the tags do not show whether the old version has converted the files.
@@ -16,8 +17,12 @@ from .images import postgres_major, version_of
 
 #: MongoDB's release series before 5.0. Since then, each major version is one series.
 _EARLY_MONGO_SERIES = ((3, 0), (3, 2), (3, 4), (3, 6), (4, 0), (4, 2), (4, 4))
+#: The release series of MySQL that an upgrade cannot skip.
+_MYSQL_SERIES = ((5, 6), (5, 7), (8, 0), (8, 4))
 _ONE_MAJOR = "PostgreSQL cannot open the files of another major version."
-_CONVERT = "Scale the service to 0 first, and convert the data with pg_upgrade or with a dump and a restore."
+_CONVERT = (
+    "Take a dump while the old version runs. Then restore it in the new one, or convert the data with pg_upgrade."
+)
 _RESTORE = "Keep the version, or restore a dump to an empty volume."
 
 
@@ -39,6 +44,8 @@ def version_risk(old: ContainerSpec, new: ContainerSpec) -> VersionRisk | None:
     shared = min(len(before.numbers), len(after.numbers))
     if before.program == "MySQL" and after.numbers[:shared] < before.numbers[:shared]:
         return VersionRisk("MySQL does not support the files of a later release series.", _RESTORE)
+    if before.program == "MySQL":
+        return _mysql_upgrade_risk(before.numbers, after.numbers)
     if before.program == "MongoDB":
         return _mongo_risk(_mongo_series(after.numbers) - _mongo_series(before.numbers))
     return None
@@ -55,6 +62,20 @@ def _postgres_risk(before: str, after: str, is_certain: bool) -> VersionRisk | N
     if not is_certain:
         return VersionRisk(f"{_ONE_MAJOR} In this registry, the tags may be build numbers instead.", _CONVERT)
     return VersionRisk(_ONE_MAJOR, _CONVERT, is_certain=True)
+
+
+def _mysql_upgrade_risk(before: tuple[int, ...], after: tuple[int, ...]) -> VersionRisk | None:
+    for series in _MYSQL_SERIES:
+        if _mysql_series(before) < series < _mysql_series(after):
+            return VersionRisk("MySQL cannot skip a release series.", f"Upgrade to {series[0]}.{series[1]} first.")
+    return None
+
+
+def _mysql_series(numbers: tuple[int, ...]) -> tuple[int, ...]:
+    """Return a version's release series. A tag such as `8` is the last series of that version."""
+    if len(numbers) > 1:
+        return numbers[:2]
+    return max((series for series in _MYSQL_SERIES if series[0] == numbers[0]), default=numbers)
 
 
 def _mongo_risk(steps: int) -> VersionRisk | None:

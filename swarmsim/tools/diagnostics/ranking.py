@@ -37,6 +37,7 @@ _BY_CODE = {
     "refused": Harm.REFUSED,
     **dict.fromkeys(("update-stuck", "no-start", "no-route", "port-moves", "first-start"), Harm.LASTING_OUTAGE),
     "already-broken": Harm.LASTING_OUTAGE,
+    "unused-volume": Harm.IMPORTANT_DATA,
     "cluster-down": Harm.QUORUM,
     **dict.fromkeys(("downtime", "lost-requests"), Harm.SHORT_OUTAGE),
     "mixed-versions": Harm.BAD_RELEASE,

@@ -78,12 +78,14 @@ def _with_old_data(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list
     if version is not None and version.level == "error" and other_risks != risks:
         moved = "The new version also looks for its data in another folder, so follow the image's instructions for it."
         version, risks = replace(version, details=(*version.details, moved)), other_risks
-    yield from _describe_risks(plan, old, new.name, risks)
+    losses = list(_describe_risks(plan, old, new.name, risks))
+    yield from losses
     yield from _read_only(plan, old, new)
     if version is not None:
         yield version
-    else:
-        yield from _mount_of_old_version(plan, old, new)
+    are_accepted = all(each.level == "note" for each in (*losses, version) if each is not None)
+    if losses and are_accepted:
+        yield from _unused_volume(plan, old, new)
     yield from _first_start(plan, old, new)
 
 
@@ -144,10 +146,10 @@ def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRi
             details.insert(0, f"It seems to replace {plan.short_name(old.name)}.")
         details += [*filter(None, [first.doubt]), *_remarks(plan, first)]
         fix = _fix(plan, old, name, first)
-        if kind is RiskKind.OTHER_STORAGE and (version := _version_risk(plan, old, name)):
+        is_other_place = kind in (RiskKind.OTHER_STORAGE, RiskKind.OTHER_FOLDER) and not first.is_due_to_image
+        if is_other_place and (version := _version_risk(plan, old, name)):
             details.append(version.reason)
-            if version.is_certain:  # neither the old volume nor a copy of its files would work
-                fix = _RESTORE_A_DUMP
+            fix = _RESTORE_A_DUMP  # neither the old volume nor a copy of its files would work
         level: Level = "error"
         if not first.is_certain:
             level = "note" if first.is_minor else "warning"
@@ -286,25 +288,30 @@ def _version_risk(plan: Plan, old: ServiceFacts, name: str) -> VersionRisk | Non
     return version_risk(old.container, ServiceFacts(plan.after, name).container)
 
 
-def _mount_of_old_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
-    """Report a new volume at a data folder that the new version has given up, as PostgreSQL 18 has."""
+def _unused_volume(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
+    """Report a deploy after which a program's data is in none of its volumes. `empty-volume` accepts only one loss."""
     before, after = data_layout(plan.before, old.name), data_layout(plan.after, new.name)
-    risk = _version_risk(plan, old, new.name)
-    if risk is None or not risk.is_certain or before.program is None or after.program is None or after.program.setting:
-        return
-    is_still_mounted = any(mount.source and mount.target == before.program.path for mount in after.container.mounts)
-    if is_still_mounted and any(own.kind.ends_with_container for own in data_risks(after, after)):
-        message, quotes = f"{plan.short_name(new.name)} does not use its volume", [quote(plan, new.name, ("volumes",))]
-        why = f"The new version keeps its data in {after.program.path}, where no volume is mounted."
-        fix = "Mount the volume where the instructions of the new image say."
-        yield finding(plan, "error", "no-start", message, [new.name], quotes, details=[why], fix=fix)
+    lost_before, lost_after = (
+        [risk for risk in data_risks(layout, layout) if risk.kind.ends_with_container and risk.is_certain]
+        for layout in (before, after)
+    )
+    if lost_after and not lost_before and after.program is not None and new.data_mounts:
+        message = f"{plan.short_name(new.name)} will lose its data at every restart"
+        why = f"{capitalize_first(masked_reason(lost_after[0], plan.hide_variables))}."
+        quotes, fix = [quote(plan, new.name, ("volumes",))], "Mount the volume at the data folder of the new version."
+        yield finding(plan, "error", "unused-volume", message, [new.name], quotes, details=[why], fix=fix)
 
 
 def _other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Diagnostic | None:
     """Report a database whose new version cannot open the old files."""
     risk = _version_risk(plan, old, new.name)
-    if risk is None or old.replicas == 0 or not share_files(data_mounts(old.container), new.container.mounts):
+    if risk is None or new.replicas == 0 == old.replicas:
         return None
+    if not share_files(data_mounts(old.container), new.container.mounts):
+        return None
+    if old.replicas == 0:
+        reason = f"{risk.reason} The service is scaled to 0, so you may have converted the data already."
+        risk = VersionRisk(reason, "Otherwise, start the old version again and take a dump.")
     level: Level = "error" if risk.is_certain else "warning"
     message = f"{plan.short_name(new.name)} {'does' if risk.is_certain else 'may'} not start on its old data"
     quotes = [quote(plan, new.name, ("image",))]

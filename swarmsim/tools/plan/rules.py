@@ -35,6 +35,10 @@ RULES = {
             "a new volume is mounted where the old container may have written files",
         ),
     ),
+    "unused-volume": Rule(
+        "a program no longer keeps its data in its volume",
+        errors=("the file accepts `empty-volume`, but the volume is not at the program's data folder",),
+    ),
     "two-writers": Rule(
         "two containers write the same data",
         errors=(
@@ -87,7 +91,8 @@ RULES = {
             "a health check gives up within the range of the measured start",
             "a single replica may move to a node without its host paths",
             "only one of PostgreSQL's two tags shows its major version, or they may be build numbers",
-            "MySQL or MongoDB gets an earlier release series, or MongoDB skips one",
+            "MySQL or MongoDB gets an earlier release series, or skips one",
+            "a database that is scaled to 0 starts with a version that cannot open the old files",
         ),
     ),
     "already-broken": Rule(
@@ -158,4 +163,4 @@ RULES = {
         ),
     ),
 }
-DATA_RULES = ("empty-volume", "two-writers", "split-data", "two-instances")
+DATA_RULES = ("empty-volume", "unused-volume", "two-writers", "split-data", "two-instances")
