@@ -28,11 +28,11 @@ class EarlierReports:
     """The files that exist, before a command runs, under the names of its reports."""
 
     def __init__(self, root: Any, arguments: list[str]) -> None:
-        self._words = list(_split_values(arguments))
+        self._arguments = list(_split_values(arguments))
         flags = _report_flags(root, arguments)
-        own_words = takewhile(lambda word: word != "--", self._words)
+        own_arguments = takewhile(lambda argument: argument != "--", self._arguments)
         # Of a repeated option, only the last value is used.
-        paths = {flag: path for flag, path in pairwise(own_words) if flag in flags}
+        paths = {flag: path for flag, path in pairwise(own_arguments) if flag in flags}
         self._files = [
             (path, flag.removeprefix("--"), _version(path))
             for flag, path in paths.items()
@@ -48,7 +48,7 @@ class EarlierReports:
 
     def _is_only_an_output(self, path: str) -> bool:
         """The command may have failed before it read its inputs, so any other argument counts as one too."""
-        mentions = sum(os.path.exists(word) and os.path.samefile(word, path) for word in self._words)
+        mentions = sum(os.path.exists(each) and os.path.samefile(each, path) for each in self._arguments)
         return mentions == 1 and find_matching_input(path) is None
 
 
