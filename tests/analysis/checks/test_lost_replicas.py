@@ -260,7 +260,7 @@ def test_the_return_of_a_node_is_a_new_cause_after_the_deadline(policy: Data) ->
         ([{"at": "10s", "pause": "w1"}, {"at": "15s", "kill": "web.w1"}], "its node is paused"),
         ([{"at": "10s", "crash": "w1", "for": "30s"}, {"at": "15s", "partition": "w1", "port": 2377}], "still DOWN"),
         ([{"at": "10s", "crash": "w1"}], ""),
-        ([{"at": "10s", "kill": "web.w1"}, {"at": "11s", "drain": "w1"}], ""),
+        ([{"at": "10s", "kill": "web.w1"}, {"at": "11s", "drain": "w1"}], "only because w1 was drained"),
     ],
     ids=["paused", "cannot rejoin", "off", "drained"],
 )
