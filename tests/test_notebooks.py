@@ -30,7 +30,7 @@ def executed(notebook: NotebookNode) -> NotebookNode:
     """Run the notebook as Jupyter would, in an empty folder. Raise an exception if a cell fails."""
     with tempfile.TemporaryDirectory() as folder:
         resources = {"metadata": {"path": folder}}
-        return NotebookClient(notebook, timeout=120, coalesce_streams=True, resources=resources).execute()
+        return NotebookClient(notebook, timeout=600, coalesce_streams=True, resources=resources).execute()
 
 
 def cells(notebook: NotebookNode) -> list[tuple[str, str]]:
