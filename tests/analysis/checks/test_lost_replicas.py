@@ -305,3 +305,12 @@ def test_a_run_waits_for_the_last_container_of_a_release_that_finishes_for_good(
     assert "all containers of its last version have exited" in strict_text(
         run(web, [release], {"restored_within": "30s"})
     )
+
+
+def test_the_recovery_of_a_job_is_unknown_and_names_the_right_expectation() -> None:
+    job = {"deploy": {"mode": "replicated-job"}}
+
+    result = run(job, [{"at": "10s", "crash": "w1"}], {"restored_within": "30s"})
+
+    assert states(result) == ["UNKNOWN"]
+    assert "web is a job, which has no outages; use `completed`" in result.verdicts[0].seen

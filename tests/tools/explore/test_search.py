@@ -208,3 +208,11 @@ def test_failing_seed_is_printed_before_shrinking_and_kept_on_interrupt(
 
     assert app.main([*command.split()[1:], "--out", str(tmp_path)]) == 130
     assert re.fullmatch(f"seed 2: raft safety: .*\n  again: {command}\n", capsys.readouterr().out)
+
+
+def test_a_search_that_passes_names_the_reason_of_each_run_that_did_not_recover(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert app.main(["explore", "--seeds", "9", "--jobs", "1", "--out", str(tmp_path)]) == 0
+
+    assert "no-suitable-node, first with seed 9" in capsys.readouterr().out

@@ -21,6 +21,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.stack_file import load_stack_file
 from swarmsim.scenario.survival.failure_cases import KINDS, MAX_SAMPLED_NODES, cases_by_name, default_cases
+from swarmsim.tools.impact.services import deploy_error
 from swarmsim.tools.survive.runs import judge, run_until_settled, try_all
 from swarmsim.tools.survive.trial import Policy, Trial
 
@@ -278,3 +279,14 @@ def test_service_with_a_long_restart_delay_is_not_counted_as_lost(tmp_path: Path
 
     path.write_text(renew % ", x-sim: {run: 20s}")
     assert tried(load_stack_file(str(path)), "off:m1").state == "PASS"
+
+
+@pytest.mark.parametrize(("second_port", "is_refused"), [("80:80", True), ("81:80", False)])
+def test_only_an_error_of_the_first_deploy_is_a_deploy_error(second_port: str, is_refused: bool) -> None:
+    services = {"a": {"image": "a", "ports": ["80:80"]}, "b": {"image": "b", "ports": [second_port]}}
+    refused_later = [{"at": "20s", "demote": "m1", "refused": "last manager"}]
+
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1}, services=services, timeline=refused_later))
+
+    assert ("already in use" in deploy_error(result)) is is_refused
+    assert bool(deploy_error(result)) is is_refused
