@@ -11,7 +11,6 @@ import csv
 import json
 import os
 import re
-from collections import deque
 from collections.abc import Collection
 from contextlib import suppress
 
@@ -64,8 +63,9 @@ _SIGNATURES = {
     "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(# Saved by swarmsim [^\n]*\n)?"
     r"(version:[^\n]*\n)?services: \{\}\s*\Z",
 }
-#: The start of the last line of a Markdown report, in all releases. Any other line was appended by the user.
-_LAST_LINES = {"plan markdown": ("Repeat with `",), "markdown": ("</details>", "With `", "- ")}
+#: For a Markdown report: the start of the line that closes it, and of any that swarmsim may write after that. The
+#: earliest reports of `survive` have no closing line.
+_LAST_LINES = {"plan markdown": ("Repeat with `",), "markdown": ("</details>", "With `")}
 _OWN_JUNIT = r'(<\?xml[^>]*>\s*)?<testsuite name="swarmsim" tests="\d+" failures='
 #: A JSON report has all these keys, in any order, because it may have been reformatted.
 _JSON_KEYS = {
@@ -177,8 +177,10 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
             header = stream.readline(_MAX_BYTES).strip().split(",")
             return next((f"the column {describe_value(name)}" for name in header if name not in known), None)
         elif kind in _LAST_LINES:
-            last = deque(filter(str.strip, limited_lines(stream)), maxlen=1)
-            if last and not last[0].startswith(_LAST_LINES[kind]):
+            is_closed, last = False, ""
+            for last in filter(str.strip, limited_lines(stream)):
+                is_closed = is_closed or last.startswith(_LAST_LINES[kind][0])
+            if is_closed and not last.startswith(_LAST_LINES[kind]):
                 return "text at its end"
         elif kind in _JSON_KEYS:
             with suppress(ValueError, RecursionError):
