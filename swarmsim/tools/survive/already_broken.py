@@ -20,7 +20,7 @@ def already_broken(result: Result, impacts: Mapping[str, Impact]) -> Iterator[Se
     scenario = result.scenario
     for name, state in (scenario.now or {}).items():
         impact = impacts.get(name, Impact())
-        if impact.recovers and not (impact.stuck or impact.crashing):
+        if not impact.is_permanent:
             continue
         effect = "is at " + state.describe("").strip()
         obstacles = " ".join(explain_pending(result.cluster.store(), name)).removesuffix(".")

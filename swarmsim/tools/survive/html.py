@@ -196,7 +196,7 @@ def _cell(report: Report, i: int, row: FailureTrials, service: str, pages: Pages
 
 
 def _css_class(impact: Impact, loses_data: bool) -> str:
-    if not impact.recovers or impact.crashing or impact.stuck or loses_data:
+    if impact.is_permanent or loses_data:
         return "never"
     return "down" if impact.down else "degraded"
 
