@@ -88,7 +88,8 @@ def _measure_harm(history: History) -> Harms:
     from swarmsim.analysis.history.metrics import METRICS
 
     def read(metric: str, service: str) -> float:
-        return METRICS[metric].read(history, [service]).value
+        # No orchestrator can restore the replica of a node that is away.
+        return METRICS[metric].read(history.as_desired, [service]).value
 
     rates: dict[str, float] = {}  # service -> requests per second
     for e in (client.event for client in history.clients):

@@ -117,7 +117,8 @@ def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[
     tested = list(dict.fromkeys(name for e in of_services for name in e.names or history.services.by_name))
     needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
     needed = [other for name in tested for other in all_dependencies(needs, name)]
-    names = [name for name in dict.fromkeys([*tested, *needed]) if name in history.services.by_name]
+    had_tasks = {name for name, service in history.services.by_name.items() if service.tasks or service.former_tasks}
+    names = [name for name in dict.fromkeys([*tested, *needed]) if name in had_tasks]
     watched = {name for e in expectations if e.subject == "node" for name in e.names}
     watched.update(name for name, node in history.nodes.by_name.items() if any(node.member.values))
     watched.update(name for client in history.trace.of(ClientStarted) for name in client.event.nodes)

@@ -20,6 +20,7 @@ from .comparison import compare_with_swarmkit
 from .gc_tuning import infrequent_gc
 from .invariant_setup import limits_of
 from .missed import find_missed, has_removed_a_route
+from .unused_names import unused_names
 from .unused_settings import unused_settings
 
 if TYPE_CHECKING:
@@ -67,16 +68,18 @@ class Result:
     excused: tuple[str, ...] = ()  # checks that need not pass, because the user's command exited with an error
     #: If False, the judgement counts similar runs with and without the components only if a verdict depends on it.
     counts_similar_runs: bool = True
+    desired_only: bool = False  # if set, `history` is the one that `History.as_desired` describes
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
         """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
 
-        `kind` is `fault`, `target`, `when`, `x-sim`, `set`, `expectation`, `component` or `method`. JSON reports have
-        these under the key `unused`.
+        `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `set`, `expectation`, `component` or `method`. JSON
+        reports have these under the key `unused`.
         """
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         warnings = [*unused_settings(self.scenario, self.cluster), *self.unused_in_run]
+        warnings += unused_names(self.scenario, self.history)
         if {expectation.nothing_happens for expectation in self.scenario.expect} == {True}:
             warnings = [w for w in warnings if w.kind != COMPONENT]  # the scenario may show that it stays idle
         by_subject = {
@@ -95,21 +98,26 @@ class Result:
         from swarmsim.analysis.history import History
 
         with infrequent_gc():
-            return History(self.trace)
+            return History(self.trace, self.desired_only)
 
     @property
     def container_specs(self) -> dict[str, ContainerSpec]:
         """The spec of every container that was started, by task ID."""
         return {task: spec for engine in self.cluster.engines.values() for task, spec in engine.started_specs.items()}
 
+    @property
+    def is_strict(self) -> bool:
+        """Whether the check *strict* applies, because of `strict` or because the scenario has `strict: true`."""
+        return self.strict or self.scenario.strict
+
     @cached_property
     def verdicts(self) -> list[Verdict]:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
-        if not (self.scenario.by_invariants or self.scenario.components or self.strict or self.excused):
+        if not (self.scenario.by_invariants or self.scenario.components or self.is_strict or self.excused):
             return self.standard_verdicts  # nothing would change, so save the time of importing the invariants
         from swarmsim.analysis.judging.verdicts import final_verdicts
 
-        return final_verdicts(self, self.strict)
+        return final_verdicts(self, self.is_strict)
 
     def _command_verdicts(self) -> list[Verdict]:
         from swarmsim.analysis.checks.verdict import UNKNOWN, Verdict

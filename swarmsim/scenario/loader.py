@@ -80,6 +80,7 @@ class Scenario:
     command: CommandConfig | None
     by_invariants: bool  # the invariants are checked too: `checks: invariants` or `checks: compare`
     compares: bool  # the run is compared with one of plain SwarmKit: `checks: compare`
+    strict: bool = False  # `strict: true`, which is the same as the option `--strict`
     checks_endpoints: bool = True  # if False, the invariants do not need gossip; only shrinking sets that
     duration: Micros | None  # when the run ends: `duration` or `stop_at`, whichever comes first
     stops_early: bool  # `duration` comes from `stop_at`, so entries and expectations may be later
@@ -180,6 +181,7 @@ class Scenario:
         checks = read("checks", top_keys.parse_checks, default="standard")
         self.by_invariants = checks != "standard"
         self.compares = checks == "compare"
+        self.strict = read("strict", top_keys.parse_strict, default=False)
         self.name = Path(self.file).stem if data.get("name") is None else read("name", top_keys.parse_name)
         return duration
 

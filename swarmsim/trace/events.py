@@ -769,6 +769,11 @@ class TaskNotPlaced(NamedTuple):
     holder: str = ""
     #: If other tasks of the batch were placed, the last node that the first pass over all nodes checked.
     asked_last: str = ""
+    #: Each resource that keeps it from nodes that otherwise suit: the name (`cpus`, `memory` or a generic kind), the
+    #: reserved amount, and the most that one of these nodes has free. The units are nano-CPUs, bytes and items.
+    lacks: tuple[tuple[str, int, int], ...] = ()
+    declined_by: str = ""  # the user's placement, if it chose none of the suitable nodes
+    declined: tuple[str, ...] = ()  # these nodes
 
     @property
     def holder_explanation(self) -> str:
@@ -1172,6 +1177,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable"),
     ObjectChanged: ("encrypted",),
     ServiceChanged: ("has_host_port", "rollback_pace"),
+    TaskNotPlaced: ("lacks", "declined_by", "declined"),
 }
 
 #: All event classes, in the order of this file.

@@ -50,7 +50,7 @@ CRASH = {"at": "10s", "crash": "w1"}
         (on("w1"), {"at": "20s", "scale": "web", "replicas": 0}, "web was scaled to 0"),
         (on("w1"), {"at": "20s", "remove": "web"}, "web was removed"),
         ({"mode": "global"}, {"at": "20s", "drain": "w1"}, "w1 was drained"),
-        ({"mode": "global"}, {"at": "50s", "drain": "w1"}, ""),  # w1 was marked DOWN before
+        ({"mode": "global"}, {"at": "50s", "drain": "w1"}, "w1 was drained"),  # w1 was marked DOWN before
         ({"replicas": 3}, {"at": "50s", "scale": "web", "replicas": 0}, ""),  # the replica was replaced before
         ({"replicas": 3}, {"at": "11s", "drain": "w1"}, ""),  # the drain only makes the replacement start sooner
     ],

@@ -4,13 +4,15 @@ It reads neither the trace nor `swarmsim.analysis`. `sampler` looks at the conta
 node's gossip state after every microsecond in which something happens, so no case is too close to call. Only the times
 and targets of entries and of `steady` come from the runner. `witness` then says which replicas are up, by name.
 
-What it saw is compared with swarmsim's answers in three ways:
+What it saw is compared with swarmsim's answers in four ways:
 
 - `judge` applies the documented rules, which are in docs/scenarios.md#expectations and in the docstrings of
   `analysis.checks`, `analysis.history` and `trace`. Both sides must give the same verdicts, caveats about routes,
   and times down, degraded, unreachable, partly unreachable and to recovery.
 - `promises` knows no rules. Two programs that follow one rule agree even if that rule is wrong, so this module only
   checks that nothing passes while a replica was gone for too long. It also covers `lost` and `convergence`.
+- `counting` does not even know which replicas are desired, which `promises` learns from `witness`. It only counts
+  containers, so it cannot share a wrong definition of an outage with swarmsim.
 - `triggers` finds when each `when` should have fired.
 
 A comparison finds only what its cases contain. `whole_language` therefore uses every kind of trigger, expectation,

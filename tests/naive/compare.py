@@ -17,7 +17,7 @@ import swarmsim
 from swarmsim.analysis.checks.caveats import UNREACHABLE
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.trace.events import RouteAssumed
-from . import judge, outages, promises, triggers
+from . import counting, judge, outages, promises, triggers
 from .expectations import (
     coincident_expectations,
     expectations,
@@ -77,6 +77,9 @@ def answers_about(spec: Keys, result: swarmsim.Result, seen: Observed) -> list[A
     results = []
     for expect, verdict in zip(spec["expect"], result.verdicts, strict=False):
         results += _broken_promises(expect, verdict, seen)
+        if counting.rules_out_a_pass(expect, spec, seen):
+            is_clean = verdict.state == PASS and not verdict.caveat
+            results.append(Answer(f"{verdict.name} passes without a caveat", is_clean, False, verdict.seen, "counting"))
         if has_assumed_a_route and verdict.state == UNKNOWN:
             results.append(Answer(verdict.name, None, None, form="not compared"))
         elif not expect.keys() & {"lost", "convergence"}:
@@ -97,8 +100,10 @@ def answers_about(spec: Keys, result: swarmsim.Result, seen: Observed) -> list[A
 
 def _broken_promises(expect: Keys, verdict: Any, seen: Observed) -> list[Answer]:
     results = []
+    # An expectation on all services may pass with a caveat while a global service lacks a node.
+    is_excused = verdict.caveat and expect.keys() & RECOVERY_FORMS and "service" not in expect
     for state, is_impossible in ((PASS, promises.cannot_pass), (FAIL, promises.cannot_fail)):
-        if is_impossible(expect, seen):
+        if is_impossible(expect, seen) and not is_excused:
             question = f"{verdict.name} is {state}"
             results.append(Answer(question, verdict.state == state, False, verdict.seen, "promises"))
     return results
@@ -161,7 +166,7 @@ def main(seeds: str) -> int:
             different += 1
             print(line, flush=True)
     measurements = counts.pop("measurements").total()
-    checked = {form: counts.pop(form, Counter()).total() for form in ("triggers", "promises")}
+    checked = {form: counts.pop(form, Counter()).total() for form in ("triggers", "promises", "counting")}
     caveats = counts.pop("caveats", Counter())
     left_open = counts.pop("not compared", Counter()).total()
     for form in sorted(counts):
@@ -169,6 +174,7 @@ def main(seeds: str) -> int:
     print(f"passed restored_within: {caveats[True]} with a caveat, {caveats[False]} without")
     print(f"not compared, because they depend on recorded causes, requests or assumed routes: {left_open} verdicts")
     print(f"{checked['triggers']} times of triggers, {checked['promises']} verdicts that a promise rules out")
+    print(f"{checked['counting']} verdicts that plain counting rules out")
     print(f"{measurements} measurements, {different} disagreements")
     return 1 if different else 0
 

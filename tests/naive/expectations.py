@@ -10,6 +10,7 @@ from itertools import pairwise
 from random import Random
 
 from . import restored
+from .counting import longest_dip
 from .judge import holds, time_of
 from .samples import Observed, Sample
 from .scenarios import Keys
@@ -72,6 +73,9 @@ def promised_expectations(spec: Keys, seen: Observed) -> list[Keys]:
     rng = Random(f"promised expectations {spec['seed']}")
     service = rng.choice(sorted(spec["services"].keys() - {"job"}))
     results: list[Keys] = [{"service": service, "restored_within": f"{max(1, longest_absence(service, seen) - 1)}us"}]
+    for name in sorted(spec["services"].keys() - {"job"}):
+        if (dip := longest_dip(name, spec, seen)) > 1:  # for `counting`
+            results += [{"service": name, "restored_within": f"{dip - 1}us"}, {"restored_within": f"{dip - 1}us"}]
     if any("request" in entry for entry in spec["timeline"]):
         results.append({"service": "web", "lost": 0})
     return [*results, {"convergence": rng.choice(["10s", "60s", "300s"])}]

@@ -102,7 +102,7 @@ def _restored_within(expect: Keys, seen: Observed, times: Keys) -> str:
     anchor = expect["after"].partition(" + ")[0].removesuffix(".end")
     began = 0 if anchor == "steady" else time_of(anchor, seen)  # `steady` is no entry, so all outages count
     return restored.verdict_after(
-        expect, seen, began, after + limit, lambda subject, start: _has_new_cause(subject, seen, after, start)
+        expect, seen, began, after, limit, lambda subject, start: _has_new_cause(subject, seen, after, start)
     )
 
 

@@ -54,6 +54,34 @@ def outages(service: str, seen: Observed, routed: bool = False) -> list[Span]:
     return _outages(_steps(service, seen, seen.end + 1, routed), seen)
 
 
+@lru_cache(maxsize=16)
+def without_absent_nodes(service: str, seen: Observed, routed: bool) -> tuple[list[Span], set[int]]:
+    """Return the outages without the time in which only the replicas of absent nodes are missing, and their returns."""
+    history, own = censuses(service, seen, routed), censuses(service, seen)
+    spans = outages(service, seen, routed)
+    edges = {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
+    edges |= {*seen.gossip, *(census.time for census in history), *(edge for span in spans for edge in span)}
+    if not any(census.nodes for census in history):
+        return spans, set()  # it is not global
+    parts: list[Span] = []
+    off: set[str] = set()
+    returns, absent_before = set(), 0
+    for time, until in pairwise(sorted({time for time in edges if time <= seen.end} | {seen.end + 1})):
+        index = bisect_right(history, time, key=lambda census: census.time) - 1
+        census = history[index]
+        if time in seen.gossip:
+            off = {node for node, state in seen.gossip[time].items() if not state.engine_runs}
+        away = off | links.cut_off(seen, time) | links.affected_nodes(seen, time, "freeze")
+        absent = len((census.nodes - own[index].up) & away)
+        if absent < absent_before:
+            returns.add(time)
+        absent_before = absent
+        is_excused = 0 < len(census.up) < census.desired <= len(census.up) + absent
+        if not is_excused and any(start <= time < end for start, end in spans):
+            parts.append((parts.pop()[0] if parts and parts[-1][1] == time else time, until))
+    return parts, returns
+
+
 def _steps(service: str, seen: Observed, end: int, routed: bool) -> list[tuple[ServiceState, int]]:
     """Return the states before `end`, each with the time at which it ends."""
     states = [state for state in _states(service, seen, routed) if state.time < end]
@@ -110,7 +138,8 @@ def _states(service: str, seen: Observed, routed: bool) -> list[ServiceState]:
 
 def _returns_empty(service: str, before: Census, now: Census, seen: Observed) -> bool:
     """Return whether a node that once had a replica of a global service comes back from DOWN without it."""
-    nodes = [node for node in now.nodes - before.nodes - now.up if seen.at(before.time).store.nodes[node] == "down"]
+    was, is_now = (seen.at(census.time).store.nodes for census in (before, now))
+    nodes = [node for node in now.nodes - now.up if was[node] == "down" != is_now[node]]
     earlier = (task for _, sample in seen.during(0, before.time) for task in sample.store.tasks) if nodes else ()
     return any(task.service == service and task.node in nodes for task in earlier)
 

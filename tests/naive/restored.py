@@ -7,55 +7,73 @@ from typing import Any
 
 from . import leaderless
 from .crash_loops import crash_loops, exit_code_is_unknown
-from .outages import Span, outages
+from .outages import Span, outages, without_absent_nodes
 from .samples import Observed
 from .states import FAIL, PASS, UNKNOWN, worst
+from .witness import censuses
 
 
 def verdict(expect: dict[str, Any], seen: Observed, limit: int, first: int, until: int | None) -> str:
     """`limit`, `first` and `until` are the expectation's limit, `from` and `until` in microseconds."""
+    timed = spans(expect, seen, first, in_full="service" in expect)
+    states = [_timed(span, seen, limit, first) for span in timed if until is None or span[0] < until]
     periods = [(start, end) for start, end in spans(expect, seen, first) if until is None or start < until]
-    states = [_timed(span, seen, limit, first) for span in periods]
     if not any(first < end for _, end in periods) and any(entry.began is None for entry in seen.entries.values()):
         states.append(UNKNOWN)  # docs/measures.md#not-measured
     if until is None:
         undecided = any(exit_code_is_unknown(service, seen) for service in _services(expect, seen))
     else:
         undecided = seen.end < until - 1 or until <= first
-    return worst([*states, UNKNOWN if undecided or seen.end < first else PASS])
+    return worst([*states, UNKNOWN if undecided or seen.end < first or _never_ran(expect, seen) else PASS])
 
 
 def verdict_after(
     expect: dict[str, Any],
     seen: Observed,
     first: int,
-    deadline: int,
+    after: int,
+    limit: int,
     is_explained: Callable[[dict[str, Any], int], bool],
 ) -> str:
     """Judge an expectation with `after`, whose entry began at `first`.
 
     `is_explained` says whether a related entry explains a subject's outage that begins at a given time.
     """
-    services, ends = _services(expect, seen), []
+    services, states, has_outage = _services(expect, seen), [], False
     for subject in [expect] if "leader" in expect else [expect | {"service": service} for service in services]:
-        periods = [span for span in spans(subject, seen) if span[0] <= deadline or not is_explained(subject, span[0])]
-        ends += [end for _, end in periods if first < end]
-    if deadline <= seen.end and any(deadline < end for end in ends):
-        return FAIL
-    undecided = any(seen.end < end for end in ends) or any(exit_code_is_unknown(name, seen) for name in services)
-    is_cut_short = seen.end < deadline or any(entry.began is None for entry in seen.entries.values())
-    return UNKNOWN if undecided or (is_cut_short and not ends) else PASS
+        whole = [
+            span for span in spans(subject, seen) if span[0] <= after + limit or not is_explained(subject, span[0])
+        ]
+        has_outage |= any(first < end for _, end in whole)
+        is_one_of_all = "service" in subject and "service" not in expect
+        returns = (
+            without_absent_nodes(subject["service"], seen, "reachable_within" in expect)[1] if is_one_of_all else ()
+        )
+        for start, end in spans(subject, seen, in_full=not is_one_of_all):
+            deadline = max(after, start if start in returns else 0) + limit
+            if first < end and (start <= deadline or not is_explained(subject, start)):
+                states.append(_timed((0, end), seen, deadline, 0))
+    undecided = any(exit_code_is_unknown(name, seen) for name in services) or _never_ran(expect, seen)
+    is_cut_short = seen.end < after + limit or any(entry.began is None for entry in seen.entries.values())
+    return worst([*states, UNKNOWN if undecided or (is_cut_short and not has_outage) else PASS])
 
 
-def spans(expect: dict[str, Any], seen: Observed, first: int = 0) -> list[Span]:
-    """Return the outages, crash loops or leaderless periods to which the expectation applies."""
+def _never_ran(expect: dict[str, Any], seen: Observed) -> bool:
+    """Return whether the named service never had a replica, or else a global service."""
+    stored = seen.at(seen.end).store.services
+    names = [name for name in _services(expect, seen) if "service" in expect or stored[name].replicas is None]
+    return any(not any(census.up for census in censuses(name, seen)) for name in names)
+
+
+def spans(expect: dict[str, Any], seen: Observed, first: int = 0, in_full: bool = True) -> list[Span]:
+    """Return the outages, crash loops or leaderless periods. Unless `in_full`, the time of absent nodes is left out."""
     if "leader" in expect:
         return [(period.start, period.end) for period in leaderless.periods(seen.committers, seen.end)]
     periods, routed = [], "reachable_within" in expect
     for service in _services(expect, seen):
         loops = crash_loops(service, seen, routed)
         periods += [(max(start, first), end) for start, end in loops if first < end]
-        single = outages(service, seen, routed)
+        single = outages(service, seen, routed) if in_full else without_absent_nodes(service, seen, routed)[0]
         periods += [span for span in single if not any(start <= span[0] < end for start, end in loops)]
     return periods
 

@@ -173,6 +173,7 @@ def test_the_naive_judge_is_not_satisfied_by_the_state_before_an_entry(
         "samples",
         "witness",
         "promises",
+        "counting",
         "triggers",
         "judge",
         "outages",

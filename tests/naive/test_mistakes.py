@@ -17,12 +17,12 @@ MISTAKES = {
         Slip(restored, "_is_late", "deadline < recovery.until", "deadline <= recovery.until"),
         1,
     ),
-    "a node that is down is eligible": (
-        Slip(needed_nodes, "_is_eligible", "node.state is NodeState.DOWN", "False"),
+    "a node that is down is no longer needed": (
+        Slip(needed_nodes.NeededNodes, "_update", "not self._desired_only", "False"),
         11,
     ),
-    "a paused node is eligible": (
-        Slip(needed_nodes, "_is_eligible", "is not Availability.ACTIVE", "is Availability.DRAIN"),
+    "a drained node is still needed": (
+        Slip(needed_nodes, "_is_wanted", "node.availability is Availability.DRAIN", "False"),
         35,
     ),
     "a slot that was scaled down counts": (Slip(Replicas, "_is_desired", "not _is_scaled_down(stored)", "True"), 231),

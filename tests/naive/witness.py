@@ -2,7 +2,8 @@
 
 A *replica* is a slot of a replicated service, or a node of a global one. The witness follows each replica by name and
 never compares totals, so a start cannot hide a loss, and a second container of one replica cannot stand in for another.
-The managers' store is read only to learn what the operator wants: the number of replicas, and the eligible nodes.
+The managers' store is read only to learn what the operator wants: the number of replicas, and the nodes that no
+command has taken from a global service.
 """
 
 from __future__ import annotations
@@ -60,6 +61,7 @@ def censuses(service: str, seen: Observed, routed: bool = False) -> list[Census]
     finished: dict[Replica, Exit] = {}
     newest: dict[Replica, Task] = {}
     known: set[str] = set()
+    nodes: frozenset[str] = frozenset()
     overdue = {exit.overdue_at for exit in seen.exits if exit.finished and exit.overdue_at}
     for time in sorted(time for time in {0, *seen.times, *overdue} if time <= seen.end):
         sample = seen.at(time)
@@ -71,13 +73,13 @@ def censuses(service: str, seen: Observed, routed: bool = False) -> list[Census]
         containers = [container for container in sample.containers if container.service == service and works(container)]
         reached = [container for container in containers if not routed or container.reach is Reach.ALL]
         up = {container.slot or container.node for container in reached} | finished.keys()
-        desired, nodes = 0, frozenset()
+        desired = 0
         stored = sample.store.services.get(service)
         if stored is not None and stored.replicas is not None:
-            desired = stored.replicas
+            desired, nodes = stored.replicas, frozenset()
             up -= {slot for slot, task in newest.items() if task.desired == "remove"}
         elif stored is not None:
-            nodes = _needed_nodes(service, stored, sample)
+            nodes = _needed_nodes(service, stored, sample, nodes)
             # A global service that has lost its last node is down, unless a container still works somewhere.
             desired = max(len(nodes), int(bool(known)))
             up = up & nodes if nodes else up
@@ -101,20 +103,23 @@ def _tasks(service: str, sample: Sample) -> list[Task]:
     return [task for task in sample.store.tasks if task.service == service]
 
 
-def _needed_nodes(service: str, stored: Service, sample: Sample) -> frozenset[str]:
-    """Return the eligible nodes, and those that keep a task although they would not get one, such as paused nodes."""
+def _needed_nodes(service: str, stored: Service, sample: Sample, before: frozenset[str]) -> frozenset[str]:
+    """Return the nodes that can get a task, that have one, or that were needed `before` and are still wanted."""
     keeping = {task.node for task in _tasks(service, sample) if task.desired in MEANT_TO_RUN}
-    return frozenset(keeping.union(_eligible_nodes(stored, sample.store)))
+    store = sample.store
+    wanted = set(_wanted_nodes(stored, store))
+    active = {node for node in wanted if store.settings[node].availability.name == "ACTIVE"}
+    return frozenset(keeping | (wanted & before) | {node for node in active if store.nodes[node] != "down"})
 
 
-def _eligible_nodes(service: Service, store: Store) -> Iterator[str]:
+def _wanted_nodes(service: Service, store: Store) -> Iterator[str]:
     placement = service.spec.task.placement
-    for node, state in store.nodes.items():
+    for node in store.nodes:
         settings = store.settings[node]
         values = {"node.hostname": node} | {f"node.labels.{key}": value for key, value in settings.labels.items()}
         constraints = [constraint.split() for constraint in placement.constraints] if placement else []
         matches = all((values.get(key) == value) == (operator == "==") for key, operator, value in constraints)
-        if matches and state != "down" and settings.availability.name == "ACTIVE":
+        if matches and settings.availability.name != "DRAIN":
             yield node
 
 

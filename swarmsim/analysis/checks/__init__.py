@@ -23,7 +23,7 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     secrets_stay, nothing_in_clear    checks for runs with a secret, and with an eavesdropper
     applications                      a check for runs in which a container fails, runs out of memory or crashes
     slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
-    bound, limits                     the time allowed for convergence
+    bound, limits                     the time allowed for convergence; `retries` and others compute its parts
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
     explanations                      a verdict that did not pass in whole sentences, for every report
     expectation_texts, state_texts    its sentences for each kind of expectation, and on the state at one time

@@ -26,7 +26,8 @@ class Answer(NamedTuple):
     culprit: str = ""  # for FAIL: the service or node that failed, if the expectation covers several
     lacks_replicas: bool = False  # for FAIL: it failed for an outage that lasts until the end of the run
     other_culprits: tuple[str, ...] = ()  # for FAIL: the further nodes that failed
-    late: tuple[Period, ...] = ()  # for FAIL: the recoveries that missed their deadlines, in order
+    #: For FAIL: the recoveries that missed their deadlines, in order, each with its service or "" for the leader.
+    late: tuple[tuple[str, Period], ...] = ()
 
     def with_caveat(self, kind: str, text: str) -> Answer:
         return self._replace(seen=f"{self.seen}, but {text}", caveat=text, caveat_kind=kind)

@@ -23,6 +23,7 @@ from .activity import ComponentActivity
 from .failed_attempts import FailedAttempts
 from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits, allowed_grace, detection_time
 from .network_syncs import MAX_TASKS, NetworkSyncs
+from .retries import MAX_RETRIES, Retries
 from .slow_pulls import SlowPulls
 from .slow_stops import SIGNAL_DELAY, SlowStops
 from .verdict import Handlers, merge_handlers
@@ -75,6 +76,10 @@ PARTS = {
         "a node cannot start a task that another host could",
         "the time from the last fault or command until one restart delay after the last such failure, counting five "
         "for each slot and node",
+    ),
+    "retries": Part(
+        f"the tasks of a service with a `max_attempts` of at most {MAX_RETRIES} keep failing",
+        "the time from the last fault or command until one restart delay after the last attempt that the policy grants",
     ),
     "slow pull": Part(
         "a node accepts a task during a `registry` fault",
@@ -136,6 +141,7 @@ class ConvergenceBound:
         self._slow_stops = SlowStops()
         self._slow_pulls = SlowPulls()
         self._attempts = FailedAttempts()
+        self._retries = Retries()
         self._kill_time: Micros = 0  # how long the engine may try to kill a container
         self._network_syncs = NetworkSyncs()
         self.activity = ComponentActivity()
@@ -165,7 +171,7 @@ class ConvergenceBound:
             events.DelayChosen: self._on_delay_chosen,
             events.GraceChosen: self._on_grace_chosen,
         }
-        merged = merge_handlers([self, self._slow_stops, self._slow_pulls, self._attempts])
+        merged = merge_handlers([self, self._slow_stops, self._slow_pulls, self._attempts, self._retries])
         self.handlers = {kind: own[0] if len(own) == 1 else partial(_call_each, own) for kind, own in merged.items()}
 
     # -- event handlers --
@@ -225,6 +231,7 @@ class ConvergenceBound:
 
     def _on_disturbance(self, recorded: Recorded) -> None:
         self.last_disturbance = recorded.at
+        self._retries.failures.clear()
         if self.activity.counts:
             self.activity.end_series()
         if recorded.event.entry:
@@ -328,6 +335,8 @@ class ConvergenceBound:
             parts.append(("kill", self._kill_time))
         if self._attempts.until > self.last_disturbance:
             parts.append(("failed attempts", self._attempts.until - self.last_disturbance))
+        if (retries := self._retries.until - max(self.last_disturbance, self._attempts.until)) > 0:
+            parts.append(("retries", retries))
         if self._slow_pulls.longest:
             parts.append(("slow pull", self._slow_pulls.longest))
         updated = [self.services[name] for name in self.updated if name in self.services]

@@ -30,6 +30,7 @@ _STATES = {
 }
 #: Some of Docker's errors run to several lines.
 MAX_DETAIL_LENGTH = 240
+MAX_TARGETS = 6
 #: Each completes "the node was ...".
 _LOST_NODE = {Reason.NODE_OFF: "off", Reason.CUT_OFF: "cut off", Reason.FROZEN: "frozen"}
 
@@ -44,7 +45,7 @@ def describe_entry(entry: TimelineAction, in_full: bool = False) -> str:
         return f"`crash {event.node}`"
     facts = []
     if isinstance(event, FaultStarted):
-        verb, text = event.kind, f"{event.kind} {format_targets(', '.join(event.tasks or event.nodes))}"
+        verb, text = event.kind, f"{event.kind} {format_targets(', '.join(event.tasks or event.nodes), MAX_TARGETS)}"
         if state := event.is_ or event.disk_state:
             text += f": {state}"
         if in_full:
@@ -96,6 +97,9 @@ def describe_loss(causes: OutageCauses, in_full: bool = False) -> str:
 def describe_blocker(blocker: Blocker, in_full: bool = False) -> str:
     """Return a text such as "for 71.0 s there was no leader, because of `crash m1, m2`"."""
     length, status = format_length(blocker.length), blocker.status
+    if status.reason is Reason.PENDING and (decision := blocker.decision) and decision.declined:
+        suitable = f"{join_and(decision.declined)} {'was' if len(decision.declined) == 1 else 'were'} suitable"
+        return f"for {length} {decision.declined_by} chose no node, although {suitable}"
     if blocker.unsuitable:
         return f"for {length} no node was suitable: {describe_unsuitable(blocker.unsuitable)}"
     if blocker.unnoticed:

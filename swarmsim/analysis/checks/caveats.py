@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
-from swarmsim.api.states import Availability, NodeState
+from swarmsim.api.states import Availability
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import NodeChanged
+from swarmsim.trace.events import NodeChanged, NodeLeft
 from swarmsim.trace.partitions import ESP, GOSSIP, VXLAN
-from ..history import History, View
-from ..history.constraints import explain_for_service
+from ..history import History
 from ..history.step_function import FOREVER, Period, merge_periods
 
 #: The kinds of caveat. Each is the kind of the violation that `--strict` reports.
@@ -50,10 +49,7 @@ def removed_ports(history: History, name: str) -> Iterator[tuple[str, Period]]:
 
 
 def command_that_ended(history: History, name: str, at: Micros) -> str:
-    """Say which command ended an outage at that time by lowering the desired replicas, or return "".
-
-    A global service also desires fewer when a failed node is marked DOWN, but that is the swarm's own recovery.
-    """
+    """Say which command ended an outage at that time by lowering the desired replicas, or return ""."""
     service = history.services.by_name[name]
     if service.desired.at(at) >= service.desired.at(at - 1):
         return ""
@@ -61,38 +57,18 @@ def command_that_ended(history: History, name: str, at: Micros) -> str:
         return f"{name} was removed"
     if service.mode != "global":
         return f"{name} was scaled to {service.desired.at(at)}"
-    nodes = {write.event.id: write.event for write in history.trace.of(NodeChanged) if write.at <= at}
-    for id, node in nodes.items():
-        is_dropped = service.needed_nodes.includes(id, at - 1) and not service.needed_nodes.includes(id, at)
-        if is_dropped and node.availability is Availability.DRAIN and node.state is not NodeState.DOWN:
-            return f"{node.node} was drained"
-    return ""
+    needed = service.needed_nodes
+    writes = (write.event for write in history.trace.of(NodeChanged) if write.at <= at)
+    dropped = {e.id: e for e in writes if needed.includes(e.id, at - 1) and not needed.includes(e.id, at)}
+    return next((_describe_dropped(history, node, at) for node in dropped.values()), "fewer replicas were desired")
 
 
-def undesired_replicas(history: History, names: Sequence[str], since: Micros) -> Iterator[str]:
-    """Describe the replicas that global services lack at the end, although the managers do not desire them.
-
-    Those are the replicas lost from `since` on whose host is on, but paused or still DOWN. A service that never had an
-    eligible node lacks all its replicas.
-    """
-    for service in (history.services.by_name[name] for name in names):
-        if service.mode != "global" or service.removed:
-            continue
-        if not service.tasks and (reason := explain_for_service(history, service.name, history.end)):
-            yield f"{service.name} never had a replica: {reason}"
-        record = history.replicas.of(service.name)
-        for name in dict.fromkeys(loss.replica for loss in record.losses[View.AVAILABLE] if loss.at >= since):
-            replica = record.replicas[name]
-            is_dropped = replica.status.now is None and not replica.available
-            if is_dropped and replica.node_change and (state := _idle_state(history, replica.node_change.event.node)):
-                yield f"{name} never came back, because its node is {state}"
-
-
-def _idle_state(history: History, name: str) -> str:
-    node = history.nodes.by_name[name]
-    if node.event is None or not node.on.now or name in history.reachability.partitions.now.cut_off:
-        return ""
-    if node.event.availability is Availability.PAUSE:
-        return "paused"
-    is_down = node.event.state is NodeState.DOWN and node.event.availability is Availability.ACTIVE
-    return "on, but still DOWN" if is_down else ""
+def _describe_dropped(history: History, node: NodeChanged, at: Micros) -> str:
+    """Say why a global service no longer needs the node."""
+    if node.action == "REMOVE":
+        return f"{node.node} was removed"
+    if node.availability is Availability.DRAIN:
+        return f"{node.node} was drained"
+    if any(left.event.node == node.node and left.at <= at for left in history.trace.of(NodeLeft)):
+        return f"{node.node} left the swarm"
+    return f"the service no longer needed {node.node}"

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
+from math import ceil
 
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.properties import RECOVERY_KEYS
 from swarmsim.text import capitalize_first, count_of, join_and
 from swarmsim.trace.events import (
@@ -13,16 +15,18 @@ from swarmsim.trace.events import (
 )
 from ..history import History, View
 from ..history.downtime import MIN_UPTIME, outage_periods
+from ..history.outage_causes import outage_causes
 from ..history.step_function import FOREVER, Period
 from ..history.traffic import SERVED, service_of
-from .answer import Answer, counts_of
+from .answer import Answer, counts_of, service_in
+from .bound import SECOND
 from .cause_texts import describe_duplicates_at
 from .counters import count_between
 from .leader_texts import explain_leaderless
-from .levels import LevelProperty, Quantity, condition_spans, worst_value
-from .outage_texts import explain_outage
+from .levels import ConditionSpan, LevelProperty, Quantity, condition_spans, worst_value
+from .outage_texts import describe_worst, explain_outage, lowest_share
 from .properties import judge_of
-from .restored import describe_fault_end, view_of
+from .restored import describe_fault_end, is_late_only_for_absent_nodes, view_of
 from .state_texts import (
     MAX_ENTRIES,
     explain_desired,
@@ -77,8 +81,14 @@ def explain_failure(e: BoundExpectation, answer: Answer, history: History) -> Ex
 def _explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> Explanation:
     assert answer.late, f"`{e.text}` failed without a late recovery"
     assert e.restored_within is not None, f"`{e.text}` has no time limit"
-    period, *others = answer.late
-    service, view = answer.culprit, view_of(e)
+    view = view_of(e)
+
+    def rank(late: tuple[str, Period]) -> tuple[bool, float, Micros]:
+        """Put an outage that never ends first, then those with the fewest replicas, and then the longest."""
+        name, period = late
+        return period.until != FOREVER, lowest_share(history, name, period, view) if name else 0, -period.length
+
+    (service, period), *others = sorted(answer.late, key=rank)
     goal = f"{service} was not {'restored' if view is View.AVAILABLE else 'reachable again'}"
     headline = (
         f"{goal if service else 'the swarm did not get a leader back'} within {format_run_time(e.restored_within)}"
@@ -95,12 +105,29 @@ def _explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> 
         if e.after is not None and answer.deadline is not None:
             facts.append(f"It ended {format_length(period.until - answer.deadline)} too late.")
     if others:
-        longest = format_length(max(min(other.until, history.end) - other.since for other in others))
-        facts.append(f"{count_of(len(others), 'more outage')} took too long, up to {longest}.")
+        longest = format_length(max(min(other.until, history.end) - other.since for _, other in others))
+        of_services = f" of {join_and(sorted(name for name, _ in others), 5)}" if service and not e.names else ""
+        facts.append(f"{count_of(len(others), 'more outage')}{of_services} took too long, up to {longest}.")
     causes = explain_outage(history, service, period, view) if service else explain_leaderless(history, period)
+    lowest_service, lowest = min(answer.late, key=lambda late: rank(late)[1:])
+    if service and lowest_share(history, lowest_service, lowest, view) < lowest_share(history, service, period, view):
+        outage = f"The outage of {lowest_service} that began at {format_seconds(lowest.since)} was worse."
+        causes[-1:] = [f"{outage} {describe_worst(history, lowest_service, lowest, view)}"]
+    if service and e.names and is_late_only_for_absent_nodes(e, service, history):
+        causes += _advise_on_absent_nodes(e, service, period, history)
     if not causes:
         facts.append(f"All replicas of {service} ran, but requests through some nodes were lost.")
     return Explanation(headline, tuple(facts), tuple(causes or last_entries(history, period.since)))
+
+
+def _advise_on_absent_nodes(e: BoundExpectation, name: str, outage: Period, history: History) -> Iterator[str]:
+    """Say what to expect of a global service instead, if the loss of its nodes is acceptable."""
+    running = history.services.by_name[name].running.spans(history.entries.steady_at or 0, history.end + 1)
+    if lowest := min(count for _, _, count in running):
+        yield f"If that loss is acceptable, expect `{{service: {name}, running: {lowest}.., from: steady}}` instead."
+    faults = outage_causes(history, name, outage, view_of(e)).taken_by
+    if e.at_end and outage.until != FOREVER and len(faults) == 1 and faults[0].label.isidentifier():
+        yield f"To leave out the time in which the node was away, add `after: {faults[0].label}.end`."
 
 
 def _explain_level(e: BoundExpectation, answer: Answer, q: Quantity, history: History) -> Explanation:
@@ -117,21 +144,47 @@ def _explain_level(e: BoundExpectation, answer: Answer, q: Quantity, history: Hi
         )
     period = Period(span.since, span.until or history.end)
     is_throughout = e.within is None and not e.at_end
+    more: list[ConditionSpan] = []
     if is_throughout:
-        period = period._replace(until=min(period.until, e.until or FOREVER))
+        span, *more = _worst_first(e, q, false_spans, history.end)
+        period, at = Period(span.since, min(span.until or history.end, e.until or FOREVER)), span.since
     value = worst_value(q, Period(period.since, max(period.until, at + 1))) if is_throughout else q.steps.at(at)
     ending = "the end of the run" if span.until is None and not e.until else format_seconds(period.until)
     time = f"That was not met for {format_length(period.length)}, from {format_seconds(period.since)} to {ending}."
     if e.within is not None and span.until is not None:
         time = f"That was met only at {ending}, after {format_length(period.length)}."
-    elif is_throughout and (more := [other for other in false_spans[1:] if other.since < (e.until or FOREVER)]):
+    elif more:
         longest = format_length(max((other.until or history.end) - other.since for other in more))
         time += f" It happened {count_of(len(more), 'more time')}, for up to {longest}."
     elif e.within is not None and (last := q.steps.at(history.end)) != value:
         time += f" At the end, {_describe_value(e, q, last)}."
     facts = (time, *(explain_update(history, e.names[0], at) if e.property == "update" else ()))
     causes = _explain_change(e, q, history, period.since, at)
+    if q.service and period.since == e.from_ == history.entries.steady_at and _is_first_start(e, period, history):
+        later = format_duration(SECOND * ceil(period.length / SECOND + 1))
+        causes.append(f"`steady` does not wait for containers with a `run` time; write `from: steady + {later}`.")
     return Explanation(f"{expected}, but {_describe_value(e, q, value)}", facts, tuple(causes))
+
+
+def _worst_first(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan], end: Micros) -> list[ConditionSpan]:
+    """Sort the false spans in the expectation's period by how far a count was off, and then by their length."""
+    stop = min(e.until or FOREVER, end + 1)
+
+    def badness(span: ConditionSpan) -> tuple[int, Micros]:
+        period = Period(span.since, min(span.until or FOREVER, stop))
+        if not isinstance(e.expected, tuple):
+            return 0, period.length
+        value, (low, high) = worst_value(q, period), e.expected
+        return max(low - value, value - (value if high is None else high)), period.length
+
+    return sorted((span for span in spans if span.since < stop), key=badness, reverse=True)
+
+
+def _is_first_start(e: BoundExpectation, period: Period, history: History) -> bool:
+    """Return whether the period is the undisturbed first start of a service whose containers have a `run` time."""
+    service = service_in(e, history)
+    is_undisturbed = all(outage.since >= period.until for outage in outage_periods(history, service.name))
+    return is_undisturbed and period.until < history.end and service.event is not None and service.event.ends_alone
 
 
 def _describe_condition(e: BoundExpectation, q: Quantity) -> str:

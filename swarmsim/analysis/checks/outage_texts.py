@@ -6,13 +6,14 @@ from collections.abc import Iterator
 from typing import Any
 
 from swarmsim.api.states import UpdateState
-from swarmsim.api.values import Micros
-from swarmsim.text import capitalize_first
+from swarmsim.api.values import Micros, format_size
+from swarmsim.text import capitalize_first, join_and
 from swarmsim.trace.events import (
     ContainerExited,
     ContainerFailing,
     ContainerHealthChanged,
     ContainerNotKilled,
+    RestartScheduled,
     StepSent,
     TaskNotPlaced,
 )
@@ -24,7 +25,8 @@ from ..history.entries import TimelineAction
 from ..history.missing import ON_A_LOST_NODE
 from ..history.outage_causes import Blocker, OutageCauses, entry_of_loss, outage_causes
 from ..history.reasons import Reason
-from ..history.step_function import Period, period_at
+from ..history.services import should_run
+from ..history.step_function import Period, joint_spans, period_at
 from ..history.unsuitable import Unsuitability
 from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss, shorten_error
 from .leader_texts import explain_quorum
@@ -51,8 +53,14 @@ def explain_outage(history: History, service: str, period: Period, view: View, w
     phases = _main_phases(causes, min(period.until, history.end) - period.since)
     sentences = [" ".join(loss), *_explain_phases(history, service, period, phases, [*causes.taken_by, *later])]
     if with_worst:
-        sentences.append(_describe_worst(history, service, period, view))
+        sentences.append(describe_worst(history, service, period, view))
     return [sentence for sentence in sentences if sentence]
+
+
+def lowest_share(history: History, service: str, period: Period, view: View) -> float:
+    """Return the lowest share of its replicas that the service had in the period."""
+    counts = history.replicas.of(service).counts[view], history.services.by_name[service].desired
+    return min((count / desired for _, _, (count, desired) in joint_spans(*period, *counts) if desired), default=1)
 
 
 def _explain_phases(
@@ -86,12 +94,27 @@ def _explain_loss(history: History, service: str, period: Period, causes: Outage
     spec = history.services.by_name[service].spec_at(causes.loss.event.seq) if causes.loss else None
     if spec and spec.parallelism != 1 and any(getattr(entry.event, "updates", False) for entry in causes.taken_by):
         yield f"The update replaces {f'{spec.parallelism} tasks' if spec.parallelism else 'all tasks'} at a time."
-    states = history.services.by_name[service].update.spans(period.since, period.until)
-    if paused_at := next((at for at, _, state in states if state is UpdateState.PAUSED and at > period.since), None):
-        yield f"The update paused at {format_seconds(paused_at)}."
+    yield from _explain_pause(history, service, period)
     exits = _events_in(history, ContainerExited, service, period)
     if (count := sum(event.why == "exited" for event in exits)) >= MIN_EXITS:
         yield f"Its containers exited {count} times."
+
+
+def _explain_pause(history: History, service: str, period: Period) -> Iterator[str]:
+    """Say that an update was paused. A replica that it had not reached gets the new spec when it is restarted."""
+    states = history.services.by_name[service].update.spans(*period)
+    paused = next((Period(since, until) for since, until, state in states if state is UpdateState.PAUSED), None)
+    if paused is None:
+        return
+    is_earlier = paused.since == period.since
+    yield "Its update was paused already." if is_earlier else f"The update paused at {format_seconds(paused.since)}."
+    for task in history.replicas.of(service).tasks:
+        old, new = task.predecessor and task.predecessor.stored, task.stored
+        is_in_pause = old and paused.since <= task.latest[RestartScheduled].at < paused.until
+        if old and new and is_in_pause and old.template != new.template:
+            specs = (old.image, new.image) if old.image != new.image else ("the old spec", "the new one")
+            yield f"{task.name} had {specs[0]}, but its replacement got {specs[1]}, as every restart does."
+            return
 
 
 def _later_losses(
@@ -110,7 +133,7 @@ def _events_in(history: History, kind: type, service: str, period: Period) -> li
     ]
 
 
-def _describe_worst(history: History, service: str, period: Period, view: View) -> str:
+def describe_worst(history: History, service: str, period: Period, view: View) -> str:
     downtime = history.availability(service, view)
     outages = [outage for outage in downtime.outages if outage.since < period.until and period.since < outage.until]
     if not outages:
@@ -160,12 +183,14 @@ def _explain_phase(
     if reason is Reason.NO_LEADER:
         since, until = period_at(history.without_leader, phase.at) or phase.period
         yield from explain_quorum(history, Period(max(since, phase.period.since), min(until, phase.period.until)))
-    elif phase.unsuitable:
+    elif phase.unsuitable and not (phase.decision and phase.decision.declined):
         yield from _explain_unsuitable(history, service, phase, further)
     elif phase.unnoticed and any(outage.since < at < phase.at for at in history.nodes.elected):
         yield "A new leader starts to wait for heartbeats anew, and waits twice as long."
     elif reason in ON_A_LOST_NODE and not phase.unnoticed and len(history.nodes.by_name) == 1:
         yield "The swarm has no other node."
+    elif reason in ON_A_LOST_NODE and history.services.by_name[service].mode == "global":
+        yield "A global service's replica is never moved to another node."
     elif reason is Reason.HANGING:
         yield from _explain_hang(history, phase.status.event)
     elif reason is Reason.NOT_LISTENING and not _events_in(
@@ -197,15 +222,42 @@ def _explain_hang(history: History, failing: Recorded) -> Iterator[str]:
 def _explain_unsuitable(history: History, service: str, phase: Blocker, further: list[TimelineAction]) -> Iterator[str]:
     if constraint := explain_for_service(history, service, phase.at):
         yield f"{service} cannot be placed: {constraint}."
+    elif phase.decision and phase.decision.lacks:
+        yield from _explain_shortage(history, service, phase.decision, phase.at)
     elif phase.status.detail and any(
         node.state in (Unsuitability.FULL, Unsuitability.EXCLUDED) for node in phase.unsuitable
     ):
         yield f'Docker says "{phase.status.detail}".'
-        decision = phase.status.event.event
-        if isinstance(decision, TaskNotPlaced) and any(name == "resources" for name, _, _ in decision.refusals):
-            yield "The task reserves more memory, CPUs or GPUs than is free."
     if further:
         yield f"That was due to {describe_entries(further, in_full=True)}."
+
+
+def _explain_shortage(history: History, service: str, decision: TaskNotPlaced, at: Micros) -> Iterator[str]:
+    """Name each resource that the task lacks, and how much of it all pending tasks lack at that time."""
+    statuses = (
+        (task.service, task.status.at(at))
+        for task in history.replicas.tasks.values()
+        if _should_run(history, task.id, at)
+    )
+    pending = [(name, status.event.event) for name, status in statuses if status and status.reason is Reason.PENDING]
+    for resource, reserved, free in decision.lacks:
+        needs = [(name, amount) for name, e in pending for kind, amount, _ in e.lacks if kind == resource]
+        text = f"A task of {service} reserves {_format_amount(resource, reserved)}"
+        text += f", but at most {_format_amount(resource, free)} is free on one node" if free else ", but none is free"
+        if len(needs) > 1:
+            total = _format_amount(resource, sum(amount for _, amount in needs))
+            text += f"; {len(needs)} tasks of {join_and(sorted(name for name, _ in needs))} need {total} in all"
+        yield f"{text}."
+
+
+def _should_run(history: History, task: str, at: Micros) -> bool:
+    return task in history.tasks.by_id and should_run(history.tasks.by_id[task].at(at))
+
+
+def _format_amount(resource: str, amount: int) -> str:
+    if resource == "cpus":
+        return f"{amount / 1e9:g} {'CPU' if amount <= 1e9 else 'CPUs'}"
+    return f"{format_size(amount)} of memory" if resource == "memory" else f"{amount} of `{resource}`"
 
 
 def _explain_need(history: History, needed: str, at: Micros) -> Iterator[str]:

@@ -51,17 +51,21 @@ class Finding(NamedTuple):
     outcome: Outcome
     name: str  # the name of the limitation or reason; for a violation, its kind
     reason: str = ""  # one sentence that explains the name
+    advice: str = ""  # for a limitation: what an operator should do
 
     @property
     def text(self) -> str:
         return f"{self.problem.text} [{self.name}: {self.reason}]" if self.reason else self.problem.text
 
     def to_json(self) -> dict[str, Any]:
-        return {"outcome": self.outcome.value, "name": self.name, "reason": self.reason, **self.problem.to_json()}
+        data = {"outcome": self.outcome.value, "name": self.name, "reason": self.reason, **self.problem.to_json()}
+        return data | {"advice": self.advice} if self.advice else data
 
     @classmethod
     def from_json(cls, data: Mapping[str, Any]) -> Finding:
-        return cls(Violation.from_json(data), Outcome(data["outcome"]), data["name"], data["reason"])
+        return cls(
+            Violation.from_json(data), Outcome(data["outcome"]), data["name"], data["reason"], data.get("advice", "")
+        )
 
     @classmethod
     def violation(cls, problem: Violation) -> Finding:

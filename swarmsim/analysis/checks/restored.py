@@ -12,16 +12,19 @@ later, unless it has a new cause. That needs a related entry (see `related`) aft
 causes of the outage must not lead to an earlier entry. If they lead to no entry, no network fault from before that time
 may still be active.
 
+An expectation on all services leaves out the time in which a global service lacks only the replicas of nodes that are
+off, cut off or frozen (see `history.absent_nodes`). When such a node is back, its replica gets the whole limit, even
+with `after`. The PASS has a caveat if it depends on that.
+
 The verdict is also UNKNOWN if the run ends before `after`, before `until`, during an outage that is not late yet, or
 before the deadline of `after` without any outage. So it is if an outage ended only because a new swarm lacks the
-service. A PASS gets a warning if no outage overlaps the period, unless `nothing_happens` is set. With `after`, the
-period starts when that entry began.
+service, or if a service never had a replica. A PASS gets a warning if no outage overlaps the period, unless
+`nothing_happens` is set. With `after`, the period starts when that entry began.
 
 A PASS of `reachable_within` has a caveat if a blocked port kept some nodes from being clients (see `history.routes`)
 for longer than the limit, because requests to them would have been lost. So it has if an update removed a published
-port, for good or for longer than the limit. Both expectations have one if an outage ended only because of a `scale`, a
-removal or a `drain`, and, without `until`, if a global service lacks a replica that is no longer desired (see
-`caveats`).
+port, for good or for longer than the limit. Both expectations have one if an outage ended only because a command took
+the replica away (see `caveats`).
 """
 
 from __future__ import annotations
@@ -35,6 +38,8 @@ from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import FaultStarted, StoreTurnedBack
 from ..history import History, View
+from ..history.absent_nodes import absent_nodes
+from ..history.constraints import explain_unplaced_services
 from ..history.downtime import first_loss, outage_periods
 from ..history.leaderless import faults_behind
 from ..history.members import quorum_size
@@ -42,11 +47,11 @@ from ..history.missing import describe_missing, shortfall
 from ..history.outage_causes import event_behind
 from ..history.requests import MAX_LOSS_GAP
 from ..history.starts import MAX_DISPATCH_TIME
-from ..history.step_function import FOREVER, Period, merge_periods
+from ..history.step_function import FOREVER, Period, merge_periods, subtract_periods
 from . import related
 from .answer import Answer, Property, empty_period
 from .cause_texts import because_of, describe_further_causes
-from .caveats import NOT_DESIRED, UNREACHABLE, command_that_ended, excluded_clients, removed_ports, undesired_replicas
+from .caveats import NOT_DESIRED, UNREACHABLE, command_that_ended, excluded_clients, removed_ports
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
 
 REACHABLE_WITHIN = "reachable_within"
@@ -62,6 +67,7 @@ class RecoveryPeriod(NamedTuple):
     since: Micros
     until: Micros  # `FOREVER` if the subject is not restored when the run ends
     is_crash_loop: bool = False
+    is_resumed: bool = False  # it is the rest of a global service's outage, after a node has come back
 
     def length(self, end: Micros) -> Micros:
         if self.until == FOREVER:
@@ -80,20 +86,21 @@ class RestoredWithin(Property):
         answer = _judge(e, history, end)
         if answer.state is not PASS:
             return answer
+        remark = ""
         if e.subject == "service" and e.property != REACHABLE_WITHIN:
             other = _judge(replace(e, property=REACHABLE_WITHIN), history, end)
             if other.state is FAIL:
                 return Answer(PASS, answer.seen, deadline=other.deadline).with_caveat(UNREACHABLE, other.seen)
             if other.state is UNKNOWN:
-                return answer._replace(seen=f"{answer.seen}, but {other.seen}")
+                remark = other.seen
         elif e.subject == "service":
             if caveat := _describe_excluded_clients(e, history, end) or _describe_removed_port(e, history, end):
                 return answer.with_caveat(UNREACHABLE, caveat)
-        if e.subject == "service" and (caveat := _describe_ending_command(e, history)):
-            return answer.with_caveat(NOT_DESIRED, caveat)
-        if e.subject == "service" and e.until is None:
-            for caveat in undesired_replicas(history, _services(e, history), e.from_):
+        if e.subject == "service":
+            if caveat := _describe_absent_nodes(e, history, end) or _describe_ending_command(e, history):
                 return answer.with_caveat(NOT_DESIRED, caveat)
+        if remark:
+            return answer._replace(seen=f"{answer.seen}, but {remark}")
         if answer.deadline is None:
             return answer
         return answer._replace(seen=f"{answer.seen}; the deadline was at {format_seconds(answer.deadline)}")
@@ -101,6 +108,9 @@ class RestoredWithin(Property):
 
 def _describe_excluded_clients(e: BoundExpectation, history: History, end: Micros) -> str:
     """Name the nodes that a blocked port kept from the overlay networks for too long, or return ""."""
+    replicas = history.replicas
+    if all(replicas.is_direct(task) for name in _services(e, history) for task in replicas.of(name).tasks):
+        return ""
     for period, nodes in sorted(excluded_clients(history).items()):
         recovery = RecoveryPeriod("", *period)
         is_in_period = e.from_ < period.until and period.since < (e.until or FOREVER)
@@ -124,9 +134,20 @@ def _describe_removed_port(e: BoundExpectation, history: History, end: Micros) -
     return ""
 
 
+def _describe_absent_nodes(e: BoundExpectation, history: History, end: Micros) -> str:
+    """Describe an outage that passes only because the time in which nodes were away is left out, or return ""."""
+    for recovery in () if e.names else recoveries(e, history, in_full=True):
+        if recovery.until == FOREVER or _is_late(recovery, e, end):
+            time = "to the end" if recovery.until == FOREVER else f"to {format_seconds(recovery.until)}"
+            missing = describe_missing(history, recovery.service, max(recovery.since, e.from_), view_of(e))
+            lack = f"the global service {recovery.service} lacked replicas from {format_seconds(recovery.since)} {time}"
+            return f"{lack} ({missing})" if missing else lack
+    return ""
+
+
 def _describe_ending_command(e: BoundExpectation, history: History) -> str:
     """Name a command that ended an outage although the lost replica never came back, or return ""."""
-    for recovery in recoveries(e, history):
+    for recovery in recoveries(e, history, in_full=True):
         if _is_covered(recovery, e) and (command := command_that_ended(history, recovery.service, recovery.until)):
             return f"the outage that began at {format_seconds(recovery.since)} ended only because {command}"
     return ""
@@ -141,25 +162,31 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     covered = [recovery for recovery in overlapping if _is_covered(recovery, e)]
     if late := [recovery for recovery in covered if _is_late(recovery, e, end)]:
         return _failure(late, e, history, end)
-    if reason := _why_undecided(e, overlapping, history, end):
+    whole = overlapping if e.names else recoveries(e, history, in_full=True)
+    if reason := _why_undecided(e, overlapping, history, end, has_outage=bool(whole)):
         return Answer(UNKNOWN, reason)
     if covered:
         return _success(covered, e, history, end)
+    if whole and not overlapping:
+        return Answer(PASS, "only the replicas of nodes that were away were missing")
     undisturbed = not overlapping and not e.nothing_happens
     if e.at_end or e.after is not None:
         return Answer(PASS, "no outage", undisturbed=undisturbed)
     return Answer(PASS, "no outage began in that period", undisturbed=undisturbed)
 
 
-def recoveries(e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
-    """Return the recoveries of the expectation's subject that overlap its period, in the order in which they begin."""
+def recoveries(e: BoundExpectation, history: History, in_full: bool = False) -> list[RecoveryPeriod]:
+    """Return the recoveries of the expectation's subject that overlap its period, in the order in which they begin.
+
+    With `in_full`, they include the time in which nodes were away, even if the expectation is on all services.
+    """
     result = []
     if e.subject == "leader":
         leaderless = [RecoveryPeriod("", since, until) for since, until in history.without_leader]
         result += _in_period(leaderless, e, history)
     else:
         for name in _services(e, history):
-            result += _in_period(_of_service(name, view_of(e), history), e, history)
+            result += _in_period(_of_service(name, view_of(e), history, in_full or bool(e.names)), e, history)
     return sorted(result, key=lambda recovery: recovery.since)
 
 
@@ -213,7 +240,7 @@ def deadline_of(recovery: RecoveryPeriod, e: BoundExpectation) -> Micros:
     """Return the time by which the recovery must end. If it is in progress at `from`, it is timed from there."""
     assert e.restored_within is not None, f"`{e.text}` has no time limit"
     if e.after is not None:
-        return e.after + e.restored_within
+        return max(e.after, recovery.since if recovery.is_resumed else 0) + e.restored_within
     return max(recovery.since, e.from_) + e.restored_within
 
 
@@ -232,9 +259,13 @@ def _services(e: BoundExpectation, history: History) -> list[str]:
     return [name for name in names if name in services and not services[name].is_job]
 
 
-def _of_service(name: str, view: View, history: History) -> list[RecoveryPeriod]:
+def _of_service(name: str, view: View, history: History, in_full: bool) -> list[RecoveryPeriod]:
     """Return the service's crash loops, and its outages that are not part of a crash loop."""
     loops, outages = history.crash_loops.of(name, view), outage_periods(history, name, view)
+    returns: set[Micros] = set()
+    if outages and not in_full:
+        away, returns = history.derived(absent_nodes, name, view)
+        outages = list(subtract_periods(outages, away))
     if view is View.REACHABLE:
         outages = merge_periods([*outages, *_lost_requests(name, history)])
     result = [RecoveryPeriod(name, since, until, is_crash_loop=True) for since, until in loops]
@@ -242,7 +273,7 @@ def _of_service(name: str, view: View, history: History) -> list[RecoveryPeriod]
         earlier = bisect_right(loops, since, key=lambda loop: loop.since)
         # Keep the outage unless it is inside the last loop that began by `since`.
         if not earlier or loops[earlier - 1].until < until:
-            result.append(RecoveryPeriod(name, since, until))
+            result.append(RecoveryPeriod(name, since, until, is_resumed=since in returns))
     return result
 
 
@@ -260,7 +291,9 @@ def _lost_requests(name: str, history: History) -> list[Period]:
     return periods
 
 
-def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros) -> str:
+def _why_undecided(
+    e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros, has_outage: bool
+) -> str:
     """Return the reason why the run does not prove the expectation although no recovery was late, or else ""."""
     for recovery in overlapping:
         if _is_late(recovery, e, end):
@@ -274,14 +307,20 @@ def _why_undecided(e: BoundExpectation, overlapping: list[RecoveryPeriod], histo
             return f"{_describe(recovery, e, history)} ended only because the new swarm has no {recovery.service}"
     if e.until is not None and e.until > end + 1:
         return f"the run ended at {format_seconds(end)}, before {format_seconds(e.until)}"
-    if e.after is not None and not overlapping and end < e.after + (e.restored_within or 0):
+    if e.after is not None and not has_outage and end < e.after + (e.restored_within or 0):
         return f"the run ended at {format_seconds(end)}, before the deadline, and there was no outage until then"
     if e.subject != "leader" and e.until is None:
         for container in history.crash_loops.timed_containers():
             if not container.has_precedent and container.service in _services(e, history):
                 return f"the run ended before a container of {container.service} reached the end of its `run` time"
-    if not overlapping and history.why_not_measured:
+    if not has_outage and history.why_not_measured:
         return f"no outage was seen, but {history.why_not_measured}"
+    for name in _services(e, history) if e.subject == "service" else ():
+        service, available = history.services.by_name[name], history.replicas.of(name).counts[View.AVAILABLE]
+        # A service with `replicas: 0` is turned off on purpose, so it matters only if the expectation names it.
+        if not any(available.values) and (e.names or (service.mode == "global" and not service.removed)):
+            cause = explain_unplaced_services(history).get(name)
+            return f"{name} never had a replica; {cause}" if cause else f"{name} never had a replica"
     if e.subject == "leader" or _services(e, history):
         return ""
     if not e.names:
@@ -325,6 +364,12 @@ def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: Histor
     return Answer(PASS, seen, deadline=deadline_of(worst, e))
 
 
+def is_late_only_for_absent_nodes(e: BoundExpectation, name: str, history: History) -> bool:
+    """Return whether a service that failed the expectation would pass without the time in which nodes were away."""
+    parts = _in_period(_of_service(name, view_of(e), history, in_full=False), e, history)
+    return not any(_is_late(part, e, history.end) for part in parts)
+
+
 def describe_fault_end(history: History, at: Micros) -> str:
     """Return a text such as `when the crash ended`, or "" if no fault ended at that time."""
     for action in history.entries.actions:
@@ -358,7 +403,9 @@ def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, 
         longest = max(recovery.length(end) for recovery in others)
         seen += f"; {len(others)} more took too long, up to {format_seconds(longest)}"
     answer = Answer(FAIL, seen, failed_at=min(end, at), deadline=deadline, culprit=first.service)
-    answer = answer._replace(late=tuple(Period(recovery.since, recovery.until) for recovery in late))
+    answer = answer._replace(
+        late=tuple((recovery.service, Period(recovery.since, recovery.until)) for recovery in late)
+    )
     if first.until == FOREVER:
         is_only_shortfall = bool(first.service) and not first.is_crash_loop and not others
         return answer._replace(variant="not-met", lacks_replicas=is_only_shortfall)

@@ -23,6 +23,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     crash_loops     the periods in which a service's containers kept exiting
     leaderless      the periods in which no leader could commit a write
     missing         the replicas that a service lacked at a given time, and the phases of an outage
+    absent_nodes    the periods in which a global service lacked only the replicas of nodes that were away
     outage_causes   what took a replica, and what kept it from coming back; `unsuitable` explains each node
     duplicates      the periods in which one replica had two containers
     constraints     the placement constraint because of which a task has no node
@@ -80,8 +81,9 @@ _ENTRY_EVENTS = (events.FaultStarted, events.FaultEnded, events.StepSent, events
 class History:
     """The history of the events in a trace. To follow a live run, pass each new event to `on_event`."""
 
-    def __init__(self, trace: Trace) -> None:
+    def __init__(self, trace: Trace, desired_only: bool = False) -> None:
         self.trace = trace
+        self._desired_only = desired_only
         self.end: Micros = 0  # the time of the last event
         self.seq = 0  # its number
         self._replicas: Replicas | None = None
@@ -90,7 +92,7 @@ class History:
         self.ready: events.SwarmReady | events.HostsReady | None = None
         self.heartbeat: StepFunction[Micros] = StepFunction(5_000_000)  # the agents' heartbeat period
         self.nodes = NodeHistories()
-        self.services = ServiceHistories()
+        self.services = ServiceHistories(desired_only)
         self.tasks = TaskHistories(self.services)
         self.entries = EntryHistory()
         self._handlers: dict[type, list[Callable[[Recorded], None]]] = {
@@ -121,9 +123,15 @@ class History:
         """Return the history that a run would have if it had ended at that time."""
         trace = self.trace.copy()
         trace.truncate(bisect_right(trace.events, at, key=lambda recorded: recorded.at))
-        history = History(trace)
+        history = History(trace, self._desired_only)
         history.advance(at)
         return history
+
+    @property
+    def as_desired(self) -> History:
+        """The history in which a global service needs only the tasks that the managers desire (see `needed_nodes`)."""
+        has_vacancies = any(service.needed_nodes.had_vacancy for service in self.services.by_name.values())
+        return self.derived(_as_desired) if has_vacancies else self
 
     def _on_ready(self, recorded: Recorded) -> None:
         self.ready = recorded.event
@@ -335,6 +343,10 @@ class History:
         root = self.entry_event(seq)
         # The end of a fault is caused by its start.
         return self.entries.by_seq.get(root.cause if isinstance(root.event, events.FaultEnded) else root.seq)
+
+
+def _as_desired(history: History) -> History:
+    return History(history.trace, desired_only=True)
 
 
 def read(source: Trace | History) -> History:

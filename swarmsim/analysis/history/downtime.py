@@ -4,7 +4,7 @@ These are the exact rules behind docs/measures.md. Each service is measured by i
 
 The *desired* number of a replicated service is `replicas` in the managers' store, and 0 while the service does not
 exist. For a global service it is the number of nodes that need a task (see `needed_nodes`), but at least 1 once the
-service has had a task. It therefore falls when a failed node is marked DOWN.
+service has had a task. It falls only with a command, and not when a failed node is marked DOWN.
 
 The record in `replicas` says which replicas are *available*. The time *unreachable* is the same measure for the
 replicas that are reachable, except that the service is not down while any task answers some working node.

@@ -121,10 +121,10 @@ class EntryHistory:
 MAX_LISTED_TARGETS = 12
 
 
-def format_targets(target: str) -> str:
+def format_targets(target: str, limit: int = MAX_LISTED_TARGETS) -> str:
     """Return a command's targets, with a long list abbreviated as in `w1, w2 and 198 more`."""
     names = target.split(", ")
-    return target if len(names) <= MAX_LISTED_TARGETS else f"{', '.join(names[:2])} and {len(names) - 2} more"
+    return target if len(names) <= limit else f"{', '.join(names[:2])} and {len(names) - 2} more"
 
 
 def describe_command(e: events.ComponentCommand) -> str:

@@ -26,7 +26,7 @@ from .step_function import FOREVER, Period, StepFunction, merge_periods, period_
 MAX_REASONS = 3
 _NEED_A_LEADER = (
     Reason.EXITED, Reason.NO_TASK, Reason.SCHEDULING, Reason.NO_ADDRESS, Reason.PENDING, Reason.RESTART_DELAY,
-    Reason.FAILED_START, Reason.OLD_TASK, Reason.FAILED, Reason.REJECTED,
+    Reason.FAILED_START, Reason.OLD_TASK, Reason.FAILED, Reason.REJECTED, Reason.NODE_DOWN,
 )  # fmt: skip
 ON_A_LOST_NODE = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
 

@@ -2,12 +2,18 @@
 
 A node is *eligible* while the store has it as active, not DOWN and meeting the service's constraints. The service needs
 a task on every eligible node, whether or not its restart policy still allows one. It also needs every task that is
-meant to run on another node, such as a paused one.
+meant to run on another node, such as a paused one. The managers desire a task on exactly these nodes.
+
+A needed node that is marked DOWN, or loses its task while it is paused, is *vacant*. The managers desire no task there,
+but the service has lost a replica, so the node is still needed. That ends only with a command: the node is drained or
+removed, leaves the swarm, or no longer meets the constraints. If its host joins again, the new node takes its place.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
+from itertools import takewhile
 
 from swarmsim.api.constraints import ConstraintError, NodeProperties, matches, parse_constraints
 from swarmsim.api.states import Availability, NodeState
@@ -19,10 +25,15 @@ from .step_function import StepFunction
 class NeededNodes:
     """The needed nodes of one global service over time. Nodes are identified by their IDs."""
 
-    def __init__(self) -> None:
+    def __init__(self, desired_only: bool = False) -> None:
         self.count: StepFunction[int] = StepFunction(0)
         self.by_node: dict[str, StepFunction[bool]] = {}
+        self.had_vacancy = False
+        self._desired_only = desired_only  # if set, vacant nodes are not needed
         self._eligible: set[str] = set()
+        self._wanted: set[str] = set()  # the nodes that no command has taken from the service
+        self._ids: dict[str, dict[str, None]] = {}  # by host: the IDs that it has had, oldest first
+        self._former: set[str] = set()  # the IDs whose host has left the swarm, or has joined again
         self._tasks: Counter[str] = Counter()  # by node: the number of tasks that are meant to run
 
     def includes(self, node: str, at: Micros) -> bool:
@@ -30,11 +41,30 @@ class NeededNodes:
 
     def check_node(self, node: NodeChanged, constraints: tuple[str, ...], at: Micros) -> None:
         """Decide again whether the node is eligible, after a change of the node or of the constraints."""
-        if _is_eligible(node, constraints):
-            self._eligible.add(node.id)
-        else:
-            self._eligible.discard(node.id)
+        is_wanted = _is_wanted(node, constraints)
+        is_eligible = is_wanted and node.state is not NodeState.DOWN and node.availability is Availability.ACTIVE
+        for nodes, is_member in ((self._wanted, is_wanted), (self._eligible, is_eligible)):
+            if is_member:
+                nodes.add(node.id)
+            else:
+                nodes.discard(node.id)
         self._update(node.id, at)
+        self._ids.setdefault(node.node, {})[node.id] = None
+        if is_eligible or node.availability is Availability.DRAIN:
+            self.release(takewhile(lambda id: id != node.id, self.ids_of(node.node)), at)
+
+    def ids_of(self, host: str) -> Iterable[str]:
+        return self._ids.get(host, ())
+
+    def release(self, ids: Iterable[str], at: Micros) -> None:
+        """Let these nodes count only while the managers desire a task on them."""
+        for id in ids:
+            self._former.add(id)
+            self._update(id, at)
+
+    def drop_vacancies(self, at: Micros) -> None:
+        for node in self.by_node:
+            self._set(node, self._is_desired(node), at)
 
     def count_task(self, node: str, change: int, at: Micros) -> None:
         self._tasks[node] = max(0, self._tasks[node] + change)
@@ -43,22 +73,28 @@ class NeededNodes:
     def clear(self, at: Micros) -> None:
         self._eligible.clear()
         self._tasks.clear()
-        for node in self.by_node:
-            self._update(node, at)
+        self.drop_vacancies(at)
+
+    def _is_desired(self, node: str) -> bool:
+        return node in self._eligible or self._tasks[node] > 0
 
     def _update(self, node: str, at: Micros) -> None:
-        is_needed = node in self._eligible or self._tasks[node] > 0
+        is_needed = self._is_desired(node)
+        may_be_vacant = not self._desired_only and node in self._wanted and node not in self._former
+        if not is_needed and may_be_vacant and self.includes(node, at):
+            is_needed = self.had_vacancy = True
+        self._set(node, is_needed, at)
+
+    def _set(self, node: str, is_needed: bool, at: Micros) -> None:
         steps = self.by_node.setdefault(node, StepFunction(False))
         if is_needed != steps.now:
             steps.put(at, is_needed)
             self.count.put(at, self.count.now + (1 if is_needed else -1))
 
 
-def _is_eligible(node: NodeChanged, constraints: tuple[str, ...]) -> bool:
+def _is_wanted(node: NodeChanged, constraints: tuple[str, ...]) -> bool:
     # A node that is joining has no hostname until its agent registers.
-    if node.action == "REMOVE" or not node.hostname:
-        return False
-    if node.state is NodeState.DOWN or node.availability is not Availability.ACTIVE:
+    if node.action == "REMOVE" or not node.hostname or node.availability is Availability.DRAIN:
         return False
     try:
         return meets(node, constraints)

@@ -31,11 +31,14 @@ from .starts import MAX_DISPATCH_TIME
 from .step_function import Period, period_at
 from .unsuitable import UnsuitableNode, unsuitable_nodes
 
-_LASTING = (Reason.NOT_RESTARTED, Reason.NO_NODE, Reason.PENDING, Reason.NO_ADDRESS, Reason.NO_LEADER)
+_LASTING = (
+    Reason.NOT_RESTARTED, Reason.NO_NODE, Reason.PENDING, Reason.NO_ADDRESS, Reason.NO_LEADER, Reason.NODE_DOWN,
+    Reason.NODE_PAUSED,
+)  # fmt: skip
 #: The reasons whose event is caused by the fault itself, and not by the replacement of a task.
 _DIRECT = (
     Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN, Reason.NO_REGISTRY, Reason.HANGING, Reason.NEED_UNMET,
-    Reason.NO_ROUTE, Reason.SOME_ROUTES,
+    Reason.NO_ROUTE, Reason.SOME_ROUTES, Reason.NODE_PAUSED,
 )  # fmt: skip
 _FAILED_STARTS = (Reason.REJECTED, Reason.FAILED, Reason.FAILED_START, Reason.RESTART_DELAY)
 
@@ -52,6 +55,12 @@ class Blocker(NamedTuple):
     #: If the replica's node is off, cut off or frozen, and a leader has yet to mark it DOWN: each such node.
     unnoticed: tuple[str, ...] = ()
 
+    @property
+    def decision(self) -> ev.TaskNotPlaced | None:
+        """The scheduler's decision, if the replica is pending."""
+        event = self.status.event.event
+        return event if isinstance(event, ev.TaskNotPlaced) else None
+
 
 class OutageCauses(NamedTuple):
     loss: Loss | None  # None if the replicas were never there, and nothing interrupted their start
@@ -63,7 +72,7 @@ class OutageCauses(NamedTuple):
 
     def is_further_cause(self, blocker: Blocker) -> bool:
         """Return whether the blocker is more than the usual consequence of the loss."""
-        if blocker.unsuitable or blocker.status.reason is Reason.NO_LEADER:
+        if blocker.unsuitable or blocker.status.reason in (Reason.NO_LEADER, Reason.PENDING):
             return True
         return any(entry not in self.taken_by for entry in blocker.entries)
 
@@ -194,6 +203,8 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
 def _unnoticed_node(history: History, name: str, status: Status, at: Micros) -> str:
     if status.reason not in ON_A_LOST_NODE or period_at(history.without_leader, at):
         return ""
+    if history.services.by_name[name].mode == "global":
+        return ""  # its replica waits for the node, whether or not the managers have noticed
     tasks = (task for task in history.replicas.of(name).tasks if task.status.at(at) == status)
     names = (task.stored.node for task in tasks if task.stored is not None)
     nodes = (history.nodes.by_name[name] for name in names if name in history.nodes.by_name)

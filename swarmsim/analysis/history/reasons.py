@@ -31,6 +31,8 @@ class Reason(Enum):
     STOPPING = "stop", "shutting down"
     NOT_RESTARTED = "not restarted", "not restarted"
     NO_NODE = "no eligible node", "without a node that it may run on"
+    NODE_DOWN = "rejoin", "waiting for its node to rejoin the swarm"
+    NODE_PAUSED = "node paused", "waiting for its paused node"
     NO_LEADER = "no leader", "waiting for a leader"
     NO_TASK = "scheduling", "without a task"
     SCHEDULING = "scheduling", "not yet accepted by a node"

@@ -24,7 +24,7 @@ from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, NamedTuple
 
-from swarmsim.api.states import Component, NodeState, TaskState
+from swarmsim.api.states import Availability, Component, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
@@ -66,6 +66,9 @@ class Replica:
     def __init__(self, name: str, service: str) -> None:
         self.name, self.service = name, service
         self.status: StepFunction[Status | None] = StepFunction(None)
+        self.is_away = StepFunction(
+            False
+        )  # for a global service: it is missing, and its node is off, cut off or frozen
         self.available: dict[str, Status] = {}  # by task
         self.desired: dict[str, TaskRecord] = {}  # the tasks that should run, oldest first
         self.newest: TaskRecord | None = None
@@ -104,7 +107,7 @@ class Replicas:
         self._history = history
         self._services: dict[str, ServiceRecord] = {}
         self._former: set[str] = set()  # the tasks of removed services whose name is in use again
-        self._on_node: dict[str, dict[str, TaskRecord]] = {}  # the tasks that run or should run
+        self._on_node: dict[str, dict[str, TaskRecord]] = {}  # the tasks whose status depends on the node
         self._no_address: dict[str, Recorded] = {}  # by node
         self._faults: dict[tuple[str, str], dict[str, Recorded]] = {}  # by node and kind, and then by entry
         self._clients = ClientRoutes()
@@ -124,6 +127,8 @@ class Replicas:
             **dict.fromkeys((ev.NetworkSyncAwaited, ev.NetworkSyncEnded), self._note),
             ev.ServiceChanged: self._on_service_changed,
             ev.NodeChanged: self._on_node_changed,
+            ev.NodeLeft: self._on_needed_nodes_changed,
+            ev.StateRestored: self._on_needed_nodes_changed,
             ev.TaskChanged: self._on_task_changed,
             ev.RestartScheduled: self._on_restart_scheduled,
             ev.ContainerStarted: self._on_container_started,
@@ -190,22 +195,29 @@ class Replicas:
         replica = self._replica(task)
         if replica.finished is task:
             return Status(Reason.FINISHED, task.latest.get(ev.ContainerExited) or task.latest[ev.TaskChanged])
-        partition = self._clients.routes.partitions.now.cut_off.get(task.node)
-        node_status = None if partition is None else Status(Reason.CUT_OFF, self._history.trace[partition.seq])
         if task.is_running and self._answers(task):
             task.has_answered = True
             self._end_finished(replica)
-            return node_status or self._route_status(task)
-        off = self._history.nodes.off
-        if task.node in off.by_node and (period := off.at(task.node, self._at)):
-            node_status = Status(Reason.NODE_OFF, period.crash)
-        elif node_status is None and (freezes := self._faults.get((task.node, "freeze"))):
-            node_status = Status(Reason.FROZEN, min(freezes.values()))
-        status = why_no_answer(task, node_status, self._at)
+            return self._cut_off_status(task.node) or self._route_status(task)
+        status = why_no_answer(task, self._node_status(task.node), self._at)
         if status.reason is Reason.PULLING and (no_address := self._no_address.get(task.node)):
             return Status(Reason.NO_ADDRESS, no_address, no_address.event.explanation)
         if status.reason is Reason.PULLING and (faults := self._faults.get((task.node, "registry"))):
             return Status(Reason.NO_REGISTRY, min(faults.values()))
+        return status
+
+    def _cut_off_status(self, node: str) -> Status | None:
+        partition = self._clients.routes.partitions.now.cut_off.get(node)
+        return None if partition is None else Status(Reason.CUT_OFF, self._history.trace[partition.seq])
+
+    def _node_status(self, node: str) -> Status | None:
+        """Return the status of a node that is off, cut off or frozen."""
+        off = self._history.nodes.off
+        if node in off.by_node and (period := off.at(node, self._at)):
+            return Status(Reason.NODE_OFF, period.crash)
+        status = self._cut_off_status(node)
+        if status is None and (freezes := self._faults.get((node, "freeze"))):
+            return Status(Reason.FROZEN, min(freezes.values()))
         return status
 
     def _answers(self, task: TaskRecord) -> bool:
@@ -213,8 +225,13 @@ class Replicas:
         count = bisect_right(periods, self._at, key=lambda period: period.since)
         return count > 0 and ((until := periods[count - 1].until) is None or self._at < until)
 
+    def is_direct(self, task: TaskRecord) -> bool:
+        """Return whether clients get to the task only through ports of its own host (see `routes`)."""
+        spec = self.versions.get((task.service, task.stored.template)) if task.stored else None
+        return spec is not None and spec.has_host_port and not spec.ports and ev.EndpointLearned not in task.latest
+
     def _route_status(self, task: TaskRecord) -> Status:
-        missing = self._clients.missing_route(task.id, task.node)
+        missing = self._clients.missing_route(task.id, task.node, self.is_direct(task))
         if missing is None:
             return Status(Reason.SERVING, task.latest[ev.ContainerStarted])
         reason, route = Reason.SOME_ROUTES if missing.is_partial else Reason.NO_ROUTE, missing.route
@@ -232,7 +249,8 @@ class Replicas:
             replica.available[task.id] = status
         else:
             replica.available.pop(task.id, None)
-        if not task.is_running and not should_run(task.stored):
+        awaits_its_node = replica.newest is task and task.service in self._global
+        if not task.is_running and not should_run(task.stored) and not awaits_its_node:
             self._on_node.get(task.node, {}).pop(task.id, None)
         self._changed_replicas[replica] = task.latest.get(ev.TaskChanged) or task.latest[ev.ContainerStarted]
 
@@ -244,6 +262,9 @@ class Replicas:
             service, before, last_task = self._services[replica.service], replica.status.now, replica.best
             status = self._replica_status(replica, at) if self._is_desired(replica, at) else None
             replica.status.put(at, status)
+            if replica.service in self._global and replica.newest is not None:
+                is_missing = status is not None and not replica.available
+                replica.is_away.put(at, is_missing and self._node_status(_host_of(replica)) is not None)
             was, now = before and before.reason, status and status.reason
             has_returned = replica in self._returned and now is not None
             for view, reasons in _REPLICA_VIEWS.items() if was is not now or has_returned else ():
@@ -290,11 +311,18 @@ class Replicas:
         status = task.status.now
         if replica.desired or replica.service not in self._global or status.reason is Reason.NOT_RESTARTED:
             return status
+        node_change = replica.node_change
+        if node_status := self._node_status(_host_of(replica)):
+            return node_status
+        if node_change and node_change.event.state is NodeState.DOWN:
+            return Status(Reason.NODE_DOWN, node_change)
+        if node_change and node_change.event.availability is Availability.PAUSE:
+            return Status(Reason.NODE_PAUSED, node_change)
         # The node is eligible again, but the orchestrator adds a task only if the restart policy allows one.
         spec = self.versions.get((task.service, task.stored.template))
         if spec is not None and not _allows_another_task(spec, task.stored):
             return Status(Reason.NOT_RESTARTED, task.latest[ev.TaskChanged], "its restart policy allows no new task")
-        return Status(Reason.NO_TASK, replica.node_change or task.latest[ev.TaskChanged])
+        return Status(Reason.NO_TASK, node_change or task.latest[ev.TaskChanged])
 
     def _replica(self, task: TaskRecord) -> Replica:
         return self._services[task.service].replicas[task.name]
@@ -371,6 +399,14 @@ class Replicas:
                 self._changed_replicas[replica] = replica.node_change = recorded
                 if has_returned:
                     self._returned.add(replica)
+            for id in self._history.services.by_name[service].needed_nodes.ids_of(e.node):
+                if former := self._services[service].replicas.get(f"{service}.{id}"):
+                    self._changed_replicas[former] = recorded  # the new node of a host replaces its old one
+
+    def _on_needed_nodes_changed(self, recorded: Recorded) -> None:
+        for service in self._global:
+            self._note_global(service, recorded)
+            self._changed_replicas.update(dict.fromkeys(self._services[service].replicas.values(), recorded))
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: ev.TaskChanged = recorded.event
@@ -455,6 +491,11 @@ class Replicas:
             else:
                 self._faults.get((node, e.kind), {}).pop(e.entry, None)
             self._changed.update(self._on_node.get(node, {}))
+
+
+def _host_of(replica: Replica) -> str:
+    """Return the host of a global service's replica. A host that has joined again has a node ID such as `w1~2`."""
+    return replica.newest.node.partition("~")[0] if replica.newest else ""
 
 
 def _count(count: StepFunction[int], at: Micros, is_added: bool) -> None:

@@ -7,7 +7,8 @@ take their place. If all others are cut off, the task is unreachable from some n
 
 A task has no route if partitions block all its overlay networks between its node and most other working nodes. If they
 block only some of those networks or nodes, it is unreachable from some nodes. A task without a network is treated as if
-it had a plain one, even if it has a port with `mode: host`.
+it had a plain one, unless all its ports have `mode: host`. Such a *direct* task needs neither the overlay nor gossip,
+and only a partition of all ports blocks it.
 
 Whether gossip has restored a route depends on luck, so that is measured from one client: the node that is not blocked
 and has been working for the longest time, or else the disturbed node that worked most recently. Equals keep their
@@ -24,6 +25,9 @@ from swarmsim.trace import events
 from swarmsim.trace.partitions import VXLAN, Partitions
 from swarmsim.trace.recorder import Recorded
 from swarmsim.trace.routes import NoRoute, Routes, blocked_route
+
+#: The port of a direct task. No fault that names a port covers it.
+_HOST_PORT = "host"
 
 
 class MissingRoute(NamedTuple):
@@ -80,7 +84,7 @@ class ClientRoutes:
         self._working = [name for name in self._nodes if name not in disturbed]
         self._sides = list(map(dict.fromkeys, network.sides(self._working) if network.blocks else [self._working]))
 
-    def missing_route(self, task: str, node: str) -> MissingRoute | None:
+    def missing_route(self, task: str, node: str, is_direct: bool = False) -> MissingRoute | None:
         """Return the reason why a running task on that node is not reachable, or None if it is."""
         routes, network = self.routes, self.routes.partitions.now
         if not routes.may_be_missing:
@@ -92,7 +96,7 @@ class ClientRoutes:
             if others and not sides:
                 return MissingRoute(blocked_route(others[0], node, network.cut_off[others[0]]), is_partial=True)
         networks = routes.networks.get(task, {})
-        ports = list(dict.fromkeys(map(routes.port, networks))) or [VXLAN]
+        ports = list(dict.fromkeys(map(routes.port, networks))) or [_HOST_PORT if is_direct else VXLAN]
         blocked: NoRoute | None = None
         clients, majority = [], 0  # `majority` is the number of blocked nodes minus the number of others
         for side in sides:
@@ -113,6 +117,6 @@ class ClientRoutes:
         shared = routes.ingress if routes.ingress in networks else ""  # every node is on the ingress network
         # The first side may be that of the task's own node, whose next node is not the best client.
         client = next((name for name in self._nodes if name in clients), "")
-        if client and (route := routes.gossip_obstacle(client, task, shared)):
+        if client and not is_direct and (route := routes.gossip_obstacle(client, task, shared)):
             return MissingRoute(route)
         return None if blocked is None else MissingRoute(blocked, is_partial=True)

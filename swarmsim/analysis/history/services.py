@@ -60,7 +60,7 @@ class ServingPeriod(NamedTuple):
 class ServiceHistory:
     """The history of one service name. If the service is recreated, the tasks of its predecessor are not counted."""
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, desired_only: bool = False) -> None:
         self.name = name
         self.event: events.ServiceChanged | None = None  # the latest write
         self.events: list[Recorded] = []
@@ -76,7 +76,7 @@ class ServiceHistory:
         self.completed: StepFunction[int] = StepFunction(0)  # completed tasks of a job's current iteration
         self.tasks: set[str] = set()  # by id
         self.former_tasks: set[str] = set()  # tasks of removed services with the same name
-        self.needed_nodes = NeededNodes()  # empty unless the service is global
+        self.needed_nodes = NeededNodes(desired_only)  # empty unless the service is global
         self._pending: list[PendingPeriod] = []
         self._waiting: dict[str, tuple[Micros, str]] = {}  # task without a node -> (since, error)
 
@@ -140,6 +140,15 @@ class ServiceHistory:
     def on_node_changed(self, recorded: Recorded) -> None:
         assert self.event is not None, f"{self.name} is not in the store"
         self.needed_nodes.check_node(recorded.event, self.event.constraints, recorded.at)
+        self._record_level(recorded)
+
+    def on_node_left(self, recorded: Recorded) -> None:
+        self.needed_nodes.release(self.needed_nodes.ids_of(recorded.event.node), recorded.at)
+        self._record_level(recorded)
+
+    def on_state_restored(self, recorded: Recorded) -> None:
+        """Forget the nodes that are DOWN in a `now` section, because their replicas were lost before the run."""
+        self.needed_nodes.drop_vacancies(recorded.at)
         self._record_level(recorded)
 
     def _reset(self, at: Micros) -> None:
@@ -241,7 +250,8 @@ def should_run(e: events.TaskChanged | None) -> bool:
 class ServiceHistories:
     """The history of all services by name, in order of creation."""
 
-    def __init__(self) -> None:
+    def __init__(self, desired_only: bool = False) -> None:
+        self._desired_only = desired_only
         self.by_name: dict[str, ServiceHistory] = {}
         self.served: dict[str, list[ServingPeriod]] = {}  # by task
         self._nodes: dict[str, events.NodeChanged] = {}  # by id: the latest write
@@ -256,6 +266,8 @@ class ServiceHistories:
         self.handlers: dict[type, Handler] = {
             events.ServiceChanged: self._on_service_changed,
             events.NodeChanged: self._on_node_changed,
+            events.NodeLeft: self._on_node_left,
+            events.StateRestored: self._on_state_restored,
             events.ContainerBoots: self._on_container_boots,
             events.ContainerStarted: self._on_container_started,
             events.ContainerExited: self._on_container_exited,
@@ -270,7 +282,7 @@ class ServiceHistories:
     def get(self, name: str) -> ServiceHistory:
         service = self.by_name.get(name)
         if service is None:
-            service = self.by_name[name] = ServiceHistory(name)
+            service = self.by_name[name] = ServiceHistory(name, self._desired_only)
         return service
 
     def _on_service_changed(self, recorded: Recorded) -> None:
@@ -285,6 +297,14 @@ class ServiceHistories:
         self._nodes[recorded.event.id] = recorded.event
         for service in self._global.values():
             service.on_node_changed(recorded)
+
+    def _on_node_left(self, recorded: Recorded) -> None:
+        for service in self._global.values():
+            service.on_node_left(recorded)
+
+    def _on_state_restored(self, recorded: Recorded) -> None:
+        for service in self._global.values():
+            service.on_state_restored(recorded)
 
     @property
     def next_boot_end(self) -> Micros:

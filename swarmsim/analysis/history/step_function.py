@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
@@ -31,6 +31,18 @@ def merge_periods(periods: Iterable[Period], max_gap: Micros = 0) -> list[Period
         else:
             merged.append(period)
     return merged
+
+
+def subtract_periods(periods: Iterable[Period], holes: Sequence[Period]) -> Iterator[Period]:
+    """Yield the parts of the periods that are outside the holes. The holes must be in order, and must not overlap."""
+    for since, until in periods:
+        first = bisect_right(holes, since, key=lambda hole: hole.until)
+        for hole in holes[first : bisect_left(holes, until, key=lambda hole: hole.since)]:
+            if since < hole.since:
+                yield Period(since, hole.since)
+            since = hole.until
+        if since < until:
+            yield Period(since, until)
 
 
 def period_at(periods: Sequence[Period], at: Micros) -> Period | None:

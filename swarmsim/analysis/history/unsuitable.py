@@ -58,11 +58,12 @@ def unsuitable_nodes(history: History, service: str, status: Status, at: Micros)
     filters = {node: name for name, _, nodes in refusals for node in nodes}
     # The scheduler names only the first few nodes. If one filter rejected all available nodes, the rest are known too.
     others = [name for name, _, _ in refusals if name != "ready"]
+    declined = set(decision.declined) if isinstance(decision, TaskNotPlaced) else set()
     is_bound = status.reason is Reason.PENDING and spec.mode == "global"  # the task has no choice of node
     results = []
     for name, node in _stored_states(history, spec.constraints, at).items():
         rejected_by = filters.get(name) or (others[0] if len(others) == 1 else "")
-        if is_bound and name not in filters:
+        if name in declined or (is_bound and name not in filters):
             continue
         if node is not None:
             results.append(node)

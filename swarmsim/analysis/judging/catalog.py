@@ -18,12 +18,11 @@ _OTHER_VERDICTS = {
     "invariants": "No built-in invariant was violated.\n\nIt replaces `timeline` and `convergence` in `explore`, and "
     "with `checks: invariants` or `checks: compare`. It is UNKNOWN if `stop_at` ends the run before an entry has "
     "fired. With a component or `--strict`, it also reports violations that no other verdict shows.",
-    "strict": "With `--strict`, the outcome is neither a SwarmKit limitation nor `not judged`, no service is "
+    "strict": "In a strict run, the outcome is neither a SwarmKit limitation nor `not judged`, no service is "
     "left without replicas, no PASS has a caveat, and the experiment did not miss.\n\nIt appears only as a FAIL. A "
     "caveat is an unreachable service behind `restored_within`, a node without overlay traffic or a removed port "
-    "behind `reachable_within`, a lost replica that never came back but is no longer desired behind either, or a "
-    "leader that cannot commit behind `leader: any` or `convergence`. "
-    "See docs/checks.md#warnings.",
+    "behind `reachable_within`, a replica that a command took away or whose node was away behind either, or a leader "
+    "that cannot commit behind `leader: any` or `convergence`. See docs/checks.md#strict-runs.",
     "EXPECTATION": "An entry of the scenario's `expect` holds.\n\nEach has a verdict that is named after its text. "
     "See docs/scenarios.md#expectations.",
     "CLASS": "An `Invariant` of your own holds.\n\nThe verdict has the name of your class. It is UNKNOWN if the class "

@@ -131,7 +131,7 @@ def _classify(candidate: Candidate) -> Finding:
                 return Finding(problem, Outcome.UNSATISFIABLE, reason.name, reason.summary)
         for limitation in LIMITATIONS:
             if limitation.applies(problem, run):
-                return Finding(problem, Outcome.LIMITATION, limitation.name, limitation.summary)
+                return Finding(problem, Outcome.LIMITATION, limitation.name, limitation.summary, limitation.advice)
         not_judged = _in_progress(problem, run) or not_judged
     if not_judged is not None:
         return Finding(problem, Outcome.NOT_JUDGED, not_judged.name, not_judged.summary)

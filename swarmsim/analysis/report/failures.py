@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
 from swarmsim.blocks import Excerpt, block_lines, join_sections, paragraph
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.swarm.ablation import RULES
-from swarmsim.text import join_and
+from swarmsim.text import capitalize_first, join_and
+from ..checks.convergence import Convergence
 from ..checks.explanations import explain_all
+from ..checks.outcome import Finding, Outcome
 from ..checks.result import RunResult
 from ..checks.verdict import Explanation, Verdict
 from ..history.constraints import explain_unplaced_services
@@ -20,9 +23,12 @@ MAX_SHARED_CAUSES = 2  # of each kind
 
 
 class Failure(NamedTuple):
+    """Everything that is known about why a verdict did not pass. Its block is made from this record alone."""
+
     verdict: Verdict
     explanation: Explanation
     excerpts: tuple[Excerpt, ...]
+    findings: tuple[Finding, ...] = ()  # the limitations and the blame that `explanation` includes
 
     def lines(self) -> list[str]:
         texts = (self.explanation.headline, *self.explanation.sentences)
@@ -37,11 +43,40 @@ class Failure(NamedTuple):
 def find_failures(result: RunResult) -> list[Failure]:
     """Return the verdicts that did not pass. The first one is the main one, and also has the causes that all share."""
     failures: list[Failure] = []
+    left = [f for f in result.judgement.findings if f.outcome is Outcome.LIMITATION or f.problem.responsible]
     for verdict, explanation in explain_all(result.verdicts, result.history):
+        own = tuple(finding for finding in left if _explains(finding, verdict))
+        left = [finding for finding in left if finding not in own]
+        causes = [*explanation.causes, *_describe_findings(own, explanation)]
         if not failures:
-            explanation = explanation._replace(causes=(*explanation.causes, *_shared_causes(result, explanation)))
-        failures.append(Failure(verdict, explanation, _excerpts(result.scenario, verdict.line)))
+            causes += [*_shared_causes(result, explanation), *_advise_waiver(result, verdict)]
+        explanation = explanation._replace(causes=tuple(causes))
+        failures.append(Failure(verdict, explanation, _excerpts(result.scenario, verdict.line), own))
     return failures
+
+
+def _explains(finding: Finding, verdict: Verdict) -> bool:
+    """Return whether the finding is about the verdict's service. One about a node or the quorum concerns them all."""
+    services = {problem.service for problem in verdict.violations}
+    return not finding.problem.service or not any(services) or finding.problem.service in services
+
+
+def _describe_findings(findings: Sequence[Finding], explanation: Explanation) -> Iterator[str]:
+    limitations = {finding.name: finding for finding in findings if finding.outcome is Outcome.LIMITATION}
+    for name, finding in list(limitations.items())[:MAX_SHARED_CAUSES]:
+        yield f"SwarmKit limitation `{name}`: {finding.reason}. {finding.advice}"
+    blamed = next((finding.problem for finding in findings if finding.problem.responsible), None)
+    if blamed is not None and blamed.responsible not in explanation.text:
+        yield f"It happened {blamed.responsible}." if blamed.component else f"{capitalize_first(blamed.responsible)}."
+
+
+def _advise_waiver(result: RunResult, verdict: Verdict) -> Iterator[str]:
+    """Name the waiver if only *convergence* failed, and only for services whose last state the scenario expects."""
+    at_end = (e for e in result.scenario.expect if not (e.after or e.from_ or e.until or e.restored_within))
+    expected = {e.target for e in at_end if e.subject == "service"}
+    if verdict.name == Convergence.name and all(other.passed for other in result.verdicts if other is not verdict):
+        if verdict.violations and all(problem.service in expected for problem in verdict.violations):
+            yield "If that is the state that you expect, add `{convergence: waived}`, which applies to all services."
 
 
 def failure_lines(failures: list[Failure], everything: bool = False) -> list[str]:

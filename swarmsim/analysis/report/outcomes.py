@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from ..checks.expectations import EXPECTATION
 from ..checks.outcome import Finding, Judgement, Outcome, OutcomeTally
@@ -12,11 +12,17 @@ from ..checks.verdict import Verdict
 MAX_EXAMPLES = 3
 
 
-def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict], examples: int = MAX_EXAMPLES) -> list[str]:
+def outcome_lines(
+    judgement: Judgement, verdicts: Sequence[Verdict], examples: int = MAX_EXAMPLES, in_blocks: Collection[Finding] = ()
+) -> list[str]:
     """Return the outcome, then each reason with the problems it explains. The verdicts show the other problems."""
     explained: dict[tuple[Outcome, str, str], list[Finding]] = {}
     for finding in judgement.findings:
-        if finding.outcome is not Outcome.VIOLATION and finding.problem.kind != EXPECTATION:
+        if (
+            finding.outcome is not Outcome.VIOLATION
+            and finding.problem.kind != EXPECTATION
+            and finding not in in_blocks
+        ):
             explained.setdefault((finding.outcome, finding.name, finding.reason), []).append(finding)
     lines = [f"outcome: {judgement.summary}"]
     for (outcome, name, reason), findings in explained.items():
@@ -27,6 +33,7 @@ def outcome_lines(judgement: Judgement, verdicts: Sequence[Verdict], examples: i
             lines[-1] += f" (and {len(texts) - examples} more)"
     # Name the component responsible for the first violation, unless the table of verdicts already does.
     shown = {problem for verdict in verdicts for problem in verdict.violations}
+    shown.update(finding.problem for finding in in_blocks)
     blamed = [problem for problem in judgement.violations[:1] if problem.responsible and problem not in shown]
     return [*lines, *(f"  {problem.responsible}" for problem in blamed), *_disabled(judgement.disabled)]
 

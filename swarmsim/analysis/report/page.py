@@ -25,6 +25,7 @@ from ..history.missing import main_phase
 from .columns import STATE_WIDTH, WIDTH, fill_lines, wrap_each
 from .end_states import describe_finished
 from .requests import describe_lost_requests, request_lines
+from .reservations import find_reservations
 from .stopped_managers import describe_full_disk_risk, stopped_managers
 from .unreachable import describe_unreachable, time_unreachable, unreachable_services
 
@@ -181,7 +182,13 @@ def _outcome_texts(result: RunResult, is_brief: bool) -> list[str]:
 
     if not is_brief:
         return outcome_lines(judgement, result.verdicts)
-    texts = outcome_lines(judgement, result.verdicts, examples=1 if result.state == "PASS" else 0)
+    if result.state == "PASS":
+        texts = outcome_lines(judgement, result.verdicts, examples=1)
+    else:
+        from .failures import find_failures
+
+        in_blocks = {finding for failure in find_failures(result) for finding in failure.findings}
+        texts = outcome_lines(judgement, result.verdicts, examples=0, in_blocks=in_blocks)
     return [] if len(texts) == 1 and judgement.outcome is Outcome.VIOLATION else texts
 
 
@@ -324,6 +331,7 @@ def _service_size(description: str) -> str:
 def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
     facts = [
         f"{result.state:<{STATE_WIDTH}}{count_checks(result.verdicts, result.state)}",
+        *([f"with {join_and(reservations, 4)}"] if (reservations := list(find_reservations(result).values())) else []),
         *describe_harm(result.history),
         f"{format_run_time(result.ended_at)} in {result.took:.2f} s",
         f"digest {result.digest[:12]}",

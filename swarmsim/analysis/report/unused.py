@@ -1,6 +1,6 @@
 """Defines warnings about input that had no effect on a run, and so was not tested (docs/checks.md#warnings).
 
-`runner/unused.py` and `runner/missed.py` find such input. The warnings change a verdict only with `--strict`.
+`unused.py`, `unused_names.py` and `missed.py` in `runner` find it. The warnings change a verdict only with `--strict`.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
-CONDITION, TARGET, COMPONENT, LOOP = "when", "target", "component", "loop"
+CONDITION, TARGET, COMPONENT, LOOP, NAME = "when", "target", "component", "loop", "name"
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
 MISSED = (FAULT, EXPECTATION, CONDITION, TARGET, COMPONENT)
 #: The kinds that `--strict` allows with `checks: invariants`, because they are normal in a generated scenario.
@@ -17,6 +17,7 @@ NORMAL_IF_GENERATED = (FAULT, COMPONENT)
 _MESSAGE_BY_KIND = {
     FAULT: "hit nothing",
     X_SIM: "was not used",
+    NAME: "had no effect",
     SETTING: "had no effect",
     METHOD: "was never called",
     EXPECTATION: "was not tested",

@@ -21,6 +21,7 @@ STARTER_SCENARIO = """\
 #
 # Syntax: `swarmsim docs scenarios`. Check this file with `swarmsim validate`; run it with `swarmsim run`.
 # yaml-language-server: $schema=swarmsim.schema.json
+strict: true                    # also fail if the fault misses, or if a PASS has a caveat
 duration: 60s
 cluster:
   managers: 3                   # m1 m2 m3; m1 leads at 0s

@@ -193,7 +193,9 @@ class _BaselineCheck:
     def judge(self, report: FileReport, run_seeds: RunSeeds) -> None:
         if self.baseline is None or self.writes:
             return
-        self.warnings += [f"{report.file}: {text}" for text in self.baseline.judge(report, self.tolerance, run_seeds)]
+        if warnings := self.baseline.judge(report, self.tolerance, run_seeds):
+            self.warnings += [f"{report.file}: {text}" for text in warnings]
+            report.has_baseline_warning = True
         if self.baseline.lacks(report):
             self.not_in_baseline.append(report.file)
         for service in self.baseline.new_services(report):

@@ -274,6 +274,8 @@ class _SchemaChecker:
         newer_rule = rule.keys.get(key)
         if isinstance(newer_rule, Since):
             return f'write version: "3.{newer_rule.minor}" or later, or remove the version'
+        if key == "x-sim" and rule is not SERVICE:
+            return "move it up to the service, beside `image`"
         if key.startswith("x-") and rule.extensions is not None:
             return f'write version: "3.{rule.extensions}" or later, or remove the version'
         if re.match(r"\w+ [{\[]", key):  # such as `deploy {replicas`

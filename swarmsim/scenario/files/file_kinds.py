@@ -16,7 +16,9 @@ from swarmsim.text import closest_match
 from ..compose.reader import read_text, read_yaml
 from ..language.schema import COMPOSE_KEYS
 
-_RUN_KEYS = ("timeline", "expect", "checks", "without", "components", "budget", "duration", "stop_at", "seed", "name")
+_RUN_KEYS = (
+    "timeline", "expect", "checks", "strict", "without", "components", "budget", "duration", "stop_at", "seed", "name",
+)  # fmt: skip
 #: The top-level keys of a scenario.
 TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", "command", "now", *COMPOSE_KEYS, *_RUN_KEYS)
 #: The top-level keys of a `docker compose` file.

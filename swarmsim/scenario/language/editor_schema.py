@@ -177,6 +177,12 @@ def _other_top_keys() -> JsonSchema:
             "See docs/checks.md.",
             default="standard",
         ),
+        "strict": _key(
+            {"type": "boolean"},
+            "Like the option `--strict`: a caveat, a SwarmKit limitation or an experiment that missed fails the run. "
+            "See docs/checks.md#strict-runs.",
+            default=False,
+        ),
         "duration": _key(
             _DURATION, "When the run ends, after at most ten years. By default, it ends when everything is decided."
         ),

@@ -99,6 +99,8 @@ def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft 
     if len(problems.collected) > problems_before:  # do not let the model report the unknown keys again
         action_keys = {k: v for k, v in action_keys.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
     action = problems.validate(VERBS[verb], action_keys, path, f"`{verb}`")
+    if at is None and len(problems.collected) == problems_before:  # `update` has let a misspelled `at` pass
+        problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
     if len(problems.collected) > problems_before or action is None or at is None:
         return None
     # The caller sets the ordinal and the label, which depend on the other entries.

@@ -6,11 +6,15 @@ timing (`within: 30s, after: crash`).
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
-from typing import Any
+from enum import Enum, EnumType
+from types import NoneType, UnionType
+from typing import Any, cast, get_args, get_type_hints
 
 from swarmsim.text import closest_name, describe_value, format_names, quoted_number_error
 from swarmsim.trace.events import EVENTS
+from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
 from ..faults.base import format_times
 from ..language import selectors
@@ -72,11 +76,32 @@ def _parse_event_condition(data: Mapping[Any, Any], path: KeyPath, problems: Pro
         text = quoted_number_error(count) or f"`count: {count}` is not a valid number of events; write count: 3"
         problems.add((*path, "count"), text)
     fields = {key: value for key, value in data.items() if key not in ("event", "count")}
-    for key in fields:
+    for key, value in fields.items():
         if key not in kinds[name]._fields:
             field_names = format_names(kinds[name]._fields)
             problems.add((*path, key), f"`{name}` has no field `{key}`; its fields are {field_names}")
+        elif error := _impossible_value(get_type_hints(kinds[name])[key], str(value)):
+            problems.add((*path, key), f"`{key}`: {error}")
     return EventCondition(name, tuple((str(key), str(value)) for key, value in fields.items()), count)
+
+
+def _impossible_value(field_type: Any, value: str) -> str:
+    """Return an error if an event's field of this type can never have the value, and otherwise ""."""
+    allowed: list[str] = []
+    for kind in get_args(field_type) if isinstance(field_type, UnionType) else (field_type,):
+        if kind is int and re.fullmatch(r"-?\d+", value):
+            return ""
+        if kind is bool or kind is NoneType:
+            allowed += ["True", "False"] if kind is bool else ["None"]
+        elif isinstance(kind, EnumType):
+            allowed += [str(to_json_value(member)) for member in cast(type[Enum], kind)]
+        elif kind is not int:
+            return ""  # a text or a list can have any value
+    if value in allowed:
+        return ""
+    close = closest_name(value, allowed) or closest_name(value.upper(), allowed)
+    hint = f"did you mean `{close}`?" if close else f"write {format_names(allowed) or 'an integer'}"
+    return f"`{value}` never occurs in this field; {hint}"
 
 
 def parse_expectations(
@@ -127,6 +152,10 @@ def _parse_expectation(
     after = getattr(model, "after", None)
     reached_within = getattr(model, "reached_within", None)
     bound = getattr(model, "convergence", None)
+    # An unknown anchor adds no problem if an earlier expectation on the same line has it too.
+    batches = (
+        problems.check_key((*path, "after"), known.entries.batches, after) if known and check_anchors and after else ()
+    )
     return Expectation(
         index=index,
         line=problems.line(path),
@@ -147,7 +176,7 @@ def _parse_expectation(
         nothing_happens=getattr(model, "nothing_happens", False),
         must_last=reached_within is None,
         restored_within=getattr(model, recovery_key) if recovery_key else None,
-        batches=known.entries.batches(after) if known and check_anchors and after else (),
+        batches=batches or (),
     )
 
 

@@ -60,6 +60,12 @@ def parse_checks(value: Any) -> str:
     return str(value)
 
 
+def parse_strict(value: Any) -> bool:
+    if not isinstance(value, bool):
+        raise ValueError(f"{describe_value(value)} is not a boolean; write strict: true or strict: false")
+    return value
+
+
 def _shape(value: Any) -> str:
     """Describe what is not a mapping without quoting it, because it may be a password or a whole env file."""
     return "a list" if isinstance(value, list | tuple) else "a single value"

@@ -84,8 +84,9 @@ def recovery_of(result: Result) -> CrashOutcome | None:
     passed = all(v.passed for v in result.verdicts if v.name != "timeline")  # a client may be refused
     if passed and not any(finding.problem.kind == LEFT_EMPTY for finding in result.judgement.findings):
         return CrashOutcome.RECOVERED
-    services = [service for service in result.history.services.by_name.values() if not service.is_job]
-    if result.cluster.leader() is None or not all(result.history.downtime[s.name].recovered for s in services):
+    history = result.history.as_desired
+    services = [service for service in history.services.by_name.values() if not service.is_job]
+    if result.cluster.leader() is None or not all(history.downtime[s.name].recovered for s in services):
         return CrashOutcome.LOST
     return CrashOutcome.DUPLICATED if any(s.running.now > s.desired.now for s in services) else CrashOutcome.LATE
 

@@ -274,7 +274,8 @@ def _simulate(setup: Setup, seed: int, slowest_seed: int) -> Rollout:
     if result.history.entries.not_fired:  # some running service never gets all its tasks, so do not wait for it
         result = run(_scenario(setup, format_duration(result.ended_at + wait), refusals), seed, gossip=False)
     _check_start(setup, result)
-    return _measure(setup, result.history, Rollout(seed, tuple(_without_ids(r, result.history) for r in refusals)))
+    history = result.history.as_desired
+    return _measure(setup, history, Rollout(seed, tuple(_without_ids(r, history) for r in refusals)))
 
 
 def _without_ids(refusal: Refusal, history: History) -> Refusal:

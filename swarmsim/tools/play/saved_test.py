@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from math import ceil
 from typing import Any, NamedTuple
 
@@ -62,6 +63,11 @@ def make_test(played: Result, question: str) -> SavedTest:
     data["expect"] = [*own, *_expectations(results, has_refusals=bool(refusals))]
     results = _run(data)
     remarks = list(_left_broken(results))
+    if "strict" not in data:
+        strict_runs = (replace(result, strict=True) for result in results if result.passed)
+        objection = next((result.verdicts[-1].seen for result in strict_runs if not result.passed), "")
+        data["strict"] = not objection
+        remarks += [f"It is not strict, because that would fail: {objection}."] if objection else []
     if refusals:
         remarks.append(f"It expects {count_of(len(refusals), 'command')} to be refused.")
     if any("restored_within" in item for item in data["expect"][len(own) :]):
@@ -214,7 +220,8 @@ def _of_service(name: str, results: Sequence[Result], has_refusals: bool) -> Ite
     can_be_judged = not has_refusals or all(downtime.outages for downtime in downtimes)
     if all(downtime.recovered for downtime in downtimes) and can_be_judged and not ends_alone:
         if longest := max(downtime.longest for downtime in downtimes):
-            yield {"restored_within": _limit(longest)}
+            is_sometimes_spared = not all(downtime.outages for downtime in downtimes)  # that fails a strict run
+            yield {"restored_within": _limit(longest), **({"nothing_happens": True} if is_sometimes_spared else {})}
     if not ends_alone:
         yield {"running": _counts([service.running.now for service in services])}
     updates = {service.update.now for service in services}

@@ -13,6 +13,10 @@ Older releases measured differently, and a file is compared using the method tha
   counted as serving.
 - Files not listed under `interrupted starts`: interrupted starts were not counted. A service that never recovered was
   stored with its time so far, as if it had recovered.
+- Files not listed under `vacant nodes`: the outage of a global service ended when its node was marked DOWN.
+
+A time that has fallen to less than half gets a warning, because the fault may no longer hit the service. If the service
+has no outage at all any more, a strict run fails.
 """
 
 from __future__ import annotations
@@ -59,6 +63,7 @@ class Baseline:
     by_file: dict[str, Times] = field(default_factory=dict)  # usually by the path relative to the baseline
     measured_as_downtime: list[str] = field(default_factory=list)  # the files listed under `measured as downtime`
     with_interrupted_starts: list[str] = field(default_factory=list)  # the files listed under `interrupted starts`
+    with_vacant_nodes: list[str] = field(default_factory=list)  # the files listed under `vacant nodes`
     never_recovered: dict[str, set[str]] = field(default_factory=dict)  # by file: the services that did not recover
     releases: dict[str, str] = field(default_factory=dict)  # by file: the release that measured it, if it is another
 
@@ -66,6 +71,7 @@ class Baseline:
         """Fail the report if a service was under-replicated for longer than in the baseline.
 
         Return a warning for each service that took longer, but not with other seeds, if another release measured it.
+        One that took much less time gets a warning too.
         """
         file = self._key(report)
         if report.state != "PASS" or file not in self.by_file:
@@ -82,6 +88,18 @@ class Baseline:
                 else:
                     advice = "no other seeds give that time; if that is expected, use --update-baseline"
                     regressions[service] = regression._replace(text=f"{text}; {advice}")
+        for service, old in self.by_file[file].items():
+            new, run = longest_outages(report.runs).get(service, (0, report.runs[0]))
+            if service in self.never_recovered.get(file, ()) and new:
+                continue  # the old time is only the length of the run
+            if new < old / 2 and old - new > MIN_INCREASE:
+                seen = f"under-replicated for only {new:.1f} s" if new else "no outage"
+                text = f"{service}: {seen}, but {old:.1f} s in {self.path}; check that the fault still hits it"
+                text += ", and then use --update-baseline"
+                if run.is_strict and not new:
+                    regressions[service] = Regression(0, text, run)
+                else:
+                    warnings.append(text)
         if regressions:
             worst = max(regressions.values(), key=lambda regression: regression.increase).run
             worst.state, worst.reasons = "FAIL", [regression.text for regression in regressions.values()]
@@ -96,14 +114,15 @@ class Baseline:
         Times are compared by the method that measured the baseline, unless that method now finds much less.
         """
         regressions = {}
-        never = not_recovered(runs)
+        counts_vacancies = file in self.with_vacant_nodes
+        never = not_recovered(runs, "not_recovered" if counts_vacancies else "desired_not_recovered")
         by_old_method = longest_outages(runs, self._method(file))
-        for service, (new, run) in longest_outages(runs).items():
+        for service, (new, run) in longest_outages(runs, "outages" if counts_vacancies else "desired_outages").items():
             old = self.by_file[file].get(service)
             used_to_recover = service not in self.never_recovered.get(file, ())
             if old is None or (service not in never and not used_to_recover):
                 continue  # the service is new, or it recovers for the first time
-            if service in never and used_to_recover and self._method(file) == "outages":
+            if service in never and used_to_recover and file in self.with_interrupted_starts:
                 run = never[service]
                 text = f"{service}: never recovered with seed {run.seed}; {old:.1f} s in {self.path}"
                 regressions[service] = Regression(inf, text, run)
@@ -144,15 +163,18 @@ class Baseline:
     def undecided(self, report: FileReport) -> list[str]:
         """Return the unrecovered services for which the baseline is too old to show whether they used to recover."""
         file = self._key(report)
-        if report.state != "PASS" or self._method(file) == "outages":
+        if report.state != "PASS" or file in self.with_interrupted_starts:
             return []
-        return [service for service in not_recovered(report.runs) if service in self.by_file.get(file, ())]
+        never = not_recovered(report.runs, "desired_not_recovered")
+        return [service for service in never if service in self.by_file.get(file, ())]
 
     def _method(self, file: str) -> str:
         """Return the name of the `SuiteRun` field that is measured the same way as this file's baseline."""
         if file not in self.measured_as_downtime:
             return "unmerged_outages"
-        return "outages" if file in self.with_interrupted_starts else "outages_without_starts"
+        if file not in self.with_interrupted_starts:
+            return "outages_without_starts"
+        return "outages" if file in self.with_vacant_nodes else "desired_outages"
 
     def record(self, reports: Iterable[FileReport]) -> None:
         """Store the times of the files that passed. Keep the entries of other files, if those files still exist."""
@@ -167,6 +189,7 @@ class Baseline:
                 self.never_recovered[file] = set(not_recovered(report.runs))
                 self.measured_as_downtime.append(file)
                 self.with_interrupted_starts.append(file)
+                self.with_vacant_nodes.append(file)
                 self.releases.pop(file, None)
 
     def text(self) -> str:
@@ -184,6 +207,7 @@ class Baseline:
             "measured as downtime": current,
         }
         keys["interrupted starts"] = [file for file in by_file if file in self.with_interrupted_starts]
+        keys["vacant nodes"] = [file for file in by_file if file in self.with_vacant_nodes]
         if until_end:
             keys["until the run ended"] = until_end
         if earlier := {file: self.releases[file] for file in by_file if file in self.releases}:
@@ -218,9 +242,9 @@ def longest_outages(runs: Sequence[SuiteRun], method: str = "outages") -> dict[s
     return worst
 
 
-def not_recovered(runs: Sequence[SuiteRun]) -> dict[str, SuiteRun]:
+def not_recovered(runs: Sequence[SuiteRun], method: str = "not_recovered") -> dict[str, SuiteRun]:
     """Map each service that was still under-replicated at the end of a run to the first such run."""
-    return {service: run for run in reversed(runs) for service in run.not_recovered}
+    return {service: run for run in reversed(runs) for service in getattr(run, method)}
 
 
 def read_baseline(path: str) -> Baseline | None:
@@ -256,8 +280,8 @@ def read_baseline(path: str) -> Baseline | None:
             if isinstance(seconds, bool) or not isinstance(seconds, int | float):
                 value = describe_value(seconds)
                 raise SwarmsimError(f"{path}: `{file}`: `{service}`: {value} is not a valid number of seconds")
-    lists = (keys.get(key) for key in ("measured as downtime", "interrupted starts"))
-    as_downtime, with_starts = (files if isinstance(files, list) else [] for files in lists)
+    lists = (keys.get(key) for key in ("measured as downtime", "interrupted starts", "vacant nodes"))
+    as_downtime, with_starts, with_vacancies = (files if isinstance(files, list) else [] for files in lists)
     earlier = dict(_items(keys.get("earlier releases", {}), f"{path}: `earlier releases`"))
     releases = {file: str(earlier.get(file, keys.get(VERSION_KEY, ""))) for file in by_file}
     return Baseline(
@@ -266,6 +290,7 @@ def read_baseline(path: str) -> Baseline | None:
         by_file=by_file,
         measured_as_downtime=as_downtime,
         with_interrupted_starts=with_starts,
+        with_vacant_nodes=with_vacancies,
         never_recovered=never,
         releases={file: release for file, release in releases.items() if release != __version__},
     )

@@ -44,6 +44,7 @@ Each cause has a `kind`, a sentence (`text`), and lists of `nodes` and `services
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from itertools import groupby
 
@@ -73,6 +74,8 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
     }
     states = [r.state for r in reports]
     parts = [f"{states.count(s)} {label}" for s, label in labels.items() if s in states]
+    if reservations := Counter(kind for report in reports for kind in report.reservations):
+        parts[0] += f" ({', '.join(f'{count} with {kind}' for kind, count in reservations.items())})"
     runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
     return f"{', '.join(parts)} · {count_of(runs, 'run')} in {seconds:.1f} s · exit {code}"
 

@@ -9,9 +9,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from swarmsim.analysis.report.reservations import WARNING
 from swarmsim.analysis.report.unused import EXPECTATION, Unused, unused_in_all
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
-from swarmsim.text import count_of
+from swarmsim.text import count_of, join_and
 
 
 @dataclass(kw_only=True)
@@ -20,10 +21,14 @@ class SuiteRun(RunRecord):
 
     longest_outage: float | None = None  # over all services
     outages: dict[str, float] = field(default_factory=dict)  # each service's longest outage, or 0
-    # The next two are earlier definitions of `outages`, for comparing with baselines that older releases wrote.
+    # The next four are earlier definitions, for comparing with baselines that older releases wrote.
+    desired_outages: dict[str, float] = field(default_factory=dict)  # see `History.as_desired`
+    desired_not_recovered: tuple[str, ...] = ()
     unmerged_outages: dict[str, float] = field(default_factory=dict)
     outages_without_starts: dict[str, float] = field(default_factory=dict)  # does not count interrupted starts
     not_recovered: tuple[str, ...] = ()  # the services that still lacked replicas when the run ended
+    reservations: tuple[str, ...] = ()  # the kinds of reservation of a PASS, such as "a caveat"
+    is_strict: bool = False  # by the option, which `strict` records, or by the scenario
     twice: bool = False  # the failure appeared only in the second run of `--twice`
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
     mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
@@ -47,6 +52,7 @@ class FileReport:
 
     file: str
     runs: list[SuiteRun]
+    has_baseline_warning: bool = False
 
     @property
     def state(self) -> str:
@@ -66,6 +72,14 @@ class FileReport:
             warnings += [f"warning: seed {run.seed}: {caveat}" for caveat in run.caveats]
         return warnings
 
+    @property
+    def reservations(self) -> list[str]:
+        """What a PASS leaves out with any seed. A warning counts only if it applies to all seeds."""
+        if self.state != "PASS":
+            return []
+        kinds = dict.fromkeys(kind for run in self.runs for kind in run.reservations if kind != WARNING)
+        return [*kinds, WARNING] if self.unused or self.has_baseline_warning else list(kinds)
+
     def fail_untested(self) -> None:
         """Fail a passing file if `--mutate` could not break one of its expectations with any seed."""
         untested = [item.text for item in self.unused if item.kind == EXPECTATION]
@@ -84,7 +98,8 @@ class FileReport:
         if self.runs[0].mutated_seeds:
             return f"has an expectation that cannot fail ({count_of(len(self.runs), 'seed')})"
         if not failed_seeds:
-            return count_of(len(self.runs), "seed") + self._outages()
+            reservations = f", with {join_and(self.reservations, 4)}" if self.reservations else ""
+            return count_of(len(self.runs), "seed") + self._outages() + reservations
         return f"{format_seeds(failed_seeds)} ({len(failed_seeds)} of {count_of(len(self.runs), 'run')})"
 
     def _outages(self) -> str:
@@ -103,12 +118,7 @@ class FileReport:
         if self.state == "ERROR":
             return self.runs[0].reasons[1:]
         first = next(run for run in self.runs if run.state == self.state)
-        blame = []  # a line that names the responsible component, unless the reasons already name that component
-        if first.judgement is not None and first.judgement.violations:
-            violation = first.judgement.violations[0]
-            if violation.responsible and not any(violation.text in line for line in first.reasons):
-                blame.append(violation.responsible)
-        return [*first.failure_lines(), *blame, *first.again_lines()]
+        return [*first.failure_lines(), *first.again_lines()]
 
     def _not_recovered(self) -> list[str]:
         """Describe the runs that passed without recovering, which a scenario may expect."""

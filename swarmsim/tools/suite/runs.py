@@ -15,6 +15,7 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from swarmsim.analysis.report.reservations import find_reservations
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.gc_tuning import collect_finished_run
@@ -100,6 +101,11 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     downtimes = history.downtime.items()
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
     record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)
+    record.reservations, record.is_strict = tuple(find_reservations(result)), result.is_strict
+    history = history.as_desired
+    downtimes = history.downtime.items()
+    record.desired_outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
+    record.desired_not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)
     record.outages_without_starts = {short_name(n): longest_without_starts(history, n) / 1e6 for n, _ in downtimes}
     record.unmerged_outages = {short_name(name): longest_unmerged(history, name) / 1e6 for name, _ in downtimes}
     if use_mutants and result.passed:

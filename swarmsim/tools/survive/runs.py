@@ -50,6 +50,7 @@ def is_unjudged_job(scenario: Scenario, service: str) -> bool:
 
 def judge(trial: Trial, result: Result, policy: Policy) -> None:
     """Fill in the trial from the run: the impact on each service, the resulting problems, and the verdict."""
+    result = replace(result, desired_only=True)  # a global service survives the loss of a node
     history, short_name = result.history, result.scenario.stack.short_name
     hide = VariableMask.of(result.scenario).apply
     trial.left_behind = list(map(hide, describe_left_behind(history)))

@@ -113,5 +113,5 @@ def _ignoring_sigterm(scenario: Scenario, seed: int) -> tuple[dict[str, Impact],
 
 
 def _impacts(result: Result, names: list[str]) -> dict[str, Impact]:
-    measured = impacts(result.history)
+    measured = impacts(result.history.as_desired)
     return {name: measured[name] for name in names if name in measured}

@@ -77,11 +77,11 @@ class Remedies:
         return histories
 
     def _run(self, scenario: Scenario, seed: int) -> History:
-        history = run(scenario, seed, gossip=False).history
+        history = run(scenario, seed, gossip=False).history.as_desired
         if history.services.by_name[self._service.name].update.now in UPDATE_IN_PROGRESS:
             # A run ends when the tasks have converged, although an update may still be monitoring the last one.
             longer = scenario.but(duration=format_duration(history.end + _UPDATE_MARGIN))
-            return run(longer, seed, gossip=False).history
+            return run(longer, seed, gossip=False).history.as_desired
         return history
 
     def _flaw(self, history: History) -> str:

@@ -85,7 +85,7 @@ def test_a_container_that_the_managers_have_given_up_does_not_stand_in_for_anoth
         ({"condition": "on-failure"}, {"exit": ["web.w1", "web.w2"]}),
         ({"max_attempts": 1}, {"kill": "web.w1", "times": 2, "every": "30s"}),
         ({"condition": "none"}, {"kill": "web.w1"}),
-        ({"condition": "none"}, {"crash": "w1", "for": "40s"}),
+        ({"condition": "none"}, {"crash": "w1", "for": "20s"}),
     ],
     ids=["a clean exit", "attempts used up", "never restarted", "its node comes back"],
 )
@@ -101,8 +101,8 @@ def test_a_global_service_still_needs_the_task_that_its_restart_policy_gave_up(p
     assert states(restarted) == ["PASS", "PASS"]
 
 
-@pytest.mark.parametrize("entry", [{"drain": "w1"}, {"crash": "w1"}, {"label": "w1", "labels": {"agent": "no"}}])
-def test_a_global_service_needs_no_task_on_a_node_that_stops_being_eligible(entry: Data) -> None:
+@pytest.mark.parametrize("entry", [{"drain": "w1"}, {"label": "w1", "labels": {"agent": "no"}}])
+def test_a_global_service_needs_no_task_on_a_node_that_a_command_takes_away(entry: Data) -> None:
     web = global_service(condition="none")
     web["deploy"]["placement"] = {"constraints": ["node.labels.agent != no"]}
 
@@ -248,36 +248,10 @@ def test_the_replica_of_a_node_that_returns_must_start_in_time(listen: str, stat
 
 
 @pytest.mark.parametrize("policy", [{}, {"max_attempts": 3}])
-def test_the_return_of_a_node_is_a_new_cause_after_the_deadline(policy: Data) -> None:
+def test_the_return_of_a_node_does_not_begin_a_new_outage(policy: Data) -> None:
     timeline = [{"at": "10s", "crash": "w1", "for": "60s"}]
 
-    assert states(run(global_service(**policy), timeline, {"restored_within": "25s", "after": "crash"})) == ["PASS"]
-
-
-@pytest.mark.parametrize(
-    ("timeline", "caveat"),
-    [
-        ([{"at": "10s", "pause": "w1"}, {"at": "15s", "kill": "web.w1"}], "its node is paused"),
-        ([{"at": "10s", "crash": "w1", "for": "30s"}, {"at": "15s", "partition": "w1", "port": 2377}], "still DOWN"),
-        ([{"at": "10s", "crash": "w1"}], ""),
-        ([{"at": "10s", "kill": "web.w1"}, {"at": "11s", "drain": "w1"}], "only because w1 was drained"),
-    ],
-    ids=["paused", "cannot rejoin", "off", "drained"],
-)
-def test_a_replica_that_is_no_longer_desired_on_an_idle_host_is_a_caveat(timeline: list[Data], caveat: str) -> None:
-    result = run(global_service(), timeline, {"restored_within": "30s"})
-
-    assert states(result) == ["PASS"]
-    assert result.verdicts[0].caveat.endswith(caveat)
-    assert bool(result.verdicts[0].caveat) == bool(strict_text(result)) == bool(caveat)
-
-
-def test_a_global_service_that_never_had_a_node_is_a_caveat() -> None:
-    web = {"deploy": {"mode": "global", "placement": {"constraints": ["node.labels.tpyo == 1"]}}}
-
-    result = run(web, [], {"restored_within": "30s", "nothing_happens": True})
-
-    assert "web never had a replica: the constraint" in strict_text(result)
+    assert states(run(global_service(**policy), timeline, {"restored_within": "25s", "after": "crash"})) == ["FAIL"]
 
 
 def test_strict_fails_if_a_release_leaves_no_container_running() -> None:

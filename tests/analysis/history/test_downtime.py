@@ -78,7 +78,7 @@ def test_a_global_service_is_down_when_its_last_node_is_gone() -> None:
     result = run({"deploy": {"mode": "global", **ONLY_W1}}, {"at": "10s", "crash": "w1"})
 
     assert result.history.downtime["app"].ends_down
-    assert "without a node that it may run on" in " ".join(line.text.strip() for line in full_lines(result))
+    assert "at the end: 1 on a node that is off" in " ".join(line.text.strip() for line in full_lines(result))
 
 
 def test_a_task_on_a_partitioned_node_is_not_available() -> None:

@@ -54,8 +54,10 @@ class FakeScenario:
     command: None = None
     stamp: None = None
     adjustments: tuple[str, ...] = ()
-    cluster: Any = field(default_factory=lambda: SimpleNamespace(only=None, images={}))
-    stack: Any = field(default_factory=lambda: SimpleNamespace(name="", parts=()))
+    cluster: Any = field(default_factory=lambda: SimpleNamespace(only=None, images={}, private_images=()))
+    data: dict[str, Any] = field(default_factory=dict)
+    strict: bool = False
+    stack: Any = field(default_factory=lambda: SimpleNamespace(name="", parts=(), short_name=str))
 
     @property
     def origin(self) -> Origin:

@@ -269,7 +269,7 @@ def _undetected_lines(group: NoteGroup[FaultNote], history: History) -> list[str
     names = dict.fromkeys(note.fact.service for note in drops if _still_listed(history, note.seq, later))
     stale_counts = []
     for name in names:
-        service = history.services.by_name[name]
+        service = history.as_desired.services.by_name[name]
         if service.stored.at(later):
             text = f"{service.listed.at(later)}/{service.at(later).desired}"
             stale_counts.append(text if len({note.fact.service for note in drops}) == 1 else f"{name} {text}")

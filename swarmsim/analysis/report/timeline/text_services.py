@@ -115,7 +115,7 @@ def _stale_task_lines(group: NoteGroup[ServiceRecovered], history: History) -> l
     stale: list[TaskHistory] = []
     texts: list[str] = []
     for name in dict.fromkeys(fact.service for fact in group.facts):
-        service = history.services.by_name[name]
+        service = history.as_desired.services.by_name[name]
         if not service.stored.at(at) or service.listed.at(at) <= service.running.at(at):
             continue  # Docker does not list the service, or its count is not too high
         tasks = [task for task in history.tasks.by_id.values() if _is_stale(task.at(at), name)]
@@ -187,7 +187,7 @@ def _last_step(history: History, service: str, until: Micros) -> Recorded | None
 
 def format_progress(group: NoteGroup[UpdateProgress], history: History) -> list[str]:
     _, done, spec = group.notes[-1].fact
-    service = history.services.by_name[spec.service]
+    service = history.as_desired.services.by_name[spec.service]
     desired = spec.replicas if spec.mode == "replicated" else service.at(group.last_at).desired
     names = join_and(sorted((fact.event.name for fact in group.facts), key=natural_key))
     run = for_count(len(group.notes), "runs", "run")

@@ -13,6 +13,7 @@ It runs on the leader, after the orchestrator and the allocator and before the d
     volumes            which cluster (CSI) volumes a task can use on a node
     placement          lets a user's class choose the nodes
     obstacles          explains a pending task with all filters, for `why`
+    shortages          the resources that a pending task lacks, for reports
     starts_on          pins a service's first tasks to given nodes
     blocking_task      diagnoses a start-first update that is blocked by its own old task
 

@@ -10,6 +10,7 @@ from random import Random
 
 from swarmsim.api.objects import Task
 from swarmsim.errors import ComponentError
+from swarmsim.text import natural_key
 from .node_info import NodeInfo
 from .pipeline import PASSED, explanation, zero_counts
 from .spread import AssignTask, Choice, map_order
@@ -35,6 +36,7 @@ class CustomPlacer:
         self._tree = tree
         self._candidates = [tree.shared.candidates[place] for place in map_order(tree.nodes.places, rng)]
         self._last_refusal = ""
+        self.declined: dict[str, tuple[str, ...]] = {}  # by task ID: the suitable nodes, of which it chose none
 
     def place(self, assign: AssignTask) -> list[Task]:
         """Assign each task to the node that the placement chooses, and return the tasks that got no node."""
@@ -68,6 +70,7 @@ class CustomPlacer:
         node = self._placement.choose(task, suitable)
         if node is None:
             self._last_refusal = f"{self._name} chose none of {len(suitable)} that suit"
+            self.declined[task.id] = tuple(sorted((info.node.hostname for info in suitable), key=natural_key))
         elif not any(node is offered for offered in suitable):
             raise ComponentError.at(self._placement.choose, f"`choose` gave {node!r}; return one of `nodes`, or None")
         return node

@@ -9,7 +9,7 @@ undone if the store rejects them.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Generator, Iterator, Mapping
 from functools import partial
 from random import Random
 from typing import Any, ClassVar, NamedTuple
@@ -32,6 +32,7 @@ from .node_info import NodeInfo, reservations
 from .node_set import NodeSet
 from .pipeline import PASSED, FilterPipeline
 from .placement import CustomPlacer, Placement
+from .shortages import shortages
 from .spread import Choice, Spread, map_order
 from .starts_on import first_node
 from .tree import DecisionTree, Refusals, TreeCache
@@ -264,7 +265,8 @@ class Scheduler(Machine):
             reason = failed_filter.explain(1)
             new = task.evolve(status=task.status.evolve(timestamp=now, err=reason))
             self.tasks[task.id] = new
-            event = TaskNotPlaced(task.id, name, reason, ((failed_filter.name, 1, (host,)),))
+            lacks = shortages(task, [info], self.store)
+            event = TaskNotPlaced(task.id, name, reason, ((failed_filter.name, 1, (host,)),), lacks=lacks)
             return Decision(task, new, event, self._cause_of(task))
         service_tasks = info.active_by_service.get(task.service_id, 0)
         try:
@@ -348,8 +350,21 @@ class Scheduler(Machine):
             self.nodes.follow_volumes()
             tree.refresh(out.now)
             _, final_refusals = tree.refusals()
-            decisions += self._no_suitable_node(unplaced, reason, final_refusals, last_checked, out.now)
+            refused = self._no_suitable_node(unplaced, reason, final_refusals, last_checked, out.now)
+            decisions += self._with_causes(refused, placer.declined if isinstance(placer, CustomPlacer) else {})
         return decisions
+
+    def _with_causes(self, refused: list[Decision], declined: dict[str, tuple[str, ...]]) -> Iterator[Decision]:
+        """Add to the events of one group what the reports need, and Docker's error does not say."""
+        changed = next((decision.old for decision in refused if decision.new is not decision.old), None)
+        lacks = () if changed is None else shortages(changed, self.nodes.infos.values(), self.store)
+        for decision in refused:
+            event = decision.event
+            if isinstance(event, TaskNotPlaced) and event.task in declined:
+                event = event._replace(declined_by=type(self._placement).__name__, declined=declined[event.task])
+            elif isinstance(event, TaskNotPlaced) and lacks:
+                event = event._replace(lacks=lacks)
+            yield decision._replace(event=event)
 
     def _placer(self, group: list[Task], tree: DecisionTree, rng: Random) -> Spread | CustomPlacer:
         if type(self._placement) is Placement:

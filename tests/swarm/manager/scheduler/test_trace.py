@@ -50,6 +50,7 @@ def test_a_refusal_records_which_nodes_were_refused() -> None:
             name="web.3",
             explanation="no suitable node (1 node not available for new tasks; insufficient resources on 1 node)",
             refusals=(("ready", 1, ("p1",)), ("resources", 1, ("small",))),
+            lacks=(("memory", 1, 0),),
         )
     ]
 

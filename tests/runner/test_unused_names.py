@@ -1,0 +1,106 @@
+"""A name that matches nothing gets a warning, and a value that cannot occur is refused."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.errors import ScenarioError
+
+ZONES = {"w1": {"labels": {"zone": "a"}}, "w2": {"labels": {"zone": "b"}}}
+
+
+def scenario(cluster: Any = None, web: Any = None, **keys: Any) -> swarmsim.Scenario:
+    services = {"web": {"image": "web:1", "ports": ["80:80"], **(web or {})}}
+    return swarmsim.Scenario(cluster={"managers": 1, "workers": 2, **(cluster or {})}, services=services, **keys)
+
+
+def placed(**placement: Any) -> dict[str, Any]:
+    return {"deploy": {"placement": placement}}
+
+
+def pending(error: str) -> list[dict[str, Any]]:
+    return [{"service": "web", "pending": 0, "error": error}]
+
+
+UPDATE = [{"at": "10s", "update": "web", "image": "web:2"}]
+IN_ZONE_A = placed(constraints=["node.labels.zone == a"])
+
+
+@pytest.mark.parametrize(
+    ("make", "right", "wrong"),
+    [
+        (lambda name: scenario({"images": {name: "missing"}}, timeline=UPDATE), "web:2", "wbe:2"),
+        (lambda name: scenario({"images": {name: "linux/amd64"}}), "web:1", "web:11"),
+        (lambda name: scenario({"private_images": [name]}), "web", "wbe"),
+        (lambda name: scenario({"defaults": {"images": [name]}}), "web:1", "web"),
+        (lambda name: scenario({"nodes": ZONES | {"m1": {"labels": {name: "a"}}}}, IN_ZONE_A), "zone", "zoen"),
+        (lambda name: scenario({"nodes": ZONES}, placed(constraints=[f"node.labels.zone != {name}"])), "a", "c"),
+        (lambda name: scenario(web=placed(constraints=[f"node.hostname != {name}"])), "w1", "w11"),
+        (
+            lambda name: scenario({"nodes": ZONES}, placed(preferences=[{"spread": f"node.labels.{name}"}])),
+            "zone",
+            "rack",
+        ),
+        (lambda name: scenario(web={"image": "web:${TAG:-1}"}, env={name: "2"}), "TAG", "TAGS"),
+        (lambda text: scenario(expect=pending(text)), "no suitable node", "No suitable node"),
+        (lambda text: scenario(expect=pending(text)), "(insufficient resources on 2 nodes", "insufficient resorces"),
+    ],
+)
+def test_a_name_that_matches_nothing_gets_a_warning(make: Any, right: str, wrong: str) -> None:
+    [warning] = swarmsim.run(make(wrong), gossip=False).unused
+
+    assert wrong in warning.text
+    assert swarmsim.run(make(right), gossip=False).unused == ()
+
+
+def test_a_label_that_resembles_none_that_is_read_gets_no_warning() -> None:
+    result = swarmsim.run(scenario({"nodes": ZONES | {"m1": {"labels": {"owner": "ops"}}}}, IN_ZONE_A), gossip=False)
+
+    assert result.unused == ()
+
+
+def test_a_missing_image_that_no_service_has_fails_a_strict_run() -> None:
+    assert swarmsim.run(scenario({"images": {"wbe:2": "missing"}}, timeline=UPDATE, strict=True)).state == "FAIL"
+
+
+@pytest.mark.parametrize(("length", "state"), [({}, "FAIL"), ({"duration": "20s"}, "PASS")])
+def test_a_client_that_sent_no_request_fails_a_strict_run(length: Any, state: str) -> None:
+    timeline = [{"at": "steady + 5s", "request": "web", "rate": "5/s"}]
+
+    assert swarmsim.run(scenario(timeline=timeline, strict=True, **length)).state == state
+
+
+@pytest.mark.parametrize(
+    ("field", "right", "wrong", "hint"),
+    [
+        ("now", "ASSIGNED", "ASIGNED", "did you mean `ASSIGNED`"),
+        ("now", "RUNNING", "running", "did you mean `RUNNING`"),
+        ("was", None, 3, "write NEW"),
+        ("slot", 2, "two", "write an integer"),
+    ],
+)
+def test_a_value_that_an_event_cannot_have_is_refused(field: str, right: Any, wrong: Any, hint: str) -> None:
+    def waiting_for(value: Any) -> swarmsim.Scenario:
+        return scenario(timeline=[{"when": {"event": "TaskChanged", field: value}, "crash": "w1"}])
+
+    waiting_for(right)
+    with pytest.raises(ScenarioError, match=hint):
+        waiting_for(wrong)
+
+
+def test_x_sim_under_deploy_is_to_be_moved_and_not_removed() -> None:
+    with pytest.raises(ScenarioError, match="move it up to the service"):
+        scenario(web={"deploy": {"x-sim": {"start": "60s"}}})
+
+
+def test_an_update_with_a_misspelt_at_is_not_dropped() -> None:
+    with pytest.raises(ScenarioError, match="`at` is missing"):
+        scenario(timeline=[{"att": "10s", "update": "web", "image": "web:2"}])
+
+
+def test_two_expectations_on_one_line_may_name_the_same_unknown_entry() -> None:
+    with pytest.raises(ScenarioError, match="no timeline entry is called `crash`"):
+        scenario(expect=[{"service": "web", "restored_within": "30s", "after": "crash"}] * 2)
