@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING
 
 from swarmsim.analysis.history.needed_nodes import meets
 from swarmsim.analysis.report.unused import EXPECTATION, FAULT, NAME, TARGET, Unused
+from swarmsim.api.behaviour import is_misspelled_x_sim
 from swarmsim.api.constraints import parse_constraints
-from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ServiceSpec
 from swarmsim.scenario.compose.origin import used_variables
 from swarmsim.scenario.deployment.deploys import images_used, stacks
 from swarmsim.scenario.deployment.placement_check import NODE_LABEL_PREFIX, constraints_of
@@ -35,6 +36,7 @@ def unused_names(scenario: Scenario, history: History) -> Iterator[Unused]:
     yield from _labels(scenario, history)
     yield from _error_texts(scenario, history)
     yield from _variables(scenario)
+    yield from _misplaced_settings(scenario)
     yield from _entries(scenario, history)
 
 
@@ -83,7 +85,7 @@ def _images(scenario: Scenario, history: History) -> Iterator[Unused]:
     for prefix in config.private_images:
         is_option = prefix in scenario.origin.overrides.private_image  # the command line warns of those
         if not is_option and not any(is_within(image, prefix) for image in used):
-            yield unused(NAME, "private_images", prefix)
+            yield unused(FAULT, "private_images", prefix)
     yield from (unused(NAME, "nodes", image) for image in pulled if image not in used)
 
 
@@ -103,7 +105,7 @@ def _labels(scenario: Scenario, history: History) -> Iterator[Unused]:
             if reason:
                 yield Unused(NAME, f"services.{scenario.stack.short_name(spec.name)}: {rule}", reason)
     for label in sorted(labels - read):
-        if close := closest_match(label, read, SIMILARITY):
+        if close := closest_match(label, read & labels, SIMILARITY):
             yield Unused(NAME, f"labels.{label}", f"no service reads this label; did you mean `{close}`?")
 
 
@@ -111,14 +113,34 @@ def _placement_rules(spec: ServiceSpec, nodes: list[NodeChanged], labels: set[st
     """Yield the key and the text of each rule, and the reason why it had no effect, or ""."""
     assert spec.task.placement is not None, f"{spec.name} has no placement"
     for text in spec.task.placement.constraints:
-        key, is_equal, _ = parse_constraints((text,))[0]
-        excludes_none = not is_equal and key.startswith((NODE_LABEL_PREFIX, "node.hostname"))
-        excludes_none = excludes_none and all(meets(node, (text,)) for node in nodes)
-        yield key, text, "it excluded no node" if excludes_none else ""
+        key, is_equal, value = parse_constraints((text,))[0]
+        hint = ""
+        if not is_equal and all(meets(node, (text,)) for node in nodes):
+            # Such a constraint is often only a precaution, so it is reported if it nearly excludes a node.
+            values = {each for node in nodes for name, each in _properties(node) if name == key}
+            hint = _hint(value, values) if values else _hint(key.removeprefix(NODE_LABEL_PREFIX), labels)
+        yield key, text, hint and f"it excluded no node{hint}"
     for key in spec.task.placement.preferences:
         label = key.removeprefix(NODE_LABEL_PREFIX)
         is_unknown = label != key and label not in labels
         yield key, f"spread: {key}", f"no node had this label{_hint(label, labels)}" if is_unknown else ""
+
+
+def _properties(node: NodeChanged) -> Iterator[tuple[str, str]]:
+    yield from (("node.hostname", node.hostname), ("node.role", node.role.name.lower()))
+    yield from (("node.platform.os", node.os), ("node.platform.arch", node.arch))
+    yield from ((f"{NODE_LABEL_PREFIX}{key}", value) for key, value in node.labels)
+
+
+def _misplaced_settings(scenario: Scenario) -> Iterator[Unused]:
+    """Yield what looks like `x-sim`, but is not read as that."""
+    specs = scenario.services.values()
+    if "x-sim" in scenario.data and all(spec.task.container.behaviour == DEFAULT_BEHAVIOUR for spec in specs):
+        yield Unused(NAME, "x-sim", "move it into a service", scenario.line(("x-sim",)))
+    for spec in specs:
+        for label in (*spec.labels, *spec.task.container.labels):
+            if label.partition(".")[0] != "x-sim" and is_misspelled_x_sim(label, None):
+                yield Unused(NAME, f"services.{scenario.stack.short_name(spec.name)}: {label}", "did you mean `x-sim`?")
 
 
 def _error_texts(scenario: Scenario, history: History) -> Iterator[Unused]:

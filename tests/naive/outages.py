@@ -137,9 +137,10 @@ def _states(service: str, seen: Observed, routed: bool) -> list[ServiceState]:
 
 
 def _returns_empty(service: str, before: Census, now: Census, seen: Observed) -> bool:
-    """Return whether a node that once had a replica of a global service comes back from DOWN without it."""
+    """Return whether a node that once had a replica of a global service lacks it as it returns, or is needed again."""
     was, is_now = (seen.at(census.time).store.nodes for census in (before, now))
-    nodes = [node for node in now.nodes - now.up if was[node] == "down" != is_now[node]]
+    nodes = [node for node in now.nodes - now.up if was[node] == "down"]
+    nodes = [node for node in nodes if is_now[node] != "down" or node not in before.nodes]
     earlier = (task for _, sample in seen.during(0, before.time) for task in sample.store.tasks) if nodes else ()
     return any(task.service == service and task.node in nodes for task in earlier)
 

@@ -62,6 +62,7 @@ def censuses(service: str, seen: Observed, routed: bool = False) -> list[Census]
     newest: dict[Replica, Task] = {}
     known: set[str] = set()
     nodes: frozenset[str] = frozenset()
+    ever: frozenset[str] = frozenset()
     overdue = {exit.overdue_at for exit in seen.exits if exit.finished and exit.overdue_at}
     for time in sorted(time for time in {0, *seen.times, *overdue} if time <= seen.end):
         sample = seen.at(time)
@@ -79,7 +80,8 @@ def censuses(service: str, seen: Observed, routed: bool = False) -> list[Census]
             desired, nodes = stored.replicas, frozenset()
             up -= {slot for slot, task in newest.items() if task.desired == "remove"}
         elif stored is not None:
-            nodes = _needed_nodes(service, stored, sample, nodes)
+            nodes = _needed_nodes(service, stored, sample, nodes, ever)
+            ever |= nodes
             # A global service that has lost its last node is down, unless a container still works somewhere.
             desired = max(len(nodes), int(bool(known)))
             up = up & nodes if nodes else up
@@ -103,13 +105,17 @@ def _tasks(service: str, sample: Sample) -> list[Task]:
     return [task for task in sample.store.tasks if task.service == service]
 
 
-def _needed_nodes(service: str, stored: Service, sample: Sample, before: frozenset[str]) -> frozenset[str]:
-    """Return the nodes that can get a task, that have one, or that were needed `before` and are still wanted."""
+def _needed_nodes(
+    service: str, stored: Service, sample: Sample, before: frozenset[str], ever: frozenset[str]
+) -> frozenset[str]:
+    """Return the nodes that can get a task or have one, and those that lost theirs without a command."""
     keeping = {task.node for task in _tasks(service, sample) if task.desired in MEANT_TO_RUN}
     store = sample.store
     wanted = set(_wanted_nodes(stored, store))
     active = {node for node in wanted if store.settings[node].availability.name == "ACTIVE"}
-    return frozenset(keeping | (wanted & before) | {node for node in active if store.nodes[node] != "down"})
+    return frozenset(
+        keeping | (wanted & before) | (active & ever) | {node for node in active if store.nodes[node] != "down"}
+    )
 
 
 def _wanted_nodes(service: Service, store: Store) -> Iterator[str]:

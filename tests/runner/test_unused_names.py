@@ -37,7 +37,9 @@ IN_ZONE_A = placed(constraints=["node.labels.zone == a"])
         (lambda name: scenario({"private_images": [name]}), "web", "wbe"),
         (lambda name: scenario({"defaults": {"images": [name]}}), "web:1", "web"),
         (lambda name: scenario({"nodes": ZONES | {"m1": {"labels": {name: "a"}}}}, IN_ZONE_A), "zone", "zoen"),
-        (lambda name: scenario({"nodes": ZONES}, placed(constraints=[f"node.labels.zone != {name}"])), "a", "c"),
+        (lambda name: scenario({"nodes": ZONES}, placed(constraints=[f"node.labels.zone != {name}"])), "a", "aa"),
+        (lambda name: scenario(web=placed(constraints=[f"node.role != {name}"])), "manager", "manger"),
+        (lambda name: scenario(web={"labels": {f"{name}.start": "2s"}}), "x-sim", "x-sin"),
         (lambda name: scenario(web=placed(constraints=[f"node.hostname != {name}"])), "w1", "w11"),
         (
             lambda name: scenario({"nodes": ZONES}, placed(preferences=[{"spread": f"node.labels.{name}"}])),
@@ -60,6 +62,18 @@ def test_a_label_that_resembles_none_that_is_read_gets_no_warning() -> None:
     result = swarmsim.run(scenario({"nodes": ZONES | {"m1": {"labels": {"owner": "ops"}}}}, IN_ZONE_A), gossip=False)
 
     assert result.unused == ()
+
+
+def test_a_constraint_that_is_only_a_precaution_gets_no_warning() -> None:
+    web = placed(constraints=["node.labels.gpu != true", "node.platform.os != windows"])
+
+    assert swarmsim.run(scenario({"nodes": ZONES}, web), gossip=False).unused == ()
+
+
+def test_x_sim_at_the_top_of_the_file_gets_a_warning() -> None:
+    [warning] = swarmsim.run(scenario(**{"x-sim": {"start": "60s"}}), gossip=False).unused
+
+    assert "move it into a service" in warning.text
 
 
 def test_a_missing_image_that_no_service_has_fails_a_strict_run() -> None:
@@ -94,6 +108,8 @@ def test_a_value_that_an_event_cannot_have_is_refused(field: str, right: Any, wr
 def test_x_sim_under_deploy_is_to_be_moved_and_not_removed() -> None:
     with pytest.raises(ScenarioError, match="move it up to the service"):
         scenario(web={"deploy": {"x-sim": {"start": "60s"}}})
+    with pytest.raises(ScenarioError, match="did you mean x-sim"):
+        scenario(web={"x_sim": {"start": "60s"}})
 
 
 def test_an_update_with_a_misspelt_at_is_not_dropped() -> None:

@@ -16,7 +16,7 @@ from swarmsim.trace.events import (
 from ..history import History, View
 from ..history.downtime import MIN_UPTIME, outage_periods
 from ..history.outage_causes import outage_causes
-from ..history.step_function import FOREVER, Period
+from ..history.step_function import FOREVER, Period, period_at
 from ..history.traffic import SERVED, service_of
 from .answer import Answer, counts_of, service_in
 from .bound import SECOND
@@ -108,6 +108,12 @@ def _explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> 
         longest = format_length(max(min(other.until, history.end) - other.since for _, other in others))
         of_services = f" of {join_and(sorted(name for name, _ in others), 5)}" if service and not e.names else ""
         facts.append(f"{count_of(len(others), 'more outage')}{of_services} took too long, up to {longest}.")
+    whole = period_at(outage_periods(history, service, view), period.since) or period
+    if whole.since < period.since and not e.names:
+        facts.append(
+            f"That counts from {format_seconds(period.since)}, and leaves out the time in which a node was away."
+        )
+        period = Period(whole.since, period.until)
     causes = explain_outage(history, service, period, view) if service else explain_leaderless(history, period)
     lowest_service, lowest = min(answer.late, key=lambda late: rank(late)[1:])
     if service and lowest_share(history, lowest_service, lowest, view) < lowest_share(history, service, period, view):

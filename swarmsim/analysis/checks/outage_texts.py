@@ -52,6 +52,9 @@ def explain_outage(history: History, service: str, period: Period, view: View, w
         loss.append(f"More were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}.")
     phases = _main_phases(causes, min(period.until, history.end) - period.since)
     sentences = [" ".join(loss), *_explain_phases(history, service, period, phases, [*causes.taken_by, *later])]
+    needed = getattr(causes.loss.event.event, "needs", "") if causes.loss else ""
+    if needed and all(phase.status.reason is not Reason.NEED_UNMET for phase in phases):
+        sentences += _explain_need(history, needed, period.since)
     if with_worst:
         sentences.append(describe_worst(history, service, period, view))
     return [sentence for sentence in sentences if sentence]
@@ -102,15 +105,16 @@ def _explain_loss(history: History, service: str, period: Period, causes: Outage
 
 def _explain_pause(history: History, service: str, period: Period) -> Iterator[str]:
     """Say that an update was paused. A replica that it had not reached gets the new spec when it is restarted."""
-    states = history.services.by_name[service].update.spans(*period)
-    paused = next((Period(since, until) for since, until, state in states if state is UpdateState.PAUSED), None)
+    states = history.services.by_name[service].update.spans(0, period.until)
+    pauses = (Period(since, until) for since, until, state in states if state is UpdateState.PAUSED)
+    paused = next((pause for pause in pauses if pause.until > period.since), None)
     if paused is None:
         return
-    is_earlier = paused.since == period.since
+    is_earlier = history.entries.restored is not None and paused.since <= history.entries.restored.at
     yield "Its update was paused already." if is_earlier else f"The update paused at {format_seconds(paused.since)}."
     for task in history.replicas.of(service).tasks:
         old, new = task.predecessor and task.predecessor.stored, task.stored
-        is_in_pause = old and paused.since <= task.latest[RestartScheduled].at < paused.until
+        is_in_pause = old and max(paused.since, period.since) <= task.latest[RestartScheduled].at < paused.until
         if old and new and is_in_pause and old.template != new.template:
             specs = (old.image, new.image) if old.image != new.image else ("the old spec", "the new one")
             yield f"{task.name} had {specs[0]}, but its replacement got {specs[1]}, as every restart does."
@@ -223,7 +227,7 @@ def _explain_unsuitable(history: History, service: str, phase: Blocker, further:
     if constraint := explain_for_service(history, service, phase.at):
         yield f"{service} cannot be placed: {constraint}."
     elif phase.decision and phase.decision.lacks:
-        yield from _explain_shortage(history, service, phase.decision, phase.at)
+        yield from explain_shortage(history, service, phase.decision, phase.at)
     elif phase.status.detail and any(
         node.state in (Unsuitability.FULL, Unsuitability.EXCLUDED) for node in phase.unsuitable
     ):
@@ -232,7 +236,7 @@ def _explain_unsuitable(history: History, service: str, phase: Blocker, further:
         yield f"That was due to {describe_entries(further, in_full=True)}."
 
 
-def _explain_shortage(history: History, service: str, decision: TaskNotPlaced, at: Micros) -> Iterator[str]:
+def explain_shortage(history: History, service: str, decision: TaskNotPlaced, at: Micros) -> Iterator[str]:
     """Name each resource that the task lacks, and how much of it all pending tasks lack at that time."""
     statuses = (
         (task.service, task.status.at(at))

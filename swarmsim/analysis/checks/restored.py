@@ -139,9 +139,12 @@ def _describe_absent_nodes(e: BoundExpectation, history: History, end: Micros) -
     for recovery in () if e.names else recoveries(e, history, in_full=True):
         if recovery.until == FOREVER or _is_late(recovery, e, end):
             time = "to the end" if recovery.until == FOREVER else f"to {format_seconds(recovery.until)}"
-            missing = describe_missing(history, recovery.service, max(recovery.since, e.from_), view_of(e))
-            lack = f"the global service {recovery.service} lacked replicas from {format_seconds(recovery.since)} {time}"
-            return f"{lack} ({missing})" if missing else lack
+            replicas = history.replicas.of(recovery.service).replicas.values()
+            away = [
+                r.name for r in replicas if any(span[2] for span in r.is_away.spans(recovery.since, recovery.until))
+            ]
+            lack = f"the outage of {recovery.service} lasted from {format_seconds(recovery.since)} {time}"
+            return f"{lack}, and the node of {join_and(away)} was away"
     return ""
 
 

@@ -20,7 +20,7 @@ from ..history.traffic import service_of
 from . import related
 from .cause_texts import describe_entry, shorten_error
 from .leader_texts import explain_leaderless
-from .outage_texts import explain_outage
+from .outage_texts import explain_outage, explain_shortage
 from .verdict import (
     format_length,
     format_run_time,
@@ -63,7 +63,8 @@ def explain_update(history: History, name: str, at: Micros) -> list[str]:
         return ["Swarm paused it when a new task failed, and does not resume it by itself."]
     waiting = [r.event for r in history.trace.of(TaskNotPlaced) if r.at <= at and service_of(r.event.name) == name]
     if state is UpdateState.UPDATING and waiting and waiting[-1].holder:
-        return [f"The new task cannot be placed: {waiting[-1].holder_explanation}."]
+        shortage = explain_shortage(history, name, waiting[-1], at)
+        return [f"The new task cannot be placed: {waiting[-1].holder_explanation}.", *shortage]
     if state is UpdateState.UPDATING and (spec := history.services.by_name[name].event) and spec.parallelism:
         delay = f", {format_run_time(spec.update_delay)} apart" if spec.update_delay else ""
         return [f"The update replaces {count_of(spec.parallelism, 'task')} at a time{delay}."]

@@ -7,6 +7,7 @@ meant to run on another node, such as a paused one. The managers desire a task o
 A needed node that is marked DOWN, or loses its task while it is paused, is *vacant*. The managers desire no task there,
 but the service has lost a replica, so the node is still needed. That ends only with a command: the node is drained or
 removed, leaves the swarm, or no longer meets the constraints. If its host joins again, the new node takes its place.
+A node that a command gives back to the service is vacant at once if it is still DOWN.
 """
 
 from __future__ import annotations
@@ -32,6 +33,8 @@ class NeededNodes:
         self._desired_only = desired_only  # if set, vacant nodes are not needed
         self._eligible: set[str] = set()
         self._wanted: set[str] = set()  # the nodes that no command has taken from the service
+        self._active: set[str] = set()  # those of them that are not paused
+        self._once_needed: set[str] = set()
         self._ids: dict[str, dict[str, None]] = {}  # by host: the IDs that it has had, oldest first
         self._former: set[str] = set()  # the IDs whose host has left the swarm, or has joined again
         self._tasks: Counter[str] = Counter()  # by node: the number of tasks that are meant to run
@@ -42,8 +45,9 @@ class NeededNodes:
     def check_node(self, node: NodeChanged, constraints: tuple[str, ...], at: Micros) -> None:
         """Decide again whether the node is eligible, after a change of the node or of the constraints."""
         is_wanted = _is_wanted(node, constraints)
-        is_eligible = is_wanted and node.state is not NodeState.DOWN and node.availability is Availability.ACTIVE
-        for nodes, is_member in ((self._wanted, is_wanted), (self._eligible, is_eligible)):
+        is_active = is_wanted and node.availability is Availability.ACTIVE
+        is_eligible = is_active and node.state is not NodeState.DOWN
+        for nodes, is_member in ((self._wanted, is_wanted), (self._active, is_active), (self._eligible, is_eligible)):
             if is_member:
                 nodes.add(node.id)
             else:
@@ -63,6 +67,7 @@ class NeededNodes:
             self._update(id, at)
 
     def drop_vacancies(self, at: Micros) -> None:
+        self._once_needed.clear()
         for node in self.by_node:
             self._set(node, self._is_desired(node), at)
 
@@ -81,11 +86,14 @@ class NeededNodes:
     def _update(self, node: str, at: Micros) -> None:
         is_needed = self._is_desired(node)
         may_be_vacant = not self._desired_only and node in self._wanted and node not in self._former
-        if not is_needed and may_be_vacant and self.includes(node, at):
-            is_needed = self.had_vacancy = True
+        if not is_needed and may_be_vacant and node in self._once_needed:
+            is_needed = node in self._active or self.includes(node, at)
+            self.had_vacancy |= is_needed
         self._set(node, is_needed, at)
 
     def _set(self, node: str, is_needed: bool, at: Micros) -> None:
+        if is_needed:
+            self._once_needed.add(node)
         steps = self.by_node.setdefault(node, StepFunction(False))
         if is_needed != steps.now:
             steps.put(at, is_needed)

@@ -14,7 +14,7 @@ A replica is a slot, or a node of a global service. Its status is that of its be
 newest task that should run. A service's available and reachable replicas are counted one by one, so a second container
 of one replica does not make up for another replica. Nor does a container in a slot that was scaled down, or on a node
 that a global service no longer needs (see `needed_nodes`), unless the service needs no node at all. When a node
-comes back from DOWN, its replica of a global service counts as lost again until it is available.
+comes back from DOWN, or is needed again while it is DOWN, its replica of a global service counts as lost again.
 """
 
 from __future__ import annotations
@@ -266,7 +266,8 @@ class Replicas:
                 is_missing = status is not None and not replica.available
                 replica.is_away.put(at, is_missing and self._node_status(_host_of(replica)) is not None)
             was, now = before and before.reason, status and status.reason
-            has_returned = replica in self._returned and now is not None
+            is_given_back = was is None and replica.node_change and replica.node_change.event.id in self._down
+            has_returned = (replica in self._returned or is_given_back) and now is not None
             for view, reasons in _REPLICA_VIEWS.items() if was is not now or has_returned else ():
                 counts_now = now in reasons
                 if (was in reasons) != counts_now:
@@ -315,7 +316,7 @@ class Replicas:
         if node_status := self._node_status(_host_of(replica)):
             return node_status
         if node_change and node_change.event.state is NodeState.DOWN:
-            return Status(Reason.NODE_DOWN, node_change)
+            return Status(Reason.NODE_DOWN, node_change, f"{node_change.event.node} is on, but still Down")
         if node_change and node_change.event.availability is Availability.PAUSE:
             return Status(Reason.NODE_PAUSED, node_change)
         # The node is eligible again, but the orchestrator adds a task only if the restart policy allows one.

@@ -292,7 +292,8 @@ REASONS = (
     Reason(
         "broken-node",
         "the task keeps being placed on a node that cannot start containers. The scheduler avoids such a node only "
-        "after five failures in five minutes, and only if the task's placement allows; pause or repair the node",
+        "after five failures in five minutes, and only if the task's placement allows; repair the node, or "
+        "pause it if the service is not global",
         _node_is_broken,
     ),
     Reason("no-suitable-node", "no node meets the task's constraints and has room for it", _no_suitable_node),

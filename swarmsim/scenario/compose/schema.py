@@ -284,7 +284,7 @@ class _SchemaChecker:
             return "a space is missing after the colon"
         if rule.named is not None and not rule.keys:
             return "names may contain only letters, digits, . _ and -"
-        close = closest_match(key, rule.keys, cutoff=0.7)
+        close = closest_match(key, [*rule.keys, "x-sim"] if rule is SERVICE else rule.keys, cutoff=0.7)
         if close:
             return f"did you mean {close}?"
         if rule is FILE and key in _TOP_LEVEL_HINTS:

@@ -77,6 +77,22 @@ def test_a_command_that_takes_the_node_away_ends_the_outage_with_a_caveat(comman
     assert caveat in result.verdicts[0].caveat
 
 
+@pytest.mark.parametrize("lasts", [{}, {"for": "5m"}], ids=["for ever", "5m"])
+def test_a_node_that_is_activated_again_while_it_is_down_is_needed_from_then_on(lasts: Any) -> None:
+    timeline = [{"at": "5s", "drain": "w1"}, CRASH | lasts, {"at": "60s", "activate": "w1"}]
+    result = run(timeline, NAMED)
+
+    assert result.verdicts[0].state == "FAIL"
+    assert round(result.history.downtime["web"].outages[0].since / 1e6) == 60
+
+
+def test_the_block_for_all_services_names_the_fault_that_took_the_replica() -> None:
+    text = find_failures(run([CRASH | {"for": "60s"}, {"at": "40s", "pause": "w1"}], ALL))[0].explanation.text
+
+    assert "web.w1 was lost at 10.0 s, because of `crash w1`" in text
+    assert "leaves out the time in which a node was away" in text
+
+
 def test_a_node_that_leaves_the_swarm_is_taken_away() -> None:
     result = run([{"at": "10s", "leave": "w1"}], NAMED)
 

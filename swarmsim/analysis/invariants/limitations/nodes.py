@@ -310,7 +310,7 @@ LIMITATIONS = (
         "no-quorum",
         "managers that are gone or cannot run still count, so no leader can be elected",
         "There is no leader, and at most half of the members of the Raft group run a manager at their address.",
-        f"Bring managers back. If that is impossible, {_RECOVER}. Demote a manager before it leaves.",
+        f"Bring managers back, or unlock them. If that is impossible, {_RECOVER}. Demote a manager before it leaves.",
         derived_from("a Raft election needs a majority of all members; Docker documents the recovery"),
         _quorum_is_lost,
         observed_on=("28.2.2", "20.10.24"),
