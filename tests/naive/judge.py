@@ -109,7 +109,8 @@ def _restored_within(expect: Keys, seen: Observed, times: Keys) -> str:
 def _has_new_cause(expect: Keys, seen: Observed, after: int, start: int) -> bool:
     """Return whether an entry after `after` explains the outage that begins at `start`.
 
-    That is certain if a fault begins just then, while no earlier fault is active and no task is being stopped.
+    That is certain if a fault begins just then, while no earlier fault is active, no task is being stopped and
+    no replica is missing.
     """
     if not _excused(expect, seen, after, start):
         return False
@@ -119,6 +120,7 @@ def _has_new_cause(expect: Keys, seen: Observed, after: int, start: int) -> bool
     is_sudden = any(entry.began == start for entry in faults)
     is_overlapping = any(entry.began <= after and (entry.ended or start) >= start for entry in faults)
     tasks = [task for task in seen.at(start - 1).store.tasks if task.state not in FINISHED]
+    is_overlapping |= any(since < start < until for since, until in outages(expect["service"], seen))
     return is_sudden and not is_overlapping and all(task.state == task.desired == "running" for task in tasks)
 
 

@@ -60,7 +60,7 @@ def without_absent_nodes(service: str, seen: Observed, routed: bool) -> tuple[li
     history, own = censuses(service, seen, routed), censuses(service, seen)
     spans = outages(service, seen, routed)
     edges = {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
-    edges |= {*seen.gossip, *(census.time for census in history), *(edge for span in spans for edge in span)}
+    edges |= {*seen.off, *(census.time for census in history), *(edge for span in spans for edge in span)}
     if not any(census.nodes for census in history):
         return spans, set()  # it is not global
     parts: list[Span] = []
@@ -69,8 +69,7 @@ def without_absent_nodes(service: str, seen: Observed, routed: bool) -> tuple[li
     for time, until in pairwise(sorted({time for time in edges if time <= seen.end} | {seen.end + 1})):
         index = bisect_right(history, time, key=lambda census: census.time) - 1
         census = history[index]
-        if time in seen.gossip:
-            off = {node for node, state in seen.gossip[time].items() if not state.engine_runs}
+        off = seen.off.get(time, off)
         away = off | links.cut_off(seen, time) | links.affected_nodes(seen, time, "freeze")
         absent = len((census.nodes - own[index].up) & away)
         if absent < absent_before:

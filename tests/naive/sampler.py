@@ -147,6 +147,9 @@ class _Sampler:
         if self.is_over:
             return
         self._sample_gossip(now)
+        off = {name for name, host in self.cluster.hosts.items() if host._recorded_crash}  # until it has initialized
+        if off != next(reversed(self.seen.off.values()), set()):
+            self.seen.off[now] = off
         self._sample_addresses(now)
         containers = []
         for engine in self.cluster.engines.values():

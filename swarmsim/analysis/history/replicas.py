@@ -66,9 +66,7 @@ class Replica:
     def __init__(self, name: str, service: str) -> None:
         self.name, self.service = name, service
         self.status: StepFunction[Status | None] = StepFunction(None)
-        self.is_away = StepFunction(
-            False
-        )  # for a global service: it is missing, and its node is off, cut off or frozen
+        self.is_away = StepFunction(False)  # it is global and missing, and its node is off, cut off or frozen
         self.available: dict[str, Status] = {}  # by task
         self.desired: dict[str, TaskRecord] = {}  # the tasks that should run, oldest first
         self.newest: TaskRecord | None = None
