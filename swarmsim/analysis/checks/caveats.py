@@ -10,6 +10,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.events import NodeChanged, NodeLeft
 from swarmsim.trace.partitions import ESP, GOSSIP, VXLAN
 from ..history import History
+from ..history.reasons import Reason
 from ..history.step_function import FOREVER, Period, merge_periods
 
 #: The kinds of caveat. Each is the kind of the violation that `--strict` reports.
@@ -46,6 +47,16 @@ def removed_ports(history: History, name: str) -> Iterator[tuple[str, Period]]:
         published = ports
     for port, since in removed.items():
         yield port, Period(since, FOREVER)
+
+
+def first_finish(history: History, name: str, since: Micros, until: Micros) -> Micros | None:
+    """Return when a replica first counted as finished, if the service's containers used to keep running."""
+    writes = history.services.by_name[name].events
+    if not writes or writes[0].event.ends_alone or not any(write.event.ends_alone for write in writes):
+        return None
+    replicas = history.replicas.of(name).replicas.values()
+    spans = (span for replica in replicas for span in replica.status.spans(since, until))
+    return min((at for at, _, status in spans if status and status.reason is Reason.FINISHED), default=None)
 
 
 def command_that_ended(history: History, name: str, at: Micros) -> str:

@@ -23,6 +23,7 @@ from .state_texts import (
 )
 from .timeline import TimelineCheck
 from .verdict import (
+    STRICT,
     UNKNOWN,
     Explanation,
     Verdict,
@@ -33,11 +34,14 @@ MAX_PROBLEMS = 3
 
 
 def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Verdict, Explanation]]:
-    """Explain the verdicts that did not pass, FAIL before UNKNOWN. One refers to another that has its causes."""
+    """Explain the verdicts that did not pass, FAIL before UNKNOWN. One refers to another that has its causes.
+
+    The check *strict* comes last, because it also fails for each of the others that is UNKNOWN.
+    """
     results: list[tuple[Verdict, Explanation]] = []
     by_service: dict[str, Verdict] = {}  # the first verdict that is about each service
     by_origin: dict[str, tuple[Verdict, Explanation]] = {}  # by their first cause
-    for verdict in sorted((v for v in verdicts if not v.passed), key=lambda v: v.state is UNKNOWN):
+    for verdict in sorted((v for v in verdicts if not v.passed), key=lambda v: (v.name == STRICT, v.state is UNKNOWN)):
         explanation = _explain(verdict, history, by_service)
         if explanation.causes:
             first, earlier = by_origin.setdefault(explanation.causes[0], (verdict, explanation))

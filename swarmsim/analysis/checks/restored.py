@@ -24,12 +24,14 @@ service, or if a service never had a replica. A PASS gets a warning if no outage
 A PASS of `reachable_within` has a caveat if a blocked port kept some nodes from being clients (see `history.routes`)
 for longer than the limit, because requests to them would have been lost. So it has if an update removed a published
 port, for good or for longer than the limit. Both expectations have one if an outage ended only because a command took
-the replica away (see `caveats`).
+the replica away (see `caveats`), if replicas are still starting at the deadline of `after`, or if a replica of a
+service that used to keep running counts as finished.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
@@ -51,7 +53,7 @@ from ..history.step_function import FOREVER, Period, merge_periods, subtract_per
 from . import related
 from .answer import Answer, Property, empty_period
 from .cause_texts import because_of, describe_further_causes
-from .caveats import NOT_DESIRED, UNREACHABLE, command_that_ended, excluded_clients, removed_ports
+from .caveats import NOT_DESIRED, UNREACHABLE, command_that_ended, excluded_clients, first_finish, removed_ports
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
 
 REACHABLE_WITHIN = "reachable_within"
@@ -97,7 +99,8 @@ class RestoredWithin(Property):
             if caveat := _describe_excluded_clients(e, history, end) or _describe_removed_port(e, history, end):
                 return answer.with_caveat(UNREACHABLE, caveat)
         if e.subject == "service":
-            if caveat := _describe_absent_nodes(e, history, end) or _describe_ending_command(e, history):
+            caveat = _describe_absent_nodes(e, history, end) or _describe_ending_command(e, history)
+            if caveat := caveat or next(_describe_uncounted(e, history, end), ""):
                 return answer.with_caveat(NOT_DESIRED, caveat)
         if remark:
             return answer._replace(seen=f"{answer.seen}, but {remark}")
@@ -154,6 +157,17 @@ def _describe_ending_command(e: BoundExpectation, history: History) -> str:
         if _is_covered(recovery, e) and (command := command_that_ended(history, recovery.service, recovery.until)):
             return f"the outage that began at {format_seconds(recovery.since)} ended only because {command}"
     return ""
+
+
+def _describe_uncounted(e: BoundExpectation, history: History, end: Micros) -> Iterator[str]:
+    """Describe the replicas that were missing for too long although that is no outage."""
+    for name in _services(e, history):
+        service, record = history.services.by_name[name], history.replicas.of(name)
+        if e.after is not None and (deadline := e.after + (e.restored_within or 0)) <= end:
+            if (count := record.counts[View.AVAILABLE].at(deadline)) < (desired := service.desired.at(deadline)):
+                yield f"{name} had only {count} of {desired} replicas at the deadline, because the others were starting"
+        if (at := first_finish(history, name, e.from_, e.until or FOREVER)) is not None:
+            yield f"{name} used to keep running, and by {format_seconds(at)} a replica had exited with code 0"
 
 
 def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:

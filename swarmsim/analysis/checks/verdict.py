@@ -35,6 +35,8 @@ PASS, FAIL, UNKNOWN = State.PASS, State.FAIL, State.UNKNOWN
 
 #: The name of the verdict for the violations that no other check reports.
 INVARIANTS = "invariants"
+#: The name of the verdict that a strict run adds.
+STRICT = "strict"
 
 #: The verdict text of a check that always runs and found no violation.
 NOTHING_SEEN = "always checked"

@@ -10,7 +10,7 @@ from ..checks.cause_texts import because_of
 from ..checks.caveats import UNREACHABLE
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.problems import first_reasons
-from ..checks.verdict import INVARIANTS, Broken, format_seconds
+from ..checks.verdict import INVARIANTS, STRICT, Broken, format_seconds
 from ..checks.violation import Violation, violation
 from ..history import View
 from ..history.missing import describe_missing
@@ -21,7 +21,6 @@ from ..report.unused import MISSED, NORMAL_IF_GENERATED
 from .collect import STOPPED_EARLY
 from .explain import is_excused
 
-STRICT = "strict"
 LEFT_DOWN = "service-left-down"
 
 
@@ -48,6 +47,9 @@ def _strict_problems(result: FinishedRun) -> Iterator[tuple[str, Violation]]:
     judgement = result.judgement
     if judgement.outcome.fails_if_strict:
         yield judgement.summary, replace(judgement.findings[0].problem, kind=judgement.name, variant="")
+    # Invariants allow a service that cannot be satisfied, because generated scenarios have many.
+    if not result.scenario.by_invariants:
+        yield from ((problem.text, problem) for problem in _services_left_down(result))
     about_availability = {e.text for e in result.scenario.expect if e.aspect == "restored_within"}
     for verdict in (verdict for verdict in result.standard_verdicts if verdict.caveat):
         reason = verdict.caveat
@@ -55,9 +57,6 @@ def _strict_problems(result: FinishedRun) -> Iterator[tuple[str, Violation]]:
             reason = "clients got no answer for longer; `reachable_within` would fail"
         text = f"`{verdict.name}` passed, but {reason}"
         yield text, violation(verdict.caveat_kind, "{text}", text=text, at=result.ended_at)
-    # Invariants allow a service that cannot be satisfied, because generated scenarios have many.
-    if not result.scenario.by_invariants:
-        yield from ((problem.text, problem) for problem in _services_left_down(result))
     for warning in result.unused:
         if warning.kind in MISSED and not (warning.kind in NORMAL_IF_GENERATED and result.scenario.by_invariants):
             yield warning.text, violation("experiment-missed", "{text}", text=warning.text, at=result.ended_at)

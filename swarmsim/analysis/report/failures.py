@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import islice
 from typing import Any, NamedTuple
 
 from swarmsim.blocks import Excerpt, block_lines, join_sections, paragraph
@@ -13,7 +14,7 @@ from ..checks.convergence import Convergence
 from ..checks.explanations import explain_all
 from ..checks.outcome import Finding, Outcome
 from ..checks.result import RunResult
-from ..checks.verdict import Explanation, Verdict
+from ..checks.verdict import STRICT, Explanation, Verdict
 from ..history.constraints import explain_unplaced_services
 from .phrases import strip_error, with_short_digests
 from .stopped_managers import stopped_managers
@@ -48,6 +49,9 @@ def find_failures(result: RunResult) -> list[Failure]:
         own = tuple(finding for finding in left if _explains(finding, verdict))
         left = [finding for finding in left if finding not in own]
         causes = [*explanation.causes, *_describe_findings(own, explanation)]
+        if verdict.name == STRICT:
+            caveats = (other.caveat for other in result.verdicts if other.caveat not in explanation.text)
+            causes = [*(f"{capitalize_first(caveat)}." for caveat in islice(caveats, 1)), *causes]
         if not failures:
             causes += [*_shared_causes(result, explanation), *_advise_waiver(result, verdict)]
         explanation = explanation._replace(causes=tuple(causes))

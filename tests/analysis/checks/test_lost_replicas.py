@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.report.failures import find_failures
 from swarmsim.analysis.report.page import describe_harm
 from swarmsim.analysis.report.summary import service_lines
 from swarmsim.trace.events import ContainerStarted
@@ -288,3 +289,41 @@ def test_the_recovery_of_a_job_is_unknown_and_names_the_right_expectation() -> N
 
     assert states(result) == ["UNKNOWN"]
     assert "web is a job, which has no outages; use `completed`" in result.verdicts[0].seen
+
+
+@pytest.mark.parametrize(("listen", "has_caveat"), [("80s", True), ("10s", False)])
+def test_a_pass_has_a_caveat_if_replicas_are_still_starting_at_the_deadline(listen: str, has_caveat: bool) -> None:
+    timeline = [{"at": "2m", "scale": "web", "replicas": 3}]
+    expect = {"restored_within": "30s", "after": "scale", "nothing_happens": True}
+
+    result = run({"x-sim": {"listen": listen}}, timeline, expect, duration="5m")
+
+    assert states(result) == ["PASS"]
+    assert ("only 1 of 3 replicas at the deadline" in strict_text(result)) == has_caveat
+
+
+@pytest.mark.parametrize(("before", "has_caveat"), [({}, True), ({"run": "20s"}, False)])
+def test_a_pass_has_a_caveat_if_a_service_that_kept_running_now_finishes(before: Data, has_caveat: bool) -> None:
+    web = {"deploy": {"restart_policy": {"delay": "10m"}}, "x-sim": before}
+    release = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "20s"}}
+
+    result = run(web, [release], {"restored_within": "30s"}, duration="3m")
+
+    assert states(result) == ["PASS"]
+    assert bool(result.verdicts[0].caveat) == has_caveat
+
+
+def test_the_last_block_of_a_strict_run_explains_the_verdict_that_is_unknown() -> None:
+    web = {"deploy": {"replicas": 2, "restart_policy": {"condition": "none"}}}
+
+    result = run(web, [{"at": "10s", "kill": "web.1"}], {"restored_within": "30s", "from": "20s"}, strict=True)
+
+    assert [str(failure.verdict.state) for failure in find_failures(result)] == ["UNKNOWN", "FAIL"]
+
+
+def test_the_block_of_a_strict_run_has_the_cause_of_an_unreachable_service() -> None:
+    timeline = [{"at": "10s", "kill": "web.1"}, {"at": "30s", "partition": "w1", "port": 4789, "for": "2m"}]
+
+    result = run(THREE | {"ports": ["80:80"]}, timeline, {"restored_within": "30s"}, strict=True)
+
+    assert "could not always reach web for 120.0 s" in find_failures(result)[0].explanation.text
