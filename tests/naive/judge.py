@@ -120,7 +120,8 @@ def _has_new_cause(expect: Keys, seen: Observed, after: int, start: int) -> bool
     is_sudden = any(entry.began == start for entry in faults)
     is_overlapping = any(entry.began <= after and (entry.ended or start) >= start for entry in faults)
     tasks = [task for task in seen.at(start - 1).store.tasks if task.state not in FINISHED]
-    is_overlapping |= any(since < start < until for since, until in outages(expect["service"], seen))
+    if "within" not in expect:  # the time in which a node was away can divide an outage
+        is_overlapping |= any(since < start < until for since, until in restored.spans(expect, seen))
     return is_sudden and not is_overlapping and all(task.state == task.desired == "running" for task in tasks)
 
 

@@ -70,7 +70,7 @@ def without_absent_nodes(service: str, seen: Observed, routed: bool) -> tuple[li
         index = bisect_right(history, time, key=lambda census: census.time) - 1
         census = history[index]
         off = seen.off.get(time, off)
-        away = off | links.cut_off(seen, time) | links.affected_nodes(seen, time, "freeze")
+        away = off | links.cut_off(seen, time)
         absent = len((census.nodes - own[index].up) & away)
         if absent < absent_before:
             returns.add(time)

@@ -148,6 +148,7 @@ class _Sampler:
             return
         self._sample_gossip(now)
         off = {name for name, host in self.cluster.hosts.items() if host._recorded_crash}  # until it has initialized
+        off |= {name for name, host in self.cluster.hosts.items() if host.throttle and host.throttle.frozen}
         if off != next(reversed(self.seen.off.values()), set()):
             self.seen.off[now] = off
         self._sample_addresses(now)

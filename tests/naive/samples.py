@@ -114,7 +114,7 @@ class Observed:
     )  # when `fail_tasks` failed a task, and its service
     committers: list[tuple[int, str | None]] = field(default_factory=list)  # each change of the leader that can commit
     gossip: dict[int, dict[str, Gossip]] = field(default_factory=dict)  # by the time of a change, and by node
-    off: dict[int, set[str]] = field(default_factory=dict)  # the nodes without an engine, by the time of a change
+    off: dict[int, set[str]] = field(default_factory=dict)  # the nodes that are off or frozen, by the time of a change
     old_addresses: list[tuple[int, set[str]]] = field(default_factory=list)  # each change of who advertises one
     steady: int | None = None
     gave_up: list[int] = field(default_factory=list)  # when the runner stopped waiting for `when` conditions

@@ -49,7 +49,7 @@ from ..history.missing import describe_missing, shortfall
 from ..history.outage_causes import event_behind
 from ..history.requests import MAX_LOSS_GAP
 from ..history.starts import MAX_DISPATCH_TIME
-from ..history.step_function import FOREVER, Period, merge_periods, subtract_periods
+from ..history.step_function import FOREVER, Period, joint_spans, merge_periods, subtract_periods
 from . import related
 from .answer import Answer, Property, empty_period
 from .cause_texts import because_of, describe_further_causes
@@ -334,8 +334,9 @@ def _why_undecided(
         return f"no outage was seen, but {history.why_not_measured}"
     for name in _services(e, history) if e.subject == "service" else ():
         service, available = history.services.by_name[name], history.replicas.of(name).counts[View.AVAILABLE]
+        has_run = any(all(counts) for _, _, counts in joint_spans(0, FOREVER, available, service.desired))
         # A service with `replicas: 0` is turned off on purpose, so it matters only if the expectation names it.
-        if not any(available.values) and (e.names or (service.mode == "global" and not service.removed)):
+        if not has_run and (e.names or (service.mode == "global" and not service.removed)):
             cause = explain_unplaced_services(history).get(name)
             return f"{name} never had a replica; {cause}" if cause else f"{name} never had a replica"
     if e.subject == "leader" or _services(e, history):
