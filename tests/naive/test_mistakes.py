@@ -28,7 +28,12 @@ MISTAKES = {
     "a slot that was scaled down counts": (Slip(Replicas, "_is_desired", "not _is_scaled_down(stored)", "True"), 231),
     "a loss at the start of a period is outside it": (Slip(downtime, "_first_in", "bisect_left", "bisect_right"), 1),
     "a node that is cut off serves": (
-        Slip(Replicas, "_status", "node_status or self._route_status(task)", "self._route_status(task)"),
+        Slip(
+            Replicas,
+            "_status",
+            "self._cut_off_status(task.node) or self._route_status(task)",
+            "self._route_status(task)",
+        ),
         6,
     ),
     "a trigger sleeps through the end of `listen`": (

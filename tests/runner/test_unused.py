@@ -283,7 +283,7 @@ def test_test_command_warns_if_unused_in_all_seeds_and_lists_each_run_in_json(
     assert main(["test", "-j1", file, "--seeds", "7..8", "--json", "r.json"]) == 0
 
     report = json.loads(Path("r.json").read_text("utf-8"))
-    assert [line.strip() for line in capsys.readouterr().out.splitlines() if "warning" in line] == [STOP]
+    assert [line.strip() for line in capsys.readouterr().out.splitlines() if "warning:" in line] == [STOP]
     assert [(item["file"], item["subject"]) for item in report["unused"]] == [(file, "services.web.x-sim.stop")]
     assert {len(run["unused"]) for run in report["runs"]} == {1, 2}
 

@@ -94,7 +94,7 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
     is_stuck = last is not None and last.reason in _LASTING and shortfall(history, name, period.until, view) is not None
     final, others = [], []
     for parts in by_phase.values():
-        if is_stuck and parts[-1][1] is last:
+        if is_stuck and parts[-1][1] is last and parts[-1][0].until == period.until:
             blocker = _blocker(history, name, parts, period.until - 1)
             if (given_up := _earlier_loss(history, name, period.until, view)) and given_up not in losses:
                 # The replica that stays away is not the one with which the outage began.

@@ -14,14 +14,14 @@ def find_reservations(result: RunResult) -> dict[str, str]:
     """Return a text for each kind of reservation that applies to a run that passed. Each completes "PASS with"."""
     if result.state != "PASS":
         return {}
-    found = {}
+    texts = {}
     if caveats := sum(bool(verdict.caveat) for verdict in result.verdicts):
-        found[CAVEAT] = count_of(caveats, "caveat")
+        texts[CAVEAT] = count_of(caveats, "caveat")
     services, short_name = result.history.services.by_name.items(), result.scenario.stack.short_name
     if names := [short_name(name) for name, s in services if any(state in _ROLLED_BACK for state in s.update.values)]:
-        found[ROLLBACK] = f"the update of {join_and(names)} rolled back"
+        texts[ROLLBACK] = f"the update of {join_and(names)} rolled back"
     if names := [short_name(name) for name, s in services if s.update.now in UPDATE_PAUSED and not s.removed]:
-        found[PAUSE] = f"the update of {join_and(names)} paused"
+        texts[PAUSE] = f"the update of {join_and(names)} paused"
     if result.unused:
-        found[WARNING] = count_of(len(result.unused), "warning")
-    return found
+        texts[WARNING] = count_of(len(result.unused), "warning")
+    return texts
