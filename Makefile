@@ -1,7 +1,7 @@
 # Each target creates .venv if it is missing, and reinstalls when the dependencies change.
 
 PYTHON ?= python3
-PYTEST_ARGS ?= -n 2
+PYTEST_ARGS ?= -n $(shell nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 
 # Without cached bytecode, every process of the tests would compile swarmsim again.
 unexport PYTHONDONTWRITEBYTECODE
@@ -12,7 +12,7 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test lint test-fast test-slow test-times test-all frontend lowest bench bench-largest real docs notebooks docs/images/page.png clean
+.PHONY: help demo test lint test-fast test-slow test-times test-all nightly frontend lowest bench bench-largest real docs notebooks docs/images/page.png clean
 .DELETE_ON_ERROR:
 
 help:
@@ -21,8 +21,9 @@ help:
 	@echo 'make lint       only lint, types and import contracts'
 	@echo 'make test-fast  only the tests that are not marked slow'
 	@echo 'make test-slow  the tests that are marked slow (some need chromium or the docker CLI)'
-	@echo 'make test-times measure the tests again, which decides which of them are slow'
+	@echo 'make test-times measure all tests again, which decides which of them are slow'
 	@echo 'make test-all   everything: make test, make frontend and make test-slow'
+	@echo 'make nightly    all tests, with the long searches in full'
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make bench      time the simulator'
@@ -53,12 +54,15 @@ test-fast: $(VENV)/.installed-test
 	$(BIN)/python -m pytest -m 'not slow' --dist worksteal $(PYTEST_ARGS)
 
 test-slow: $(VENV)/.installed-test
-	$(BIN)/python -m pytest -m slow --dist worksteal $(PYTEST_ARGS)
+	$(BIN)/python -m pytest -m slow $(if $(SHARD),--shard $(SHARD)) --dist worksteal $(PYTEST_ARGS)
 
 test-times: $(VENV)/.installed-test
-	$(BIN)/python -m pytest -m 'not slow' --record-times --dist worksteal $(PYTEST_ARGS)
+	$(BIN)/python -m pytest --record-times --dist worksteal $(PYTEST_ARGS)
 
 test-all: test frontend test-slow
+
+nightly: $(VENV)/.installed-test
+	SWARMSIM_NIGHTLY=1 $(BIN)/python -m pytest $(if $(SHARD),--shard $(SHARD)) --dist worksteal $(PYTEST_ARGS)
 
 frontend: node_modules/.package-lock.json
 	node_modules/.bin/biome ci --error-on-warnings

@@ -29,6 +29,7 @@ gc.set_threshold(100_000, 10, 10)
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files instead of comparing with them")
     parser.addoption("--record-times", action="store_true", help="write the tests' CPU times (see `make test-times`)")
+    parser.addoption("--shard", metavar="N/M", help="run only the Nth of M parts that take about equally long")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -38,7 +39,10 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects, and before the plugin of Hypothesis reads the modules
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    cpu_times.mark_slow_cases(items, config.getoption("--record-times"))
+    cpu_times.mark_slow_cases(items)
+    if shard := config.getoption("--shard"):
+        number, count = map(int, shard.split("/"))
+        items[:] = cpu_times.in_shard(items, number, count)
     if any(uses_hypothesis(item.path) for item in items):
         hide_literals()
 

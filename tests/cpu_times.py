@@ -3,7 +3,8 @@
 Each test function has a budget. If it costs more, only an evenly spaced sample of its cases stays in `make test`, which
 may be empty. The others are marked `slow`, so CI still runs them. A test without a recorded time stays.
 
-`make test-times` measures the tests again, and writes those that exceed their budget to cpu_times.json.
+`make test-times` measures all tests again, and writes those that exceed their budget to cpu_times.json. The same times
+divide the tests among the jobs of CI.
 """
 
 from __future__ import annotations
@@ -11,10 +12,9 @@ from __future__ import annotations
 import json
 import os
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Generator, Sequence
 from pathlib import Path
-from statistics import mean
 
 import pytest
 
@@ -29,8 +29,8 @@ MAIN_PATHS = (
 )
 #: The budget of a test function in CPU seconds, by the start of its ID. The first match counts.
 BUDGETS = {MAIN_PATHS: 15.0, MODEL: 1.5, ("tests/",): 0.08}
-#: A recording measures at most this many cases of each function.
-MEASURED_CASES = 10
+#: The assumed time of a function that is within its budget, or new.
+UNRECORDED_TIME = 0.05
 
 
 def function_of(test_id: str) -> str:
@@ -41,22 +41,38 @@ def budget_of(function: str) -> float:
     return next(seconds for prefixes, seconds in BUDGETS.items() if function.startswith(prefixes))
 
 
-def mark_slow_cases(items: Sequence[pytest.Item], is_recording: bool) -> None:
-    by_file = json.loads(FILE.read_text(encoding="utf-8"))
-    seconds = {f"{file}::{name}": cost for file, costs in by_file.items() for name, cost in costs.items()}
+def read() -> dict[str, float]:
+    """Return the recorded time of each function."""
+    seconds = {}
+    for file, costs in json.loads(FILE.read_text(encoding="utf-8")).items():
+        seconds |= {f"{file}::{name}": cost for name, cost in costs.items()}
+    return seconds
+
+
+def in_shard(items: Sequence[pytest.Item], number: int, count: int) -> list[pytest.Item]:
+    """Return one of `count` parts that take about equally long. A file stays whole, because its tests share work."""
+    seconds, by_file = read(), Counter[str]()
+    for function in dict.fromkeys(function_of(item.nodeid) for item in items):
+        by_file[function.partition("::")[0]] += seconds.get(function, UNRECORDED_TIME)
+    loads, shards = [0.0] * count, {}
+    for file, cost in by_file.most_common():
+        shards[file] = loads.index(min(loads))
+        loads[shards[file]] += cost
+    return [item for item in items if shards[item.nodeid.partition("::")[0]] == number - 1]
+
+
+def mark_slow_cases(items: Sequence[pytest.Item]) -> None:
+    seconds = read()
     cases = defaultdict(list)
     for item in items:
         if not item.get_closest_marker("slow"):
             cases[function_of(item.nodeid)].append(item)
     for function, own in cases.items():
         count = len(own)
-        if is_recording:
-            count = MEASURED_CASES
-        elif function in seconds:
+        if function in seconds:
             count = int(len(own) * budget_of(function) / seconds[function])
         kept = {position * len(own) // count for position in range(count)}
         for position, item in enumerate(own):
-            item.stash[_CASE_COUNT] = len(own)
             if position not in kept:
                 item.add_marker(pytest.mark.slow)
 
@@ -70,35 +86,50 @@ def write(seconds: dict[str, float]) -> None:
     FILE.write_text(json.dumps(by_file, indent=1) + "\n", encoding="utf-8")
 
 
-_CASE_COUNT, _STARTED = pytest.StashKey[int](), pytest.StashKey[float]()
-
-
 def _cpu_seconds() -> float:
     times = os.times()
     return time.process_time() + times.children_user + times.children_system
 
 
 class Recorder:
-    """The plugin of `--record-times`. Each worker measures, and its reports carry the times to the main process."""
+    """The plugin of `--record-times`. Each worker measures, and its reports carry the times to the main process.
+
+    A fixture that several cases share is set up in each worker, but counts only once for a function. Its end, when a
+    browser's time becomes known, does not count.
+    """
 
     def __init__(self) -> None:
-        #: For each case that ran, what its whole function would cost at that rate.
-        self.estimates: dict[str, list[float]] = defaultdict(list)
+        self.own: Counter[str] = Counter()  # by function: the sum over its cases
+        self.shared: Counter[str] = Counter()
+        self._started = self._in_shared_fixtures = 0.0
 
     @pytest.hookimpl(tryfirst=True)
-    def pytest_runtest_setup(self, item: pytest.Item) -> None:
-        item.stash[_STARTED] = _cpu_seconds()
+    def pytest_runtest_setup(self) -> None:
+        self._started, self._in_shared_fixtures = _cpu_seconds(), 0.0
 
     @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    def pytest_fixture_setup(self, fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, object]:
+        started = _cpu_seconds()
+        value = yield
+        if fixturedef.scope != "function":
+            self._in_shared_fixtures += _cpu_seconds() - started
+        return value
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
-        if report.when == "teardown" and _STARTED in item.stash:
-            report.user_properties.append(("cpu", (_cpu_seconds() - item.stash[_STARTED]) * item.stash[_CASE_COUNT]))
+        if report.when == "call":
+            own = _cpu_seconds() - self._started - self._in_shared_fixtures
+            report.user_properties.append(("cpu", (own, self._in_shared_fixtures)))
         return report
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        self.estimates[function_of(report.nodeid)] += [value for key, value in report.user_properties if key == "cpu"]
+        function = function_of(report.nodeid)
+        for own, shared in (value for key, value in report.user_properties if key == "cpu"):
+            self.own[function] += own
+            self.shared[function] = max(self.shared[function], shared)
 
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> None:
-        if exitstatus == pytest.ExitCode.OK and not hasattr(session.config, "workerinput"):
-            write({function: mean(values) for function, values in self.estimates.items() if values})
+        has_run_all = exitstatus in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED)
+        if has_run_all and not hasattr(session.config, "workerinput"):
+            write({function: own + self.shared[function] for function, own in self.own.items()})

@@ -29,7 +29,7 @@ def kept_cases(seconds: float | None, count: int, monkeypatch: pytest.MonkeyPatc
         )
         for case in range(count)
     ]
-    cpu_times.mark_slow_cases(items, is_recording=False)
+    cpu_times.mark_slow_cases(items)
     return [case for case in range(count) if case not in slow]
 
 
@@ -40,6 +40,17 @@ def test_a_function_keeps_the_cases_that_fit_its_budget(
     seconds: float | None, count: int, kept: list[int], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     assert kept_cases(seconds, count, monkeypatch, tmp_path) == kept
+
+
+def test_the_shards_have_every_test_once_and_about_the_same_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    seconds = {"a.py::test_1": 5.0, "a.py::test_2": 4.0, "b.py::test_1": 6.0, "c.py::test_1": 3.0}
+    monkeypatch.setattr(cpu_times, "read", lambda: seconds)
+    items: list[Any] = [SimpleNamespace(nodeid=f"{name}[case]") for name in (*seconds, "new.py::test_1")]
+
+    first, second = ([item.nodeid[0] for item in cpu_times.in_shard(items, number, 2)] for number in (1, 2))
+
+    assert first == ["a", "a", "n"]
+    assert second == ["b", "c"]
 
 
 @pytest.mark.parametrize("test", cpu_times.MAIN_PATHS)

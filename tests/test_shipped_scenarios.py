@@ -39,6 +39,7 @@ from swarmsim.tools.suite.mutants import MUTANTS
 from swarmsim.tools.suite.mutate import mutate
 from swarmsim.tools.sweep.grid import run_grid
 from swarmsim.trace.events import ContainerExited, ContainerStarted
+from tests import nightly
 
 FILES = sorted((Path(__file__).parents[1] / "scenarios").rglob("*.yaml"))
 FIRST_MUTANTS = tomllib.loads(Path(__file__).with_name("first_mutants.toml").read_text(encoding="utf-8"))
@@ -144,7 +145,7 @@ def reported(path: Path, seed: int) -> tuple[swarmsim.Result, Page]:
     return result, Page(result)
 
 
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", nightly.size([1], [1, 2]))
 def test_page_figure_and_checks_agree(path: Path, seed: int) -> None:
     """All three must agree on the leader, on the members of the Raft group, and on the number of containers."""
     result, page = reported(path, seed)

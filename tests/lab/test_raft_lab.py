@@ -18,6 +18,7 @@ from swarmsim.lab.rubric import award_points, load_rubric
 from swarmsim.lab.rules import EXCEPTION, INTERFACE, Severity
 from swarmsim.lab.submission import Submission
 from swarmsim.tools.explore.shrink import minimize
+from tests import nightly
 from . import bugs
 
 STAGES = list(raft_run.LAB.stages)
@@ -95,7 +96,7 @@ def minimize_until(actions, scenario, fails):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("bug", bugs.RAFT)
+@pytest.mark.parametrize("bug", nightly.sample(bugs.RAFT, 30))
 def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, monkeypatch, bug):
     row = bugs.TABLE["raft"][bug]
     actions = row.get("actions", 6)

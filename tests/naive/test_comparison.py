@@ -15,13 +15,15 @@ from swarmsim.analysis.history import History, View, leaderless, replicas
 from swarmsim.analysis.history.crash_loops import CrashLoops
 from swarmsim.analysis.history.routes import ClientRoutes
 from swarmsim.trace.routes import Routes
+from tests import nightly
 from . import judge
 from .compare import answers, disagreements
 from .sampler import observe
 from .scenarios import scenario
 from .variations import varied_scenario
 
-FEW_SEEDS, MORE_SEEDS = range(1, 5), [range(first, first + 50) for first in range(5, 255, 50)]
+FEW_SEEDS = range(1, 5)
+MORE_SEEDS = [range(first, first + 48) for first in range(5, nightly.size(101, 1013), 48)]
 
 
 @pytest.mark.parametrize("seeds", [FEW_SEEDS, *(pytest.param(s, marks=pytest.mark.slow) for s in MORE_SEEDS)], ids=str)
@@ -35,7 +37,10 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
 
 @pytest.mark.parametrize(
     "seed",
-    [10026, 10075, 10556, 11001, 11703, 11851, 13202, 13331, 14035, 22083, 22181, 23681, 23947, 24023],
+    [
+        *(10026, 10075, 10556, 11001, 11703, 11851, 13202, 13331, 14035, 22083, 22181, 23681, 23947, 24023),
+        *(30021, 30137, 30565, 31299),
+    ],
     ids=[
         "a node returns without a route",
         "a restart goes unnoticed by gossip",
@@ -51,6 +56,10 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
         "a second partition brings a node into the main group",
         "a task of a removed job completes",
         "a container starts while its client has an old address",
+        "an engine that starts stops a global service's container",
+        "a fault begins while a node is away",
+        "a crash ends a freeze",
+        "containers start only after their service was removed",
     ],
 )
 @pytest.mark.slow

@@ -1,6 +1,7 @@
 """The simulator agrees with recordings of real daemons as closely as the manual states. No daemon is needed.
 
-`pytest --rewrite` stores the scores in `golden/`, from which `make docs` generates docs/reference/agreement.md.
+`SWARMSIM_NIGHTLY=1 pytest --rewrite` stores the scores in `golden/`, from which `make docs` generates
+docs/reference/agreement.md.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import pytest
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.runner.run import run
 from swarmsim.scenario.run_spec import load
+from tests import nightly
 from .agreement import (
     RECORDINGS,
     Agreement,
@@ -49,7 +51,8 @@ def as_csv(results: list[Agreement]) -> str:
 
 @cache
 def agreements_in(folder: Path) -> list[Agreement]:
-    return list(agreements(sorted(folder.glob("*.yaml"))))
+    """Only a nightly run compares all the scenarios on which the model was tuned. The unseen ones always count."""
+    return list(agreements(nightly.sample(FILES, 8) if folder == RECORDINGS else sorted(folder.glob("*.yaml"))))
 
 
 def election(without_leader: float) -> Recording:
@@ -147,8 +150,13 @@ def test_agreement_table_in_the_manual_is_up_to_date(golden: Callable[[str, str]
     durations = [duration for result in results for duration in result.durations]
 
     assert sum(duration.is_within for duration in durations) >= MIN_AGREEMENT * len(durations)
-    golden("agreement.csv", as_csv(results))
-    golden("differences.txt", "".join(f"{line}\n" for result in results for line in misses(result)))
+    differences = [f"{line}\n" for result in results for line in misses(result)]
+    if nightly.IS_NIGHTLY:
+        golden("agreement.csv", as_csv(results))
+        golden("differences.txt", "".join(differences))
+    else:
+        stored = (Path(__file__).with_name("golden") / "differences.txt").read_text(encoding="utf-8").splitlines(True)
+        assert differences == [line for line in stored if line.partition(":")[0] in {result.run for result in results}]
 
 
 @pytest.mark.slow
@@ -167,4 +175,5 @@ def test_most_real_durations_are_typical_of_a_narrow_range_of_seeds() -> None:
     times = [duration for result in results for duration in result.durations]
 
     assert sum(duration.is_typical() for duration in times) >= MIN_TYPICAL * len(times)
-    assert median(duration.high - duration.low for duration in times) <= MAX_MEDIAN_RANGE
+    if nightly.IS_NIGHTLY:  # the limit is that of all scenarios
+        assert median(duration.high - duration.low for duration in times) <= MAX_MEDIAN_RANGE

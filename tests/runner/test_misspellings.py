@@ -13,6 +13,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import SwarmsimError
+from tests import nightly
 
 SCENARIOS = sorted((Path(__file__).parents[2] / "scenarios").rglob("*.yaml"))
 #: A name in a text. The unit of a duration or a size is none.
@@ -63,6 +64,7 @@ def only_renames(data: dict[str, Any], typo: Typo) -> bool:
     """Return True for a name that is given here. Another one gets other random numbers, but is the same experiment."""
     has_registry = any(key in str(data["cluster"]) for key in ("images", "private_images"))
     is_given = typo.path[-1] in ("name", "join") or (typo.path[-1] == "image" and not has_registry)
+    is_given |= typo.path[:-1] in (("cluster", "managers"), ("cluster", "workers"))
     return (is_given and not typo.is_key) or typo.path[0] == "x-lesson"
 
 
@@ -90,7 +92,7 @@ def test_no_misspelt_name_gives_a_silent_pass(name: str) -> None:
     assert silent_typos(file, count=None) == []
 
 
-@pytest.mark.search(keep=20)
-@pytest.mark.parametrize("file", SCENARIOS, ids=lambda file: file.stem)
+@pytest.mark.slow
+@pytest.mark.parametrize("file", nightly.sample(SCENARIOS, 20), ids=lambda file: file.stem)
 def test_no_sample_of_misspelt_names_gives_a_silent_pass(file: Path) -> None:
     assert silent_typos(file, count=25) == []

@@ -17,6 +17,7 @@ from swarmsim.tools.play import classroom
 from swarmsim.tools.play.lessons import lesson_files, load_lesson
 from swarmsim.tools.play.playground import Playground, extension
 from swarmsim.tools.play.session import EXAMPLE, RAFT
+from tests import nightly
 from tests.tools.play.serving import served
 from .driver import chromium, tab
 
@@ -272,8 +273,9 @@ def fill_form(page: Page, verb: str) -> None:
         page.locator(f"dialog :is([name={name}], #{name})").fill(text)
 
 
-@pytest.mark.parametrize("by_keyboard", [False, True], ids=["mouse", "keyboard"])
-@pytest.mark.parametrize("is_raft", [False, True], ids=["swarm", "raft"])
+@pytest.mark.parametrize(
+    ("is_raft", "by_keyboard"), [(False, False), (True, True), *nightly.size([], [(False, True), (True, False)])]
+)
 def test_each_action_of_the_dialog_does_that_action_and_no_other(
     browser: Browser, is_raft: bool, by_keyboard: bool
 ) -> None:

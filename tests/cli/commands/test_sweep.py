@@ -24,6 +24,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.sweep.axes import Axis
 from swarmsim.tools.sweep.grid_results import SweepGrid, SweepRun, Variant
 from swarmsim.trace.events import ContainerStarted
+from tests import nightly
 
 ROOT = Path(__file__).parents[3]
 SCENARIO = """\
@@ -256,7 +257,8 @@ def run_study(name: str) -> list[dict[str, Any]]:
     """Run the command in a study's opening comment, and return the measures of each variant."""
     text = (ROOT / f"scenarios/studies/{name}.yaml").read_text(encoding="utf-8")
     (command,) = re.findall(r"^# swarmsim (sweep .*)", text, re.MULTILINE)
-    assert main(f"{command} -j 1 --json study.json") == 0
+    fewer_seeds = nightly.size("--seeds 1..15", "")
+    assert main(f"{command} {fewer_seeds} -j 1 --json study.json") == 0
     return [variant["measures"] for variant in json.loads(Path("study.json").read_bytes())["variants"]]
 
 

@@ -17,6 +17,7 @@ from swarmsim.tools.explore.generators.scripts import RandomFaults
 from swarmsim.tools.explore.script_search import cause_of
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import processes
+from tests import nightly
 from tests.tools.scripts.runs import CRASHING, UPDATE, keys, printed_command, sh
 from tests.tools.serve.clients import needs_cli, send, service
 
@@ -213,7 +214,7 @@ def test_explore_fails_a_script_that_deploys_nothing(cli: Any) -> None:
 @needs_cli
 @pytest.mark.parametrize("command", ["sh correct_cli.sh", f"{sys.executable} correct_sdk.py"], ids=["cli", "sdk"])
 def test_explore_does_not_blame_a_correct_script(cli: Any, command: str) -> None:
-    code, output = cli(f"explore shop.yml --seeds 1..2 -j 1 -- {command}")
+    code, output = cli(f"explore shop.yml --seeds {nightly.size(1, '1..2')} -j 1 -- {command}")
 
     assert code == 0, output
 

@@ -12,6 +12,7 @@ import pytest
 
 from swarmsim.tools.explore.script_search import CaseResult, ScriptSearch
 from swarmsim.tools.serve import processes
+from tests import nightly
 from tests.tools.scripts.runs import printed_command
 from tests.tools.serve.clients import needs_cli
 
@@ -45,7 +46,7 @@ def test_a_correct_release_passes_every_fault_on_its_writes(cli: Any) -> None:
 
 @pytest.mark.slow
 @needs_cli
-@pytest.mark.parametrize("number", [1, 3, 5])
+@pytest.mark.parametrize("number", nightly.size([5], [1, 3, 5]))
 def test_an_unchecked_write_is_found_and_named(cli: Any, monkeypatch: pytest.MonkeyPatch, number: int) -> None:
     monkeypatch.setenv("UNCHECKED", str(number))
 

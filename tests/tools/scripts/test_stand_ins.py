@@ -16,12 +16,13 @@ from hypothesis import strategies as st
 
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import processes
+from tests import nightly
 from tests.tools.scripts.runs import needs_new_bash
 
 pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")
 BUSYBOX, FAKETIME = shutil.which("busybox"), shutil.which("faketime")
 FLAVORS = ["gnu", pytest.param("busybox", marks=pytest.mark.skipif(not BUSYBOX, reason="needs busybox"))]
-COUNTS = [4, pytest.param(150, marks=pytest.mark.slow)]
+COUNTS = [4, pytest.param(nightly.size(50, 150), marks=pytest.mark.slow)]
 
 
 class Outcome(NamedTuple):
@@ -192,7 +193,7 @@ MOMENTS = st.sampled_from([1_735_689_600, 1_743_285_600, 1_709_209_815])
 
 
 @pytest.mark.skipif(not FAKETIME, reason="needs faketime")
-@pytest.mark.parametrize("count", [COUNTS[0], pytest.param(400, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("count", [COUNTS[0], pytest.param(nightly.size(100, 400), marks=pytest.mark.slow)])
 @pytest.mark.parametrize("flavor", FLAVORS)
 def test_date_prints_what_the_original_would_at_that_time(benches: dict[str, Bench], flavor: str, count: int) -> None:
     bench, texts = benches[flavor], GNU_TEXTS if flavor == "gnu" else BUSYBOX_TEXTS

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from ruamel.yaml import YAML
 
+from tests import nightly
 from tests.tools.survive.conftest import STATELESS, Survive, findings_of, on, skip_fixes, write_stack
 
 ROOT = Path(__file__).parents[3]
@@ -97,7 +98,7 @@ def test_the_override_keeps_a_name_that_yaml_would_read_as_a_boolean(survive: Su
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("stack", STACKS, ids=lambda path: path.stem)
+@pytest.mark.parametrize("stack", nightly.size(STACKS[1:4:2], STACKS), ids=lambda path: path.stem)
 def test_the_override_does_what_it_claims_and_docker_accepts_it(
     stack: Path, survive: Survive, monkeypatch: pytest.MonkeyPatch
 ) -> None:

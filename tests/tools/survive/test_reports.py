@@ -24,6 +24,7 @@ from swarmsim.tools.survive import deployment
 from swarmsim.tools.survive.findings import Survey, Surveyor
 from swarmsim.tools.survive.report import Report
 from swarmsim.tools.survive.trial import Policy
+from tests import nightly
 from tests.tools.survive.conftest import Survive, on, write_stack
 
 ROOT = Path(__file__).parents[3]
@@ -55,7 +56,7 @@ def surveyed(stack: dict[str, Any], seed: int) -> Survey:
 
 
 @pytest.mark.slow
-@settings(derandomize=True, max_examples=6, deadline=None)
+@settings(derandomize=True, max_examples=nightly.size(3, 6), deadline=None)
 @given(SERVICES, SERVICES, st.integers(1, 99))
 def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str, Any], seed: int) -> None:
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
@@ -67,11 +68,11 @@ def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str,
         assert cells
         for name, impact, trial in cells:
             result = run_scenario(RunSpec("site.yml").adding(failure=trial.failure).load(), seed)
-            rows = [line.text for line in service_lines(result.history)]
+            rows = [line.text for line in service_lines(result.history.as_desired)]
             row = next((re.split(" {2,}", text) for text in rows if text.startswith(f"{name}  ")), ["-"] * 6)
             state, _, figure = str(impact).partition(" ")
             if figure == "forever":
-                assert (row[5], result.history.downtime[name].ends_down) == ("never", state == "down")
+                assert (row[5], result.history.as_desired.downtime[name].ends_down) == ("never", state == "down")
             elif state in ("down", "degraded"):
                 assert row[3 if state == "down" else 4] == figure
             elif state == "unaffected":
@@ -80,7 +81,9 @@ def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str,
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("in_process")
-@settings(max_examples=8, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
+@settings(
+    max_examples=nightly.size(3, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+)
 @given(SERVICES, SERVICES, st.booleans())
 def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[str, Any], first: bool) -> None:
     with tempfile.TemporaryDirectory() as folder, chdir(folder):

@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from swarmsim.cli import app
 from swarmsim.scenario.options.settings import merged
+from tests import nightly
 from .conftest import Survive, on
 
 ON_FAILURE = {"deploy": {"restart_policy": {"condition": "on-failure"}}}
@@ -114,7 +115,9 @@ SERVICES = st.tuples(st.sampled_from(KINDS), st.lists(st.sampled_from(SETTINGS),
 
 
 @pytest.mark.slow
-@settings(max_examples=15, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
+@settings(
+    max_examples=nightly.size(4, 15), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+)
 @given(st.lists(SERVICES, min_size=1, max_size=3), st.booleans(), st.sampled_from(["", "--managers 1 --workers 3"]))
 def test_deploying_any_override_harms_no_data_loses_no_quorum_and_finishes(
     survive: Survive, drawn: list[Any], has_cluster: bool, nodes: str

@@ -17,6 +17,7 @@ from ruamel.yaml import YAML
 from swarmsim.cli import app
 from swarmsim.scenario.options.settings import merged
 from swarmsim.tools.survive.bench import Bench
+from tests import nightly
 from tests.tools.survive.conftest import STATELESS, Survive, write_stack
 
 HOST_PORT = {"ports": [{"target": 443, "published": 443, "mode": "host"}]}
@@ -122,7 +123,9 @@ def longest_time_down(command: list[str], failures: list[str], service: str) -> 
 
 
 @pytest.mark.slow
-@settings(max_examples=8, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
+@settings(
+    max_examples=nightly.size(3, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+)
 @given(SERVICES)
 def test_any_offered_fix_has_its_printed_effect_and_deploys_without_an_error(
     survive: Survive, drawn: list[Any]

@@ -17,6 +17,7 @@ from swarmsim.scenario.docker_import.redaction import safe_error
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.why.report import answer
+from tests import nightly
 from tests.real import task_histories
 from tests.tools.serve.clients import needs_cli
 from .conftest import Command
@@ -109,7 +110,7 @@ def test_parts_that_disagree_never_crash_a_command(command: Command) -> None:
     }
     objects = save_dump({**GOOD, **others}, {**BAD, **others}, cluster=LABELLED, timeline=W1_OFF)
     write_stack("new.yml", {**GOOD, **others}, with_x_sim=False)
-    for seed in range(40):
+    for seed in range(nightly.size(15, 40)):
         services = rewrite(damaged(objects, seed))["services"]
         names = [service["Spec"]["Name"] for service in services]
         for line in (
