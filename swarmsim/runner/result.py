@@ -74,8 +74,8 @@ class Result:
     def unused(self) -> tuple[Unused, ...]:
         """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
 
-        `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `set`, `expectation`, `component` or `method`. JSON
-        reports have these under the key `unused`.
+        `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `command`, `set`, `expectation`, `component` or
+        `method`. JSON reports have these under the key `unused`.
         """
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         warnings = [*unused_settings(self.scenario, self.cluster), *self.unused_in_run]

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.history.needed_nodes import meets
-from swarmsim.analysis.report.unused import EXPECTATION, FAULT, NAME, TARGET, Unused
+from swarmsim.analysis.report.unused import COMMAND, EXPECTATION, FAULT, NAME, TARGET, Unused
 from swarmsim.api.behaviour import is_misspelled_x_sim
 from swarmsim.api.constraints import parse_constraints
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ServiceSpec
@@ -38,17 +38,29 @@ def unused_names(scenario: Scenario, history: History) -> Iterator[Unused]:
     yield from _variables(scenario)
     yield from _misplaced_settings(scenario)
     yield from _entries(scenario, history)
+    yield from _ingress_typos(scenario)
 
 
 def _entries(scenario: Scenario, history: History) -> Iterator[Unused]:
-    """Yield the clients that sent nothing, and the refused commands that the check *timeline* does not report."""
+    """Yield the clients that sent nothing, and the failed commands that the check *timeline* does not report."""
     entries = {entry.label: entry for entry in scenario.timeline}
     for client in history.clients:
         if not client.sent and (entry := entries.get(client.event.entry)):
             yield Unused(TARGET, entry.label, "it sent no request", entry.line)
     for action in history.entries.actions if scenario.by_invariants else ():
         if action.error and (entry := entries.get(action.label)) and not getattr(entry.action, "refused", None):
-            yield Unused(FAULT, entry.label, "the command was refused", entry.line)
+            yield Unused(COMMAND, entry.label, "it may have had no effect", entry.line)
+
+
+def _ingress_typos(scenario: Scenario) -> Iterator[Unused]:
+    """Yield the new networks whose name is nearly `ingress`, because only that name restores the routing mesh."""
+    if not any(getattr(entry.action, "remove_network", "") == "ingress" for entry in scenario.timeline):
+        return
+    for entry in scenario.timeline:
+        name = getattr(entry.action, "create_network", "")
+        if name != "ingress" and closest_match(name, ["ingress"], SIMILARITY):
+            reason = f"`{name}` does not restore the routing mesh; did you mean `ingress`?"
+            yield Unused(NAME, f"create_network: {name}", reason, entry.line)
 
 
 def _variables(scenario: Scenario) -> Iterator[Unused]:

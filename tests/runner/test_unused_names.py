@@ -120,3 +120,18 @@ def test_an_update_with_a_misspelt_at_is_not_dropped() -> None:
 def test_two_expectations_on_one_line_may_name_the_same_unknown_entry() -> None:
     with pytest.raises(ScenarioError, match="no timeline entry is called `crash`"):
         scenario(expect=[{"service": "web", "restored_within": "30s", "after": "crash"}] * 2)
+
+
+@pytest.mark.parametrize(("name", "has_warning"), [("ingres", True), ("ingress", False), ("backend", False)])
+def test_a_network_that_nearly_replaces_ingress_gets_a_warning(name: str, has_warning: bool) -> None:
+    timeline = [{"at": "10s", "remove_network": "ingress"}, {"at": "20s", "create_network": name}]
+
+    result = swarmsim.run(scenario(web={"ports": []}, timeline=timeline), gossip=False)
+
+    assert any("did you mean `ingress`?" in warning.text for warning in result.unused) == has_warning
+
+
+def test_a_command_that_lost_its_answer_is_not_said_to_have_hit_nothing() -> None:
+    result = swarmsim.run(swarmsim.load("ingress-overlaps"), gossip=False)
+
+    assert [(warning.kind, warning.reason) for warning in result.unused] == [("command", "it may have had no effect")]

@@ -160,7 +160,7 @@ def _describe_ending_command(e: BoundExpectation, history: History) -> str:
 
 
 def _describe_uncounted(e: BoundExpectation, history: History, end: Micros) -> Iterator[str]:
-    """Describe the replicas that were missing for too long although that is no outage."""
+    """Describe the replicas that were missing without an outage, because they were starting or had finished."""
     for name in _services(e, history):
         service, record = history.services.by_name[name], history.replicas.of(name)
         if e.after is not None and (deadline := e.after + (e.restored_within or 0)) <= end:

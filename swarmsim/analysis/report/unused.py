@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
-CONDITION, TARGET, COMPONENT, LOOP, NAME = "when", "target", "component", "loop", "name"
+CONDITION, TARGET, COMPONENT, LOOP, NAME, COMMAND = "when", "target", "component", "loop", "name", "command"
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
 MISSED = (FAULT, EXPECTATION, CONDITION, TARGET, COMPONENT)
 #: The kinds that `--strict` allows with `checks: invariants`, because they are normal in a generated scenario.
@@ -18,6 +18,7 @@ _MESSAGE_BY_KIND = {
     FAULT: "hit nothing",
     X_SIM: "was not used",
     NAME: "had no effect",
+    COMMAND: "ended with an error",
     SETTING: "had no effect",
     METHOD: "was never called",
     EXPECTATION: "was not tested",
