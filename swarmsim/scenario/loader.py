@@ -199,6 +199,7 @@ class Scenario:
             managers=self.managers,
             workers=self.workers,
             labels={host.name: host.labels for host in self.hosts if host.labels},
+            later_labels=[key for draft in drafts if draft.verb == "label" for key in draft.action.labels],
             stacks=stack_names(self.stack, self.deploys),
             images=[image for image in images if "@" not in image],
             roles_unknown=bool(self.cluster and not self.cluster.swarm.ready),

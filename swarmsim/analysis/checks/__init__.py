@@ -22,6 +22,7 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     timeline, convergence             two more of them; the runner also follows a live run with `ConvergenceWatch`
     secrets_stay, nothing_in_clear    checks for runs with a secret, and with an eavesdropper
     applications                      a check for runs in which a container fails, runs out of memory or crashes
+    placement                         the judge of `running` and `serving` with `nodes` or `per`
     slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
     bound, limits                     the time allowed for convergence; `retries` and others compute its parts
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL

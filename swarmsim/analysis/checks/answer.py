@@ -24,6 +24,7 @@ class Answer(NamedTuple):
     caveat: str = ""  # for PASS: what it leaves out, such as unreachable replicas or a leader that cannot commit
     caveat_kind: str = ""  # see `caveats`
     culprit: str = ""  # for FAIL: the service or node that failed, if the expectation covers several
+    decision: int = 0  # for FAIL: the seq of the `TaskPlaced` that explains a wrong count in a place
     lacks_replicas: bool = False  # for FAIL: it failed for an outage that lasts until the end of the run
     other_culprits: tuple[str, ...] = ()  # for FAIL: the further nodes that failed
     #: For FAIL: the recoveries that missed their deadlines, in order, each with its service or "" for the leader.

@@ -52,6 +52,8 @@ class ExpectationLike(Protocol):
     must_last: bool
     restored_within: Micros | None
     batches: tuple[TimeRefLike, ...]
+    nodes: Any
+    per: str
 
 
 class ScenarioLike(Protocol):
@@ -116,6 +118,7 @@ class ScenarioBinding:
         missing: list[str] = []  # the reasons why a time or a name could not be resolved
         anchor = batch or source.after
         names = self._resolve_names(source, batch, missing)
+        nodes = None if source.nodes is None else self._resolve_nodes(source.nodes, source, batch, missing)
         after = self._resolve_time(anchor, missing)
         from_ = self._resolve_time(source.from_, missing)
         until = self._resolve_time(source.until, missing)
@@ -142,6 +145,8 @@ class ScenarioBinding:
             nothing_happens=source.nothing_happens,
             must_last=source.must_last,
             restored_within=source.restored_within,
+            nodes=nodes,
+            per=source.per,
         )
 
     def _resolve_time(self, point: TimeRefLike | None, missing: list[str]) -> Micros | None:
@@ -170,15 +175,21 @@ class ScenarioBinding:
         return self._did_not_fire(label)
 
     def _resolve_names(self, source: ExpectationLike, batch: TimeRefLike | None, missing: list[str]) -> tuple[str, ...]:
-        """Return the service or the nodes. For a `.target` whose entry did not fire, add the reason to `missing`."""
+        """Return the service or the nodes that the expectation is about."""
         if source.target is None:
             return ()
         if source.subject == "service":
             return (self._resolve_service(source.target),)
         if isinstance(source.target, str):
             return (source.target,)  # `leader: any` or `leader: none`
+        return self._resolve_nodes(source.target, source, batch, missing)
+
+    def _resolve_nodes(
+        self, selector: Any, source: ExpectationLike, batch: TimeRefLike | None, missing: list[str]
+    ) -> tuple[str, ...]:
+        """Return the selected nodes. For a `.target` whose entry did not fire, add the reason to `missing`."""
         names: list[str] = []
-        for part in _flatten(source.target):
+        for part in _flatten(selector):
             if not hasattr(part, "entry"):  # only `NAME.target` has an entry
                 names += part.names
                 continue

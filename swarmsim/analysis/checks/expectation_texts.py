@@ -25,6 +25,7 @@ from .counters import count_between
 from .leader_texts import explain_leaderless
 from .levels import ConditionSpan, LevelProperty, Quantity, condition_spans, worst_value
 from .outage_texts import describe_worst, explain_outage, lowest_share
+from .placement import describe_places, explain_place
 from .properties import judge_of
 from .restored import describe_fault_end, is_late_only_for_absent_nodes, view_of
 from .state_texts import (
@@ -178,7 +179,7 @@ def _worst_first(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan], e
 
     def badness(span: ConditionSpan) -> tuple[int, Micros]:
         period = Period(span.since, min(span.until or FOREVER, stop))
-        if not isinstance(e.expected, tuple):
+        if not isinstance(span.value, int) or not isinstance(e.expected, tuple):
             return 0, period.length
         value, (low, high) = worst_value(q, period), e.expected
         return max(low - value, value - (value if high is None else high)), period.length
@@ -205,7 +206,8 @@ def _describe_condition(e: BoundExpectation, q: Quantity) -> str:
     if e.property == "state":
         return f"{name} to be {str(e.expected).capitalize()}"
     error = f" with the error `{e.error}`" if e.error else ""
-    return f"{name} to have {_format_wanted(e, _NOUNS[e.property].format(state=e.state.lower()))}{error}"
+    places = f" {describe_places(e)}" if q.holds_without else ""
+    return f"{name} to have {_format_wanted(e, _NOUNS[e.property].format(state=e.state.lower()))}{places}{error}"
 
 
 def _format_wanted(e: BoundExpectation, noun: str) -> str:
@@ -231,7 +233,7 @@ def _describe_value(e: BoundExpectation, q: Quantity, value: object) -> str:
         return "there was no update" if value is None else f"it was `{q.format_value(value).replace('_', ' ')}`"
     if e.property == "state":
         return f"it was {q.format_value(value) if value is None else q.format_value(value).capitalize()}"
-    return f"it had {value}"
+    return f"it had {q.format_value(value)}"
 
 
 def _explain_change(e: BoundExpectation, q: Quantity, history: History, since: Micros, at: Micros) -> list[str]:
@@ -251,6 +253,10 @@ def _explain_change(e: BoundExpectation, q: Quantity, history: History, since: M
     if e.property == "update":
         causes = explain_shortfall(history, name, at, View.AVAILABLE)
         return causes or [*last_entries(history, at), *explain_failed_task(history, name, at)]
+    if q.holds_without:
+        view = View.REACHABLE if e.property == "serving" else View.AVAILABLE
+        causes = [*entries, *explain_place(e, history, q.steps.at(at), at)]
+        return causes or explain_shortfall(history, name, at, view) or explain_desired(history, name, at)
     if e.property in ("running", "serving") and q.steps.at(at) > counts_of(e)[0]:
         duplicates = [f"{capitalize_first(text)}." for text in describe_duplicates_at(history, name, at)[:1]]
         return [*last_entries(history, since, q.relation), *(duplicates or explain_desired(history, name, at))]

@@ -13,6 +13,7 @@ A node that none of them hit is judged after all of them.
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import Any
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import RouteAssumed
@@ -43,18 +44,23 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
         if len(e.batches) > 1:
             count = f"It failed in {len(failed)} of {len(e.batches)} repetitions; this is the first."
             explanation = explanation._replace(facts=(*explanation.facts, count))
-        return replace(verdict, at=answer.failed_at, violations=(_violation_of(e, answer),), explanation=explanation)
+        return replace(
+            verdict, at=answer.failed_at, violations=(_violation_of(e, answer, history),), explanation=explanation
+        )
     return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
 
 
-def _violation_of(e: BoundExpectation, answer: Answer) -> Violation:
+def _violation_of(e: BoundExpectation, answer: Answer, history: History) -> Violation:
     """Describe a failed expectation as data. It names the service or node that failed first."""
     assert answer.variant, f"`{e.text}` failed without a variant, by which failures are grouped: {answer.seen}"
-    facts = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
+    facts: dict[str, Any] = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
     if e.subject in ("service", "node") and len(e.names) == 1:
         facts[e.subject] = e.names[0]
     elif answer.culprit:
         facts[e.subject] = answer.culprit
+    if answer.decision:
+        placed = history.trace[answer.decision].event
+        facts |= {"cause": answer.decision, "task": placed.task, "node": placed.node}
     return violation(EXPECTATION, "{wanted}: {seen}", lacks_replicas=answer.lacks_replicas, **facts)
 
 

@@ -28,12 +28,15 @@ from itertools import takewhile
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
-from ..history import History, StepFunction
+from ..history import History, StepFunction, View
 from ..history.crash_loops import TimedContainer
 from ..history.step_function import Period
 from . import related
 from .answer import Answer, Property, empty_period
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
+
+#: The most values that a verdict lists for a period in which its condition is false.
+MAX_VALUES = 5
 
 
 class Quantity(NamedTuple):
@@ -47,6 +50,8 @@ class Quantity(NamedTuple):
     #: Set if the value is a number of containers. Returns whether a container is among those counted.
     includes: Callable[[TimedContainer], bool] | None = None
     service: str = ""  # the service's name, if the value is a number of its containers
+    #: Set if the containers are counted by place. Returns whether the condition holds without one on each given node.
+    holds_without: Callable[[list[str]], bool] | None = None
 
 
 class Window(NamedTuple):
@@ -207,13 +212,22 @@ def _judge_within(window: Window, q: Quantity, history: History, end: Micros) ->
     return Answer(FAIL, _describe_too_late(spans, window, q, history), failed_at=deadline, deadline=deadline)
 
 
+def is_counted(e: BoundExpectation, history: History, container: TimedContainer) -> bool:
+    """Return whether a service's `running` or `serving` counts a container that runs at the end."""
+    status = history.replicas.tasks[container.task].status.at(history.end)
+    is_serving = status is not None and status.reason in View.SERVING.value
+    return container.service == e.names[0] and (is_serving or e.property != "serving")
+
+
 def _is_about_to_break(q: Quantity, history: History) -> bool:
     """Return whether the condition holds at the end only because of containers that are known to crash."""
     if q.includes is None:
         return False
     containers = history.crash_loops.timed_containers()
-    crashing = sum(container.will_crash and q.includes(container) for container in containers)
-    return not q.is_met(max(0, q.steps.now - crashing))
+    crashing = [container.node for container in containers if container.will_crash and q.includes(container)]
+    if q.holds_without is not None:
+        return not q.holds_without(crashing)
+    return not q.is_met(max(0, q.steps.now - len(crashing)))
 
 
 def _judge_reached(window: Window, q: Quantity, end: Micros, nothing_happens: bool) -> Answer:
@@ -337,7 +351,9 @@ def _describe_false_period(q: Quantity, since: Micros, stop: Micros, end: Micros
     ending = "to the end" if until > end else f"to {format_seconds(until)}"
     values = [value for _, _, value in spans]
     if type(first) is not int or len(set(values)) == 1:
-        return f"{', then '.join(dict.fromkeys(map(q.format_value, values)))} from {format_seconds(since)} {ending}"
+        texts = list(dict.fromkeys(map(q.format_value, values)))
+        texts[MAX_VALUES:] = ["others"] if len(texts) > MAX_VALUES else []
+        return f"{', then '.join(texts)} from {format_seconds(since)} {ending}"
     worst = worst_value(q, Period(since, until))
     extreme = f"{'up' if worst == max(values) else 'down'} to {worst}"
     return f"false for {format_seconds(min(until, end) - since)}, from {format_seconds(since)} {ending}, and {extreme}"

@@ -14,7 +14,6 @@ from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
 from ..history import History, StepFunction, View
-from ..history.crash_loops import TimedContainer
 from ..history.downtime import outage_periods
 from ..history.missing import describe_missing
 from ..history.nodes import NodeHistory
@@ -24,7 +23,7 @@ from .answer import Answer, Property, counts_of, service_in
 from .cause_texts import describe_duplicates_at, describe_further_causes, describe_stalled_leader
 from .caveats import NO_COMMIT
 from .counters import EventCount, LeaderChanges, LostRequests
-from .levels import LevelProperty, Quantity
+from .levels import LevelProperty, Quantity, is_counted
 from .restored import RestoredWithin
 from .verdict import FAIL, PASS, BoundExpectation, in_counts
 
@@ -42,14 +41,8 @@ class ServiceCount(LevelProperty):
         name = e.names[0]
         quantity = Quantity(self._read(history, e), partial(_has_count, e), str, partial(related.to_service, name))
         if self._view is not None:
-            quantity = quantity._replace(includes=partial(self._includes, name, history), service=name)
+            quantity = quantity._replace(includes=partial(is_counted, e, history), service=name)
         return [quantity]
-
-    def _includes(self, name: str, history: History, container: TimedContainer) -> bool:
-        """Return whether a container that runs at the end is among those counted."""
-        status = history.replicas.tasks[container.task].status.at(history.end)
-        is_serving = status is not None and status.reason in View.SERVING.value
-        return container.service == name and (is_serving or self._view is not View.SERVING)
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         return outage_periods(history, e.names[0])
@@ -215,4 +208,8 @@ def judge_of(e: BoundExpectation) -> Property:
     assert e.subject in PROPERTIES, f"`{e.text}`: the subject `{e.subject}` has no properties"
     kinds = PROPERTIES[e.subject]
     assert e.property in kinds, f"`{e.text}`: `{e.subject}` has no property `{e.property}`"
+    if e.nodes is not None or e.per:
+        from .placement import PlacedContainers  # few scenarios need it
+
+        return PlacedContainers()
     return JUDGES[kinds[e.property]]

@@ -146,6 +146,8 @@ class BoundExpectation:
     #: `from_` is the beginning of the entry that `after` names.
     restored_within: Micros | None = None
     batches: tuple[Batch, ...] = ()  # set if the anchor of `after` has several batches or repetitions
+    nodes: tuple[str, ...] | None = None  # if set, only the service's containers on these nodes are counted
+    per: str = ""  # a label, or `node`; the condition must hold for each of its values
 
 
 class Batch(NamedTuple):

@@ -27,7 +27,7 @@ JSON_KEYS = {
     "time": "When it happened or last changed, in seconds. In Python it is `at`, in microseconds.",
     "cause": "The `seq` of the trace event at that time, or 0.",
     "component": "Your component, if it is held responsible.",
-    "decision": "That component's last relevant decision.",
+    "decision": "That component's last relevant decision. Without `component`, a decision whose effect is not known.",
     "message": "The text, which may change between versions.",
     "evidence": "Why a component is blamed or not, such as the counts of similar runs, as text. It may be absent.",
 }
@@ -64,6 +64,8 @@ class Violation:
     @property
     def responsible(self) -> str:
         """The responsible component as text: `with mine:BinPack; its last relevant decision: ...`."""
+        if self.decision and not self.component:  # the evidence is neither for nor against the component
+            return f"{self.evidence}; {self.decision}"
         if not self.component:
             return self.evidence and f"no component is blamed: {self.evidence}"
         decision = self.decision and f"its last relevant decision: {self.decision}"

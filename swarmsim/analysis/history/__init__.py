@@ -33,6 +33,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     requests        clients and the results of their requests, computed from the state in `traffic`
     logs            the contents of each server's Raft log
     tasks_by_node   the number of starting, running and stopping tasks on each node
+    places          the number of a service's containers on some nodes, or for each value of a label
 
 The checks *raft safety*, *task transitions* and *convergence* read the trace independently, so that a bug in this
 package cannot hide a violation from them.
@@ -70,6 +71,7 @@ if TYPE_CHECKING:
     from .local_data import LocalData
     from .logs import LogHistories
     from .pipeline import TaskPipeline
+    from .places import PlaceQuery, Places
     from .stages import StageAction
     from .tasks_by_node import NodeTasks
 
@@ -95,6 +97,7 @@ class History:
         self.services = ServiceHistories(desired_only)
         self.tasks = TaskHistories(self.services)
         self.entries = EntryHistory()
+        self.places: dict[PlaceQuery, Places] = {}  # filled by `places.places_of`
         self._handlers: dict[type, list[Callable[[Recorded], None]]] = {
             events.SwarmReady: [self._on_ready],
             events.HostsReady: [self._on_ready],

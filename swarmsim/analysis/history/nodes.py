@@ -80,6 +80,15 @@ class OffPeriods:
         return [period for period in self.by_node.get(node, ()) if not period.has_power]
 
 
+class LabelChange(NamedTuple):
+    """A write that added a node to the store, changed its labels, or removed it. Then `labels` is None."""
+
+    at: Micros
+    seq: int
+    node: str
+    labels: tuple[tuple[str, str], ...] | None
+
+
 class NodeHistory:
     """The history of one host. `since` is its first appearance in the trace, which is 0 for the initial hosts."""
 
@@ -114,6 +123,7 @@ class NodeHistories:
         self.leader: StepFunction[str] = StepFunction("")  # the running leader with the highest term, or ""
         self.group = RaftMemberIds()  # the node ids of the Raft members
         self.elected: list[Micros] = []  # the times at which a server became leader
+        self.label_changes: list[LabelChange] = []
         self._leading: dict[str, NodeHistory] = {}
         self._started_empty: set[str] = set()  # the initial members that had no log entry, as in the Raft paper
         self._ids: dict[str, str] = {}  # host -> the id of its current or most recent node
@@ -277,6 +287,10 @@ class NodeHistories:
                 self.former[node.event.id] = node.event
         self._ids[e.node] = e.id
         self.former.pop(e.id, None)
+        labels = None if e.action == "REMOVE" else e.labels
+        # A host that joins again is known by an ID such as `w1~2` until it reports its name.
+        if labels != (node.event and node.event.labels) and "~" not in e.node:
+            self.label_changes.append(LabelChange(recorded.at, recorded.seq, e.node, labels))
         self._write(node, e, recorded.at)
 
     def _write(self, node: NodeHistory, e: events.NodeChanged, at: Micros) -> None:

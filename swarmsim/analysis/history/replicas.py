@@ -30,7 +30,7 @@ from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from .reasons import Reason, Status, TaskRecord, View, why_no_answer
 from .routes import ClientRoutes
-from .services import should_run
+from .services import CountChange, should_run
 from .step_function import FOREVER, StepFunction
 from .traffic import service_of
 
@@ -87,6 +87,7 @@ class Loss(NamedTuple):
 class ServiceRecord:
     def __init__(self) -> None:
         self.counts = {view: StepFunction(0) for view in View}  # of tasks for `SERVING`, and otherwise of replicas
+        self.serving_changes: list[CountChange] = []
         self.losses: dict[View, list[Loss]] = {view: [] for view in _REPLICA_VIEWS}  # in order
         self.replicas: dict[str, Replica] = {}  # by name
         #: The status of the desired replicas that are not in `replicas`, because they have no task.
@@ -242,7 +243,10 @@ class Replicas:
         was_serving = before is not None and before.reason in _SERVING
         is_serving = status is not None and status.reason in _SERVING
         if was_serving != is_serving and at <= self._history.end:
-            _count(self.of(task.service).counts[View.SERVING], at, is_serving)
+            service = self.of(task.service)
+            _count(service.counts[View.SERVING], at, is_serving)
+            host = task.latest[ev.ContainerStarted].event.node
+            service.serving_changes.append(CountChange(at, host, task.id, 1 if is_serving else -1))
         if status is not None and status.reason in _AVAILABLE:
             replica.available[task.id] = status
         else:

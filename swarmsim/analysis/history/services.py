@@ -57,6 +57,15 @@ class ServingPeriod(NamedTuple):
     until: Micros | None
 
 
+class CountChange(NamedTuple):
+    """A container that began (+1) or ceased (-1) to be counted as running, or as serving."""
+
+    at: Micros
+    node: str
+    task: str
+    change: int
+
+
 class ServiceHistory:
     """The history of one service name. If the service is recreated, the tasks of its predecessor are not counted."""
 
@@ -67,6 +76,7 @@ class ServiceHistory:
         self.stored: StepFunction[bool] = StepFunction(False)  # whether it is in the store, and thus listed by docker
         self.levels: list[ReplicaLevel] = []
         self.running: StepFunction[int] = StepFunction(0)  # the number of its containers
+        self.running_changes: list[CountChange] = []
         self.serving: StepFunction[int] = StepFunction(0)  # tasks that get traffic
         self.desired: StepFunction[int] = StepFunction(0)
         self.listed: StepFunction[int] = StepFunction(0)  # RUNNING in the store, as `docker service ls` counts
@@ -154,6 +164,8 @@ class ServiceHistory:
     def _reset(self, at: Micros) -> None:
         """Forget the tasks of the removed service, because a new one is created under its name."""
         self.former_tasks |= self.tasks
+        last_changes = {change.task: change for change in self.running_changes}
+        self.running_changes += [last._replace(at=at, change=-1) for last in last_changes.values() if last.change > 0]
         self.tasks.clear()
         self.needed_nodes.clear(at)
         for since, error in self._waiting.values():
@@ -166,6 +178,7 @@ class ServiceHistory:
         if recorded.event.task in self.former_tasks:
             return
         self.running.put(recorded.at, self.running.now + change)
+        self.running_changes.append(CountChange(recorded.at, recorded.event.node, recorded.event.task, change))
         assert self.running.now >= 0, f"{self.running.now} containers of {self.name} run at {recorded.at}"
         if change > 0:
             self.started.append(recorded.at)

@@ -15,12 +15,16 @@ An orchestrator that has written nothing is never blamed, and neither is another
 called. An orchestrator without a relevant decision is blamed only for a violation that is clearly more frequent with
 it. If runs without the components fail earlier in another way, the counts prove nothing, and a component is blamed only
 if its own write is the violation.
+
+An expectation that fails in every run without the components may describe their own work. Nobody is then blamed or
+cleared, and the report only shows their last write or decision.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from itertools import product
 
 from swarmsim.api.states import TaskState
 from swarmsim.components.loader import base_of, name_of, user_attributes
@@ -35,6 +39,7 @@ from swarmsim.swarm.manager.scheduler.spread import Spread
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
+from ..checks.expectations import EXPECTATION
 from ..checks.outcome import DIFFERS, EXPECTED, WORSE, Finding, Outcome
 from ..checks.violation import Violation
 from ..invariants.limitations.updates import PAUSED_UPDATE
@@ -44,7 +49,7 @@ from ..invariants.scope import machine_of, swarm_components
 from ..invariants.time_limits import TIME_MARGIN
 from ..report.unused import METHOD
 from .decisions import describe_decision
-from .evidence import Evidence
+from .evidence import RUNS, Evidence
 
 _WRITES = (events.TaskChanged, events.ServiceChanged, events.NodeChanged)
 
@@ -85,6 +90,10 @@ def _blame(finding: Finding, result: FinishedRun, evidence: Evidence | None) -> 
     if evidence is None:
         return blamed
     counts = evidence.counts(finding)
+    if problem.kind == EXPECTATION and counts.unmodified == RUNS:
+        if decision := _last_write(suspects, problem, result) or _named_decision(blamed):
+            reason = "the expectation always fails without the component, so similar runs say nothing about blame"
+            return replace(problem, decision=decision, evidence=reason)
     if counts.is_clear:
         is_blamed = True
         if not blamed.decision:
@@ -97,6 +106,25 @@ def _blame(finding: Finding, result: FinishedRun, evidence: Evidence | None) -> 
         # Every action of an orchestrator is in the trace. Other components can also do harm by omission.
         is_blamed = bool(blamed.decision) or not all(issubclass(kind, Orchestrator) for kind in suspects)
     return replace(blamed if is_blamed else replace(problem, decision=""), evidence=counts.text)
+
+
+def _named_decision(blamed: Violation) -> str:
+    return blamed.decision and f"the last relevant decision of {blamed.component}: {blamed.decision}"
+
+
+def _last_write(components: Sequence[type], problem: Violation, result: FinishedRun) -> str:
+    """Describe an orchestrator's last write before the last fault that hit the leader, or else before the problem."""
+    leader, until = result.history.nodes.leader, problem.at or result.ended_at
+    faults = [r for r in result.trace.of(events.FaultStarted) if leader.at(r.at - 1) in r.event.hit_nodes]
+    limits = [(fault.at, f" before `{fault.event.entry}`") for fault in reversed(faults) if fault.at <= until]
+    writes = list(result.trace.of(events.ComponentCommand, events.TaskChanged))
+    orchestrators = [kind for kind in components if issubclass(kind, Orchestrator)]
+    for at, before in (*limits, (until, "")):
+        for recorded, kind in product(reversed(writes), orchestrators):
+            if recorded.at <= at and _is_made_by(kind, recorded, result):
+                text = describe_decision(recorded, kind, result.trace)
+                return f"the last write of {name_of(kind)}{before}: at {recorded.at / 1e6:.3f} s it {text}"
+    return ""
 
 
 def _has_acted(kind: type, result: FinishedRun) -> bool:

@@ -66,7 +66,7 @@ def _services_left_down(result: FinishedRun) -> Iterator[Violation]:
     """Yield the services that a fault or command left without any replica, unless the scenario expects that."""
     history = result.history
     counts = [e for e in result.scenario.expect if e.subject == "service" and e.aspect in ("running", "serving")]
-    expected = {e.target for e in counts if e.counts == (0, 0) and e.until is None and e.must_last}
+    expected = {e.target for e in counts if e.counts == (0, 0) and e.until is None and e.must_last and not e.nodes}
     for name, downtime in history.downtime.items():
         if name in expected:
             continue

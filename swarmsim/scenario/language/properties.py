@@ -60,6 +60,10 @@ PROPERTIES = {
 #: The properties that limit the length of outages. Without a subject, they cover all services.
 RECOVERY_KEYS = ("restored_within", "reachable_within")
 
+#: The properties of a service that `nodes` and `per` can count by place, and the value of `per` that is no label.
+PLACED_KEYS = ("running", "serving")
+PER_NODE = "node"
+
 #: The built-in checks, which `violates` can name.
 CHECK_NAMES = (
     "convergence",

@@ -44,6 +44,8 @@ class Expectation:
     must_last: bool = True  # False for `reached_within`, whose time is in `within`
     restored_within: Micros | None = None  # or `reachable_within`; it covers all services if `target` is None
     batches: tuple[TimeRef, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
+    nodes: Any = None  # a selector; only the containers on these nodes are counted
+    per: str = ""  # a label, or `node`; the condition must hold for each of its values
 
     @property
     def kind(self) -> PropertyKind | None:

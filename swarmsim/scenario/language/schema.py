@@ -199,6 +199,15 @@ class _ServiceKeys(TimingKeys):
     error: Text | None = Field(
         default=None, description="With `pending`, count only the tasks whose status contains this text."
     )
+    nodes: NodesField = Field(
+        default=None, description="With `running` or `serving`, count only the containers on these nodes."
+    )
+    per: StrictStr | None = Field(
+        default=None,
+        description="With `running` or `serving`: a node label, or `node`. The condition must hold for all values that "
+        "the swarm's nodes have at that time, including nodes that are off or drained. `nodes` limits these nodes, and "
+        "those without the label are left out.",
+    )
 
 
 _COUNT_DESCRIPTIONS = {

@@ -15,6 +15,7 @@ from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.records import dataclass
 from swarmsim.text import closest_name, format_names
 from ..faults.loss import parse_percentage
+from .properties import PER_NODE
 from .vocabulary import GROUPS, VERBS
 
 #: An example of each form of selector, and its meaning.
@@ -143,6 +144,7 @@ class KnownNames:
     aliases: Mapping[str, str] = field(default_factory=dict)  # short name -> full name, or "" if it is ambiguous
     entries: Any = None  # an `AnchorResolver`
     stacks: Sequence[str] = ()
+    later_labels: Sequence[str] = ()  # the keys of the labels that nodes can get during the run
     images: Sequence[str] = ()  # the services' images that are named by tag
     roles_unknown: bool = False  # only the run can show whether a host is in a swarm, and in which role
     allows_any_service: bool = False  # a user's command may create services, so any service name is accepted
@@ -205,6 +207,18 @@ class KnownNames:
         if close and close not in self.names and text not in VERBS:
             raise ValueError(f"unknown node `{text}`; did you mean `{close}`?")
         raise ValueError(f"unknown node `{text}`; the cluster has {format_names(self.names)}")
+
+    def label_key(self, text: str, nodes: Sequence[str] = ()) -> str:
+        """Validate the value of `per`. If `nodes` are given, one of them must have the label."""
+        keys = dict.fromkeys([*(key for labels in self.labels.values() for key in labels), *self.later_labels])
+        if text != PER_NODE and text not in keys:
+            close = closest_name(text.removeprefix("node.labels."), [*keys, PER_NODE])
+            hint = f"did you mean `{close}`?" if close else f"write {format_names([PER_NODE, *keys])}"
+            raise ValueError(f"no node has the label `{text}`; {hint}")
+        is_on_nodes = not nodes or any(text in self.labels.get(node, {}) for node in nodes)
+        if text != PER_NODE and text not in self.later_labels and not is_on_nodes:
+            raise ValueError(f"none of the nodes in `nodes` has the label `{text}`")
+        return text
 
     def range(self, text: str) -> NodeNames:
         first, _, last = text.partition("..")

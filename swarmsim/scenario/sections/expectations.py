@@ -19,7 +19,7 @@ from ..compose.reader import KeyPath
 from ..faults.base import format_times
 from ..language import selectors
 from ..language.problems import ProblemCollector
-from ..language.properties import CHECK_NAMES, PROPERTIES, RECOVERY_KEYS
+from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS
 from ..language.resolved import EventCondition, Expectation
 from ..language.schema import SUBJECTS, AllServices, TimingKeys, format_counts
 from ..language.selectors import KnownNames
@@ -143,6 +143,7 @@ def _parse_expectation(
     aspect = _find_aspect(model, subject, path, problems)
     _check_timing(model, subject, aspect, path, problems)
     target = _expected_target(model, subject, known, path, problems) if known and not covers_all else None
+    nodes = _parse_places(model, aspect, known, path, problems)
     if known and check_anchors:
         _check_time_refs(model, known.entries, path, problems)
     if len(problems.collected) > problems_before:
@@ -177,6 +178,8 @@ def _parse_expectation(
         must_last=reached_within is None,
         restored_within=getattr(model, recovery_key) if recovery_key else None,
         batches=batches or (),
+        nodes=nodes,
+        per=getattr(model, "per", None) or "",
     )
 
 
@@ -217,6 +220,8 @@ def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemColle
     if subjects:
         quoted = " and ".join(f"`{s}`" for s in subjects)
         text = f"{quoted} in one expectation; an expectation can have only one subject, so split it in two"
+        if {*subjects} == {"service", "node"}:
+            text += "; to count a service's containers on some nodes, write `nodes` instead of `node`"
         problems.add((*path, subjects[1]), text)
         return None
     for key in data:
@@ -260,6 +265,24 @@ def _find_aspect(model: Any, subject: str, path: KeyPath, problems: ProblemColle
     if getattr(model, "error", None) and "pending" not in present:
         problems.add((*path, "error"), "`error` requires `pending`; add pending: 1..")
     return present[0] if present else ""
+
+
+def _parse_places(model: Any, aspect: str, known: KnownNames | None, path: KeyPath, problems: ProblemCollector) -> Any:
+    """Check the keys `nodes` and `per`, and return the selector of `nodes` if there is one."""
+    given = [key for key in ("nodes", "per") if key in model.model_fields_set]
+    for key in given:
+        if aspect and aspect not in PLACED_KEYS:
+            problems.add((*path, key), f"`{key}` applies only to `running` and `serving`, not to `{aspect}`")
+        elif getattr(model, key) is None:
+            problems.add((*path, key), f"`{key}`: the value is missing; for example, write nodes: w1 or per: node")
+    if known is None or not given:
+        return None
+    nodes = None
+    if model.nodes is not None:
+        nodes = problems.check_key((*path, "nodes"), selectors.parse_expected_nodes, model.nodes, known)
+    if model.per is not None:
+        problems.check_key((*path, "per"), known.label_key, model.per, selectors.candidates(nodes) if nodes else ())
+    return nodes
 
 
 def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems: ProblemCollector) -> None:
@@ -349,6 +372,10 @@ def _format_expectation(model: Any, subject: str, aspect: str) -> str:
         parts += [aspect, format_counts(getattr(model, aspect))]
     if aspect == "tasks":
         parts.append(str(model.state))
+    if getattr(model, "nodes", None):
+        parts.append(f"on {_format_target(model.nodes)}")
+    if getattr(model, "per", None):
+        parts.append(f"per {model.per}")
     if getattr(model, "error", None):
         parts.append(f"with `{model.error}`")
     if getattr(model, "within", None):
