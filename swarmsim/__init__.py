@@ -40,13 +40,14 @@ if TYPE_CHECKING:
     from .scenario.loader import Scenario
     from .scenario.run_spec import load
     from .tools.explore.shrink import shrink
+    from .tools.suite.crash_points import crash_points
     from .tools.sweep.grid import run_grid
     from .tools.sweep.measure import Measure, Span
     from .tools.sweep.seeds import sweep
 
 __all__ = [
     "Cluster", "Measure", "Result", "Scenario", "ScenarioError", "Simulation", "Span", "SwarmsimError", "__version__",
-    "load", "run", "run_grid", "shrink", "story", "sweep",
+    "crash_points", "load", "run", "run_grid", "shrink", "story", "sweep",
 ]  # fmt: skip
 
 #: The module that defines each public name.
@@ -59,6 +60,7 @@ _DEFINED_IN = {
     "Simulation": "runner.live",
     "Span": "tools.sweep.measure",
     "SwarmsimError": "errors",
+    "crash_points": "tools.suite.crash_points",
     "load": "scenario.run_spec",
     "run": "runner.run",
     "run_grid": "tools.sweep.grid",

@@ -6,7 +6,7 @@ The events in `swarmsim.trace.events` are public too. `_compat.py` has the names
 #: The public names of each module, separated by spaces.
 NAMES = {
     "swarmsim": "run load story Scenario Result Cluster Simulation sweep run_grid shrink Measure Span SwarmsimError "
-    "ScenarioError __version__",
+    "ScenarioError __version__ crash_points",
     "swarmsim.components": "Placement RestartSupervisor Orchestrator Updater Dispatcher Invariant Swarm ApiError "
     "RawNode BinPack Rebalancer Change Node NodeInfo NodeState Outbox Service Task TaskState Availability NodeRole "
     "UpdateState Replicated Transaction Autoscaler ComponentApi ServiceSpec",
@@ -37,6 +37,7 @@ NAMES = {
     "swarmsim.tools.play.server": "routes",
     "swarmsim.tools.play.session": "Session RAFT",
     "swarmsim.tools.play.viewer": "Viewer",
+    "swarmsim.tools.suite.crash_point_report": "CrashPoints PointGroup",
     "swarmsim.tools.sweep.distributions": "deviation_of_share mean quantile",
     "swarmsim.trace.recorder": "Trace",
 }
@@ -50,6 +51,8 @@ MEMBERS = {
     "containers leader managers workers names nodes store token_for trace node_ls service_ls service_ps raft_ls "
     "term log why result verdicts html plot export save simulation",
     "Simulation": "advance advance_to wait now next_turn act active end heal result export stopped trace env cluster",
+    "CrashPoints": "state passed total tried not_judged groups",
+    "PointGroup": "state points scenario",
     "Trace": "events of chain lines digest",
     "ServedSwarm": "docker_host environ run inject heal pause resume step run_for set_speed now running containers "
     "now_seconds result settle save close",

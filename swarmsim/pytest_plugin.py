@@ -40,6 +40,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--swarmsim-component", metavar="MODULE:CLASS", action="append", default=[], help=component_help)
     strict_help = "also fail the runs that `swarmsim test --strict` fails, such as those whose experiment missed"
     group.addoption("--swarmsim-strict", action="store_true", help=strict_help)
+    points_help = "also interrupt the leader after each commit, like `swarmsim test --crash-points`"
+    group.addoption("--swarmsim-crash-points", action="store_true", help=points_help)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -100,7 +102,8 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         tally.outcomes.update(Outcome(value) for name, value in properties if name == "outcome")
         tally.expected = sum(name == "expected" for name, _ in properties)
         tally.disabled = dict.fromkeys(value for name, value in properties if name == "disabled")
-        for line in [*_warnings(runs), *tally_lines(tally)]:
+        points = [f"{r.nodeid}: {text}" for r in runs for name, text in r.user_properties if name == "crash points"]
+        for line in [*_warnings(runs), *sorted(points), *tally_lines(tally)]:
             terminalreporter.write_line(f"swarmsim {line}")
 
 
@@ -155,6 +158,12 @@ class ScenarioItem(pytest.Item):
         components = self.config.getoption("--swarmsim-component")
         spec = RunSpec(_display_path(self.path, self.config)).adding(with_component=components)
         record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"))
+        if record.state == "PASS" and self.config.getoption("--swarmsim-crash-points"):
+            from .cli.commands.crash_points import add_crash_points
+
+            add_crash_points(record, jobs=1 if hasattr(self.config, "workerinput") else None)  # xdist uses all CPUs
+        if (points := record.crash_points) is not None and points.passed:
+            self.user_properties.append(("crash points", str(points)))
         if record.judgement is not None:
             self.user_properties.append(("outcome", record.judgement.outcome.value))
             if record.judgement.is_expected:

@@ -27,7 +27,8 @@ from swarmsim.text import closest_match, describe_value, suggest
 from .invariant import Invariant
 from .modules import error_text, load_module
 
-_NAME = re.compile(r"([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")  # package.module:Class
+#: `package.module:Class`, optionally after a folder that is relative to the scenario.
+_NAME = re.compile(r"(.*/)?([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")
 
 #: The method that a subclass of each of these classes must override.
 REQUIRED_METHODS: dict[type, str] = {Placement: "choose", Orchestrator: "handle"}
@@ -68,8 +69,8 @@ def _find_class(reference: Any, file: str) -> type:
         raise ValueError(
             f"{describe_value(reference)} is not a valid component name; write module:Class, such as mypackage:BinPack"
         )
-    module, name = match.groups()
-    loaded = load_module(module, file)
+    folder, module, name = match.groups()
+    loaded = load_module(module, file, folder or "")
     cls = getattr(loaded, name, None)
     if isinstance(cls, type):
         return cls

@@ -1,8 +1,8 @@
 """Imports the user's modules, and imports them again after their files are edited.
 
-A module is searched for in the scenario's folder, in the working directory, and among installed packages. Modules in
-the first two places are compiled from source. Python's bytecode cache is not used for them, because it misses an edit
-that keeps the file's size and is made within the same second.
+A module is searched for in the folder that its name begins with, if any, in the scenario's folder, in the working
+directory, and among installed packages. All but the last are compiled from source. Python's bytecode cache is not used
+for them, because it misses an edit that keeps the file's size and is made within the same second.
 """
 
 from __future__ import annotations
@@ -24,9 +24,10 @@ from swarmsim.files import FileTooLarge, read_bytes
 INSTALL_DIRECTORIES = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
 
 
-def load_module(module: str, scenario_file: str) -> ModuleType:
+def load_module(module: str, scenario_file: str, first_folder: str = "") -> ModuleType:
     """Import a module from the first folder that has it. Raise `ValueError` if there is no such module."""
-    folders = list(dict.fromkeys([str(Path(scenario_file).resolve().parent), str(Path.cwd())]))
+    own_folder = Path(scenario_file).resolve().parent
+    folders = list(dict.fromkeys(map(str, [(own_folder / first_folder).resolve(), own_folder, Path.cwd()])))
     top_package = module.partition(".")[0]
     if top_package == "swarmsim":
         return _import(module, folders)

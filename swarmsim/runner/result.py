@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from swarmsim.analysis.checks.violation import Violation
     from swarmsim.analysis.history import History
     from swarmsim.analysis.invariants.observer import InvariantObserver
+    from swarmsim.analysis.judging.same_end import Undisturbed
     from swarmsim.analysis.web import Page
     from swarmsim.analysis.web.recording import Recording
     from swarmsim.api.specs import ContainerSpec
@@ -69,6 +70,7 @@ class Result:
     #: If False, the judgement counts similar runs with and without the components only if a verdict depends on it.
     counts_similar_runs: bool = True
     desired_only: bool = False  # if set, `history` is the one that `History.as_desired` describes
+    known_undisturbed: Undisturbed | None = None  # saves the run that `undisturbed` would need
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
@@ -113,7 +115,10 @@ class Result:
     @cached_property
     def verdicts(self) -> list[Verdict]:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
-        if not (self.scenario.by_invariants or self.scenario.components or self.is_strict or self.excused):
+        scenario = self.scenario
+        if not (
+            scenario.by_invariants or scenario.components or scenario.crash_point or self.is_strict or self.excused
+        ):
             return self.standard_verdicts  # nothing would change, so save the time of importing the invariants
         from swarmsim.analysis.judging.verdicts import final_verdicts
 
@@ -140,7 +145,22 @@ class Result:
                 observed = self.observer.verdicts()
                 finished = self.observer.finished_checks(self.trace)
             checked = judge(self.scenario, self.trace, self.history, self.limits, finished)
+            if self.scenario.crash_point is not None and not self.early_violations:
+                from swarmsim.analysis.judging.same_end import same_end_verdict
+
+                checked.append(same_end_verdict(self))
             return [*checked, *observed, *self._command_verdicts()]
+
+    @cached_property
+    def undisturbed(self) -> Undisturbed:
+        """How the run ends without its crash point."""
+        from swarmsim.analysis.judging.same_end import Undisturbed
+
+        if self.known_undisturbed is not None:
+            return self.known_undisturbed
+        timeline = [entry for entry in self.scenario.timeline if not entry.is_crash_point]
+        scenario = self.scenario.copy_with(timeline=timeline, duration=self.ended_at)
+        return Undisturbed.of(self.run_variant(scenario, self.seed))
 
     @cached_property
     def judgement(self) -> Judgement:

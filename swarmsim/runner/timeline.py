@@ -47,6 +47,7 @@ if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
     from swarmsim.trace.recorder import Trace
     from swarmsim.world.cluster import Cluster
+    from .pause import Pause
 
 ProcessBody = Generator[simpy.Event, Any, None]
 
@@ -136,6 +137,11 @@ class TimelineRunner:
         self.on_change: list[Callable[[], None]] = []  # called whenever an entry starts, ends or is abandoned
         self.triggers: ConditionWatcher | None = None
         self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
+        self._pause: Pause | None = None
+        if scenario.crash_point is not None:
+            from .pause import Pause
+
+            self._pause = Pause(cluster)
 
     def _new_state(self, entry: TimelineEntry) -> EntryState:
         return EntryState(entry, simpy.Event(self.env), simpy.Event(self.env), simpy.Event(self.env))
@@ -227,15 +233,15 @@ class TimelineRunner:
                 yield self._creation_done
             start_time = max(start_time, self.env.now)
         if entry.when is not None:
-            reason = yield from self._wait_for_condition(entry, start_time)
+            reason = yield from self._wait_for_condition(entry, start_time, anchor_time)
             if not reason and self.env.now == 0 and self.waits_for_state_from_start(entry):
                 # The condition only describes the empty swarm, so wait for it again once the services run.
-                steady = yield from self._wait_for_anchor(TimeRef(STEADY))
-                reason = steady if isinstance(steady, str) else (yield from self._wait_for_condition(entry, steady))
+                at = yield from self._wait_for_anchor(TimeRef(STEADY))
+                reason = at if isinstance(at, str) else (yield from self._wait_for_condition(entry, at, at))
             if reason:
                 self._mark_not_fired(state, reason)
                 return
-            state.met_at = self.env.now
+            state.met_at = anchor_time = self.env.now
             # The condition holds at the end of this microsecond, and entries begin at the start of one.
             start_time = self.env.now + max(1, draws.pick_time("wait", *entry.wait))
         run_end = self.scenario.duration
@@ -243,6 +249,7 @@ class TimelineRunner:
             self._mark_not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
             return
         yield self._event_at(start_time, BEGIN_PRIORITY + entry.index)
+        yield from self._make_up_for_pause(anchor_time, BEGIN_PRIORITY + entry.index)
         if state.reason:
             return
         node = self.triggers.nodes.get(entry.label) if self.triggers is not None else None
@@ -258,6 +265,12 @@ class TimelineRunner:
         self._record_draws(entry, draws)
         yield from launch(state)
 
+    def _make_up_for_pause(self, since: Micros, priority: int) -> ProcessBody:
+        """Prolong a wait that began at `since` and ends now, by the time for which the timeline has stood still."""
+        due = self.env.now
+        if self._pause is not None and (delay := (yield from self._pause.delay(since))):
+            yield self._event_at(max(due + delay, self.env.now), priority)
+
     def _is_part_of_state(self, entry: TimelineEntry) -> bool:
         """Return whether the entry crashes the nodes that are down from the start."""
         return entry.verb == "crash" and entry.when is None and entry.at.anchor is None and entry.at.high == 0
@@ -266,10 +279,13 @@ class TimelineRunner:
         """Return whether the entry has no `at`, and a `when` that the start of the services can make true."""
         return not entry.has_own_at and isinstance(entry.when, Expectation) and bool(self.scenario.services)
 
-    def _wait_for_condition(self, entry: TimelineEntry, since: Micros) -> Generator[simpy.Event, Any, str]:
+    def _wait_for_condition(
+        self, entry: TimelineEntry, since: Micros, anchor: Micros
+    ) -> Generator[simpy.Event, Any, str]:
         """Wait for the entry's `when` condition. Return "" when it holds, or the reason why it never will."""
         if since > self.env.now:
             yield self._event_at(since, BEGIN_PRIORITY + entry.index)
+            yield from self._make_up_for_pause(anchor, BEGIN_PRIORITY + entry.index)
         assert self.triggers is not None, f"{entry.label} has a condition, and nobody looks"
         awaited = self.triggers.wait(entry)
         self._notify()
@@ -338,6 +354,7 @@ class TimelineRunner:
                 is_service = entry.action.selector_fields[key] == "service"
                 other_targets[key] = (other,) if is_service else self._resolve_nodes(other, draws)
         context = StepContext(entry.label, names, entry.via, self.sent_specs, other_targets=other_targets)
+        context.send = self._pause.send if self._pause else None
         return lambda state: self._run_step(state, context)
 
     def _resolve_nodes(self, selector: Any, draws: _Draws) -> tuple[str, ...]:
@@ -384,8 +401,19 @@ class TimelineRunner:
                 if injection.duration is None:
                     yield state.lifted
                 else:
-                    yield self._event_at(self.env.now + injection.duration, END_PRIORITY + state.entry.index)
+                    yield from self._let_last(state, injection.duration)
         self._mark_ended(state)
+
+    def _let_last(self, state: EntryState, duration: Micros) -> ProcessBody:
+        """Wait until a fault that begins now is over."""
+        began, priority = self.env.now, END_PRIORITY + state.entry.index
+        if self._pause is not None and state.entry.is_crash_point:
+            ImmediateProcess(self.env, self._pause.run(self.targets[state.entry.label], duration), "pause").start()
+        yield self._event_at(began + duration, priority)
+        if self._pause is not None and not state.entry.is_crash_point:
+            yield from self._make_up_for_pause(began, priority)
+            started = self.trace[state.started_seq].event
+            self.trace.amend(state.started_seq, started._replace(duration=self.env.now - began))
 
     def _run_step(self, state: EntryState, context: StepContext) -> ProcessBody:
         step = state.entry.action
@@ -393,6 +421,8 @@ class TimelineRunner:
         self._register_stack(state.entry)
         self._mark_fired(state)
         yield from step.execute(self.cluster, context)
+        if state.entry.verb == "request":
+            yield from self._make_up_for_pause(state.fired_at or 0, END_PRIORITY + state.entry.index)
         state.error, state.answer = context.error, context.answer
         self._mark_ended(state)
 

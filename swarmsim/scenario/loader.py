@@ -245,6 +245,7 @@ class Scenario:
             cross_checks.check_verbs(self.cluster, self.timeline, problems)
             if self.cluster.only:
                 cross_checks.check_raft_only(self.data, self.cluster, self.expect, problems)
+        cross_checks.check_crash_point(self.timeline, problems)
         planned_entries = [entry for entry in self.timeline if not entry.live]
         cross_checks.check_disk_faults(planned_entries, self.known, problems)
         cross_checks.check_volume_plugins(planned_entries, self.hosts, problems)
@@ -453,6 +454,11 @@ class Scenario:
     def is_session(self) -> bool:
         """True if the scenario was recorded from a live simulation."""
         return self.recorded_end is not None or any(entry.live for entry in self.timeline)
+
+    @property
+    def crash_point(self) -> TimelineEntry | None:
+        """The entry with `crash_point: true`, if there is one."""
+        return next((entry for entry in self.timeline if entry.is_crash_point), None)
 
     @property
     def deferred_services(self) -> list[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from swarmsim.analysis.invariants.limitations import LIMITATIONS
+from swarmsim.analysis.judging.crash_point import BY_DESIGN
 
 
 def page() -> Iterator[str]:
@@ -22,3 +23,13 @@ def page() -> Iterator[str]:
             f"- Evidence: {item.observed} {item.evidence}\n"
             f"- Example: `swarmsim run {item.name}` runs [its scenario](../../{item.scenario})."
         )
+    yield "## Differences at crash points"
+    yield (
+        "After an interruption, unmodified SwarmKit may end differently for these reasons. "
+        "[`--crash-points`](../crash-points.md) reports them like limitations."
+    )
+    yield "\n".join(f"- `{name}`: {reason} ({source})." for name, (reason, source) in BY_DESIGN.items())
+    yield (
+        "The last one explains only an expectation with `pending`, `nodes`, `per` or a node's `running`, and only in a "
+        "run without components and disabled rules."
+    )

@@ -13,7 +13,7 @@ from swarmsim._public import DESCRIPTIONS, MEMBERS, NAMES
 from ..markdown import docstring, linked, summary
 
 #: Users receive or subclass these classes, so their constructors are left out.
-_BUILT_BY_SWARMSIM = {
+_BUILT_BY_SWARMSIM = {"CrashPoints", "PointGroup", 
     "Dispatcher", "Measure", "NodeInfo", "Outbox", "RawNode", "RestartSupervisor", "Result", "Swarm", "Transaction",
     "Updater",
 }  # fmt: skip

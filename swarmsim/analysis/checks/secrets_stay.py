@@ -6,9 +6,9 @@ that a task has ended, so a node that is DOWN may keep its secrets.
 
 from __future__ import annotations
 
-from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.states import NodeRole, NodeState, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import HostCrashed, NodeChanged, SecretsHeld, SecretsUsed, TaskChanged
+from swarmsim.trace.events import FaultEnded, HostCrashed, NodeChanged, SecretsHeld, SecretsUsed, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from .verdict import Handlers, Verdict, event_violation, verdict_from_violations
 from .violation import Violation
@@ -35,12 +35,14 @@ class SecretsStay:
         self._unneeded_since: dict[tuple[str, str], Micros] = {}  # (host, secret) -> since when it is not needed
         self._assigned: dict[tuple[str, str], None] = {}  # (host, secret) pairs that a task has ever needed
         self._unreachable: dict[str, None] = {}  # hosts that the managers cannot reach
+        self._roles: dict[str, NodeRole] = {}  # by host
         self.handlers: Handlers = {
             SecretsUsed: self._on_secrets_used,
             SecretsHeld: self._on_secrets_held,
             TaskChanged: self._on_task_changed,
             NodeChanged: self._on_node_changed,
             HostCrashed: self._on_host_crashed,
+            FaultEnded: self._on_fault_ended,
         }
 
     def verdict(self, end: Micros) -> Verdict:
@@ -102,7 +104,7 @@ class SecretsStay:
 
     def _on_node_changed(self, recorded: Recorded) -> None:
         e: NodeChanged = recorded.event
-        self._hosts[e.id] = e.node
+        self._hosts[e.id], self._roles[e.node] = e.node, e.role
         if e.state is not NodeState.READY or e.action == "REMOVE":
             self._unreachable[e.node] = None
         elif e.node in self._unreachable:  # it is reachable again, so the grace period restarts
@@ -110,6 +112,14 @@ class SecretsStay:
             for host, secret in self._unneeded_since:
                 if host == e.node:
                     self._unneeded_since[host, secret] = recorded.at
+
+    def _on_fault_ended(self, recorded: Recorded) -> None:
+        """Restart the grace period after a freeze, in which a node could not act, or a manager could not tell it to."""
+        frozen = recorded.event.nodes if recorded.event.kind == "freeze" else ()
+        has_manager = any(self._roles.get(name) is NodeRole.MANAGER for name in frozen)
+        for host, secret in self._unneeded_since:
+            if has_manager or host in frozen:
+                self._unneeded_since[host, secret] = recorded.at
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
         """Forget the host's secrets, which are only kept in memory."""

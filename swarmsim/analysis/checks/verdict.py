@@ -37,6 +37,8 @@ PASS, FAIL, UNKNOWN = State.PASS, State.FAIL, State.UNKNOWN
 INVARIANTS = "invariants"
 #: The name of the verdict that a strict run adds.
 STRICT = "strict"
+#: The name of the verdict that compares a run with a crash point with the undisturbed run.
+SAME_END = "same end"
 
 #: The verdict text of a check that always runs and found no violation.
 NOTHING_SEEN = "always checked"

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
-from heapq import merge
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.scenario.language.properties import PER_NODE
@@ -76,7 +75,8 @@ class Places:
 
     def catch_up(self, history: History) -> None:
         labels, counts = history.nodes.label_changes, count_changes(self.query, history)
-        for change in merge(labels[self._labels_read :], counts[self._counts_read :], key=lambda change: change.at):
+        changes: list[LabelChange | CountChange] = [*labels[self._labels_read :], *counts[self._counts_read :]]
+        for change in sorted(changes, key=lambda change: change.at):
             if isinstance(change, LabelChange):
                 self._move(change)
             else:

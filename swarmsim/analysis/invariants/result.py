@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Protocol
+from typing import Any, Protocol
 
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.store import MemoryStore
@@ -36,6 +36,9 @@ class FinishedRun(RunResult, Protocol):
 
     @property
     def standard_verdicts(self) -> Sequence[Verdict]: ...
+
+    @property
+    def undisturbed(self) -> Any: ...  # for a run with a crash point: see `judging.same_end.Undisturbed`
 
     def compared(self) -> Sequence[Violation]: ...  # where the run is worse than unmodified SwarmKit
 

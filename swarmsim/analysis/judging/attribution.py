@@ -64,7 +64,8 @@ def attribute_findings(findings: Sequence[Finding], result: FinishedRun, evidenc
         return list(findings)
     attributed = []
     for finding in findings:
-        if finding.outcome is Outcome.VIOLATION:
+        # The same run without the crash point is better evidence than similar runs, which would miss the point.
+        if finding.outcome is Outcome.VIOLATION and result.scenario.crash_point is None:
             is_counted = result.counts_similar_runs and finding.name not in (EXPECTED, WORSE, DIFFERS)
             finding = finding._replace(problem=_blame(finding, result, evidence if is_counted else None))
         elif finding.outcome is Outcome.LIMITATION:

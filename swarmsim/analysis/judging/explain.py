@@ -75,6 +75,10 @@ def explain(result: FinishedRun) -> Judgement:
         from .evidence import Evidence
 
         findings = attribute_findings(findings, result, Evidence(result, explain_each))
+    if result.scenario.crash_point is not None:
+        from .crash_point import explain_differences
+
+        findings = explain_differences(findings, result)
     disabled = Scope.of(result.scenario).disabled if result.scenario.by_invariants else ()
     judgement = Judgement.of(findings, disabled)
     return Judgement.of(_with_excuses(judgement.findings, result), disabled) if result.excused else judgement

@@ -36,14 +36,18 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
         verdicts = [verdict for verdict in verdicts if verdict.name not in (TimelineCheck.name, Convergence.name)]
     if scenario.by_invariants or scenario.components or strict:
         verdicts += _invariants_verdict(result, verdicts)
-    if strict and (problems := tuple(_strict_problems(result))):
+    if scenario.crash_point is not None:
+        from .crash_point import with_caveats
+
+        verdicts = with_caveats(verdicts, result)
+    if strict and (problems := tuple(_strict_problems(result, verdicts))):
         first, *others = (text for text, _ in problems)
         violations = tuple(problem for _, problem in problems)
         verdicts.append(Verdict(STRICT, FAIL, first, details=tuple(others), at=result.ended_at, violations=violations))
     return [verdict for verdict in verdicts if not is_excused(verdict, result)]
 
 
-def _strict_problems(result: FinishedRun) -> Iterator[tuple[str, Violation]]:
+def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[tuple[str, Violation]]:
     judgement = result.judgement
     if judgement.outcome.fails_if_strict:
         yield judgement.summary, replace(judgement.findings[0].problem, kind=judgement.name, variant="")
@@ -51,7 +55,11 @@ def _strict_problems(result: FinishedRun) -> Iterator[tuple[str, Violation]]:
     if not result.scenario.by_invariants:
         yield from ((problem.text, problem) for problem in _services_left_down(result))
     about_availability = {e.text for e in result.scenario.expect if e.aspect == "restored_within"}
-    for verdict in (verdict for verdict in result.standard_verdicts if verdict.caveat):
+    for verdict in (
+        verdict
+        for verdict in (result.standard_verdicts if result.scenario.crash_point is None else verdicts)
+        if verdict.caveat
+    ):
         reason = verdict.caveat
         if verdict.caveat_kind == UNREACHABLE and verdict.name in about_availability:
             reason = "clients got no answer for longer; `reachable_within` would fail"

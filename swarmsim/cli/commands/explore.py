@@ -134,7 +134,7 @@ def explore(
     again = " ".join([_command(file, overrides), *(flag for flag, is_set in switches.items() if is_set)])
     search_again = f"{again}{' --matrix' if matrix else ''} --seeds {seeds_argument(seed_list)}"
     search_again += script_suffix(command or ())
-    counts = ComponentCounts(base, _advice_if_untested(file, overrides), search_again)
+    counts = ComponentCounts(base, _advice_if_untested(file, overrides, base), search_again)
     if command and base is not None:
         from .explore_script import explore_script
 
@@ -242,10 +242,16 @@ def _report_components(counts: ComponentCounts, quiet: bool, has_failed: bool) -
     return [case]
 
 
-def _advice_if_untested(file: str | None, overrides: Overrides) -> str:
+def _advice_if_untested(file: str | None, overrides: Overrides, base: Scenario | None) -> str:
     if file is None:
         return f"try more seeds, or a file with your own services and nodes: {_command('FILE', overrides)}"
-    return f"try more seeds, or add the services, nodes and labels that are needed to {file}"
+    advice = f"try more seeds, or add the services, nodes and labels that are needed to {file}"
+    if base is None or not base.timeline:
+        return advice
+    command = _command(file, overrides).replace("explore", "test", 1)
+    return (
+        f"{advice}\nto use the file's own timeline, and interrupt the leader after each write: {command} --crash-points"
+    )
 
 
 def _test_case(record: GeneratedRun, strict: bool, again: str) -> NamedRecord:

@@ -15,7 +15,7 @@ from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import join_and
 from .option_groups import with_overrides
-from .output import Force, Outputs, echo, is_file_name, output_option
+from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
@@ -51,6 +51,21 @@ def test(
             "--mutate", help="Also run each scenario on broken swarms, and fail if an expectation never fails."
         ),
     ] = False,
+    crash_points: Annotated[
+        bool,
+        typer.Option(
+            "--crash-points",
+            help="Also interrupt the leader after each change of a service, node or task, and fail if the run then "
+            "ends differently.",
+        ),
+    ] = False,
+    max_points: Annotated[
+        int | None,
+        typer.Option(min=1, help="The most crash points for each file and seed; default: 200."),
+    ] = None,
+    out: Annotated[
+        str | None, typer.Option(metavar="DIR", help="The folder for the scenarios of crash points; default: out.")
+    ] = None,
     junit: Junit = None,
     json_: Json = None,
     force: Force = False,
@@ -86,7 +101,13 @@ def test(
     script = script_of(ctx)
     overrides = with_script_options(overrides, script, x_sim, allow_daemon, no_copy)
     if script:
-        reject_options({"--twice": twice, "--mutate": mutate, "--dask": dask}, "a command")
+        reject_options(
+            {"--twice": twice, "--mutate": mutate, "--dask": dask, "--crash-points": crash_points}, "a command"
+        )
+    if not crash_points and (max_points is not None or out is not None):
+        raise SwarmsimError(f"{'--max-points' if max_points else '--out'} needs --crash-points")
+    if out is not None:
+        ensure_writable(out)
     seed_list = parse_seeds(seeds) if seeds is not None else None
     baseline_check = _BaselineCheck.from_options(baseline, seed_list, tolerance, update_baseline)
     baseline_to_write = baseline if baseline_check.writes else None
@@ -126,6 +147,10 @@ def test(
             script=script,
             for_json=json_ is not None,
         )
+        if crash_points:
+            from .crash_points import with_crash_points
+
+            runs = with_crash_points(runs, max_points, out, jobs, progress)
         for file, report in zip(files, runs, strict=True):
             baseline_check.judge(report, partial(run_seeds, file))
             if not quiet or report.state not in ("PASS", "SKIPPED"):
@@ -238,4 +263,4 @@ def _note_inputs(files: list[str], overrides: Overrides) -> None:
 def _print_report(report: FileReport, width: int) -> None:
     echo(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
     for line in [*([] if report.state in _SHOWN_AT_THE_END else report.details()), *report.warnings]:
-        echo(f"  {line}")
+        echo(f"  {line}".rstrip())

@@ -17,7 +17,7 @@ from dataclasses import field
 from random import Random
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal, Self
 
-from pydantic import BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
+from pydantic import BeforeValidator, ConfigDict, Field, StrictBool, WithJsonSchema, model_validator
 
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_duration, parse_duration_range
@@ -67,6 +67,15 @@ class Injection:
     def hang_key(self) -> str:
         """The key of the hangs that this fault causes. It has a space, so it cannot clash with a service's name."""
         return f"fault {self.start_seq}"
+
+
+CrashPoint = Annotated[
+    StrictBool,
+    Field(
+        description="Judge the run as a crash point: the rest of the timeline waits until the swarm has a leader and "
+        "its nodes again, and the run must end in the same state as without this entry. It needs `for`."
+    ),
+]
 
 
 class Fault(action.Action):

@@ -8,7 +8,7 @@ from pydantic import Field, model_validator
 
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
-from .base import HostFault, Injection, RawSelector
+from .base import CrashPoint, HostFault, Injection, RawSelector
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -47,6 +47,7 @@ class Crash(HostFault):
         description="Whether half of the log record that a manager is writing stays on the disk, to be discarded at "
         "the next start. The default is random. With `true`, the entry fires only during a write.",
     )
+    crash_point: CrashPoint = False
 
     @model_validator(mode="after")
     def _check_torn(self) -> Crash:

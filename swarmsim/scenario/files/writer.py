@@ -122,10 +122,25 @@ def relocate_paths(data: ScenarioData, source: str, target: str | None, same_dig
         item = relocate_key("deploy", item, same_digest)
         return {**item, "service": relocate_key("env_file", item["service"])} if "service" in item else item
 
+    def relocate_component(name: Any) -> Any:
+        """Put the folder before a module that the new file would not find beside it or in the working directory."""
+        if not isinstance(name, str):
+            return name
+        prefix, _, plain = name.rpartition("/")
+        home = Path(folder, prefix).resolve()
+        package = home / re.split("[.:]", plain)[0]
+        if home == Path.cwd() or not (package.is_dir() or package.with_suffix(".py").is_file()):
+            return plain
+        return f"{from_target(str(home))}/{plain}".removeprefix("./")
+
     result = dict(data)
     if "stack" in result:
         result["stack"] = relocate_stack(result["stack"])
-    for key, relocate_item in (("stacks", relocate_stack), ("timeline", relocate_entry)):
+    for key, relocate_item in (
+        ("stacks", relocate_stack),
+        ("timeline", relocate_entry),
+        ("components", relocate_component),
+    ):
         if result.get(key):
             result[key] = [relocate_item(item) for item in result[key]]
     for section, key in (("services", "env_file"), ("secrets", "file"), ("configs", "file")):

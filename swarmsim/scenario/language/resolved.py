@@ -108,6 +108,10 @@ class TimelineEntry:
         return isinstance(self.action, Fault)
 
     @property
+    def is_crash_point(self) -> bool:
+        return getattr(self.action, "crash_point", False)
+
+    @property
     def duration_range(self) -> tuple[Micros, Micros] | None:
         return self.action.duration_range if isinstance(self.action, Fault) else None
 

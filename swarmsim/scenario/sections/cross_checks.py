@@ -50,6 +50,16 @@ def check_raft_only(
             problems.add(("expect", item.index), text)
 
 
+def check_crash_point(timeline: list[TimelineEntry], problems: ProblemCollector) -> None:
+    """Reject a second crash point, and one from which the node does not return."""
+    for number, entry in enumerate(entry for entry in timeline if entry.is_crash_point):
+        path = ("timeline", entry.index, "crash_point")
+        if number:
+            problems.add(path, "a run can have only one crash point; remove this one, or any repetition")
+        elif not entry.has_end or entry.live:
+            problems.add(path, "`crash_point` needs a planned entry from which the node returns; write for: 10s")
+
+
 def check_disk_faults(timeline: list[TimelineEntry], known: KnownNames, problems: ProblemCollector) -> None:
     """Reject a slow or stalled disk on workers. Only managers sync their disks, so it would have no effect."""
     if any(entry.action.can_add_managers for entry in timeline):

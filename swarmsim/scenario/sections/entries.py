@@ -103,6 +103,8 @@ def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft 
         problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
     if len(problems.collected) > problems_before or action is None or at is None:
         return None
+    if name is None and getattr(action, "crash_point", False):  # so that `after: crash` still means the user's entry
+        name = time_refs.OptionEntryName("crash point")
     # The caller sets the ordinal and the label, which depend on the other entries.
     return EntryDraft(
         index=index,

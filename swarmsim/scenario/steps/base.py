@@ -172,6 +172,7 @@ class StepContext:
     error: str = ""  # the error text that the client received, if any
     other_targets: dict[str, tuple[str, ...]] = field(default_factory=dict)  # field -> the targets of its selector
     answer: Any = None  # the result of `send`, or the `ApiError` that it raised
+    send: Callable[..., ApiCalls] | None = None  # replaces `Cluster.send` in a run with a crash point
 
 
 class Step(action.Action):
@@ -301,14 +302,15 @@ def call(cluster: Cluster, context: StepContext, request: Any) -> ApiCalls:
     The engine refuses a service that names an unknown network, although SwarmKit itself would accept it (moby
     daemon/cluster/services.go `populateNetworkID`). It also checks the subnets of a new network.
     """
+    send = context.send or cluster.send
     if isinstance(request, m.CreateNetwork) and request.spec.ipam:
         from swarmsim.api.ipam_checks import check_pools
 
         check_pools(request.spec)
     if isinstance(request, m.CreateService | m.UpdateService) and request.spec is not None:
         for attachment in request.spec.task.networks:
-            yield from cluster.send(context.via, m.GetNetwork(attachment.target), CLIENT_TIMEOUT, context.cause)
-    return (yield from cluster.send(context.via, request, CLIENT_TIMEOUT, context.cause))
+            yield from send(context.via, m.GetNetwork(attachment.target), CLIENT_TIMEOUT, context.cause)
+    return (yield from send(context.via, request, CLIENT_TIMEOUT, context.cause))
 
 
 def check_files_exist(

@@ -55,7 +55,7 @@ class StoreRecorder:
         self.index = 0  # the last recorded Raft index
         self.writers: dict[int, str] = {}  # Raft index -> the machine that wrote it; the trace has only its kind
         self.raft_hosts: dict[int, str] = {}  # Raft ID -> its host, for the events of members that do not know it
-        # With a user's orchestrator: the writer and the whole spec for each `ServiceChanged` and `NodeChanged`.
+        # The writer and the whole spec for each `ServiceChanged` and `NodeChanged`.
         self.written_specs: dict[Any, tuple[str, Any]] = {}
         # Managers that were left out of a forced new cluster. Their writes are not recorded.
         self.former_managers: dict[str, None] = {}
@@ -98,7 +98,7 @@ class StoreRecorder:
                 if command or changes_something(change):
                     self.active_orchestrators.add(writer)
             event = self._event(index, change, component)
-            if self.orchestrators and type(new) in (Service, Node):
+            if type(new) in (Service, Node):
                 self.written_specs[event] = writer, new.spec
             seq = out.emit(event)
             recorded.append(Change(kind, old, new, seq))
@@ -110,6 +110,10 @@ class StoreRecorder:
     def last_recorded(self, kind: type, id: str) -> Any:
         """Return the last recorded state of an object, or None if it was removed."""
         return self._recorded.get((kind, id))
+
+    def objects(self) -> dict[str, Any]:
+        """Return the last recorded state of all objects, by ID."""
+        return {id: obj for (_, id), obj in self._recorded.items()}
 
     @property
     def swarm(self) -> Cluster | None:

@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
-from itertools import groupby
 from typing import Any
 
 from swarmsim.analysis.checks.slots import LEFT_EMPTY
-from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.batch.interruptions import Interruption, run_interrupted
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
@@ -71,8 +70,15 @@ class MatrixRun(RunRecord):
 
 
 def cell_scenario(base: Scenario, step: str, role: str) -> Keys:
-    kept = {key: value for key, value in base.data.items() if key not in KEYS_NOT_INHERITED}
-    return {**kept, "timeline": [{"when": STEPS[step], "crash": ROLES[role], "for": CRASH_DURATION}]}
+    return {**_inherited(base), "timeline": [_entry(step, role)]}
+
+
+def _inherited(base: Scenario) -> Keys:
+    return {key: value for key, value in base.data.items() if key not in KEYS_NOT_INHERITED}
+
+
+def _entry(step: str, role: str) -> Keys:
+    return {"when": STEPS[step], "crash": ROLES[role], "for": CRASH_DURATION}
 
 
 def recovery_of(result: Result) -> CrashOutcome | None:
@@ -98,29 +104,26 @@ def matrix(
     has_role = {"worker": bool(base.workers), "follower": len(base.managers) > 1}
     roles = [role for role in ROLES if has_role.get(role, True)]
     cells = [(step, role) for step in STEPS for role in roles if _has_node(step) or role != "its node"]
-    specs = {cell: RunSpec(base.file, keys=cell_scenario(base, *cell)) for cell in cells}
-    items = ((specs[cell], seed, *cell) for cell in cells for seed in seeds)
-    records = ParallelMap(_run_cell, items, _dead_worker_run, jobs, loaders=[RunSpec(base.file, keys=base.data).load])
-    for _, cell_records in groupby(records, lambda record: (record.step, record.role)):
-        runs = list(cell_records)
-        if counts is not None:
-            for record in runs:
+    interruptions = (Interruption(_entry(*cell), seed) for cell in cells for seed in seeds)
+    outcomes = run_interrupted(RunSpec(base.file, keys=_inherited(base)), interruptions, _judge, jobs)
+    for step, role in cells:
+        spec, runs = RunSpec(base.file, keys=cell_scenario(base, step, role)), []
+        for seed, outcome in zip(seeds, outcomes, strict=False):
+            record = MatrixRun.of_dead_worker(spec, seed, step=step, role=role)
+            if outcome is not None:
+                recovery, use = outcome
+                state = "FAIL" if recovery else "PASS"
+                record = MatrixRun(spec, seed, state, step=step, role=role, recovery=recovery, components=use)
+            if counts is not None:
                 counts.add(record.components)
+            runs.append(record)
         yield max(runs, key=lambda record: record.rank)
+    next(outcomes, None)  # lets the worker processes end
 
 
-def _run_cell(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
-    spec, seed, step, role = job
-    result = run(spec.load(), seed)
-    recovery, use = recovery_of(result), ComponentUse.of(result)
-    return MatrixRun(
-        spec, seed, "FAIL" if recovery else "PASS", step=step, role=role, recovery=recovery, components=use
-    )
-
-
-def _dead_worker_run(job: tuple[RunSpec, int, str, str]) -> MatrixRun:
-    spec, seed, step, role = job
-    return MatrixRun.of_dead_worker(spec, seed, step=step, role=role)
+def _judge(scenario: Scenario, seed: int) -> tuple[CrashOutcome | None, ComponentUse]:
+    result = run(scenario, seed)
+    return recovery_of(result), ComponentUse.of(result)
 
 
 def _has_node(step: str) -> bool:

@@ -6,4 +6,6 @@ reports.py    the summary line and the JSON report
 twice.py      `--twice`: repeats a run in another interpreter to check determinism
 baseline.py   `--baseline`: fails a file whose recovery times have grown
 mutate.py     `--mutate`: repeats a run on the deliberately broken swarms of `mutants.py`
+crash_points.py, crash_point_report.py
+              `--crash-points`: repeats a run with the leader interrupted after each commit, and groups the results
 """

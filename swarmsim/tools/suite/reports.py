@@ -6,6 +6,12 @@
   it (`again`), and an `error` if it has no result. With `--mutate`, `fails_with` names the first broken swarm on which
   each expectation failed.
 
+With `--crash-points`, a run that passed by itself has `crash_points`, and takes its `state` and `outcome` from there:
+
+- `state`; the numbers of points in `total`, `tried` and `left_out`; and the expectations that were `not_judged`.
+- `groups`: the points with one effect, worst first. Each group has its `state`, `outcome` and `sentences`, the saved
+  `scenario` and the command that runs it (`again`). Its `points` have the commit's `time` and the `interruptions`.
+
 A run has `caveats` if a verdict passed but leaves something out, such as a service that clients could not reach.
 
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
@@ -77,6 +83,7 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
     if reservations := Counter(kind for report in reports for kind in report.reservations):
         parts[0] += f" ({', '.join(f'{count} with {kind}' for kind, count in reservations.items())})"
     runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
+    runs += sum(record.crash_points.runs for r in reports for record in r.runs if record.crash_points is not None)
     return f"{', '.join(parts)} · {count_of(runs, 'run')} in {seconds:.1f} s · exit {code}"
 
 

@@ -8,11 +8,15 @@ counted separately, as expected.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
 
-from swarmsim.analysis.report.reservations import WARNING
+from swarmsim.analysis.report.reservations import CAVEAT, WARNING
 from swarmsim.analysis.report.unused import EXPECTATION, Unused, unused_in_all
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
 from swarmsim.text import count_of, join_and
+
+if TYPE_CHECKING:
+    from .crash_point_report import CrashPoints
 
 
 @dataclass(kw_only=True)
@@ -32,9 +36,35 @@ class SuiteRun(RunRecord):
     twice: bool = False  # the failure appeared only in the second run of `--twice`
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
     mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
+    ended_at: int = 0  # in microseconds
+    crash_points: CrashPoints | None = None  # set by `--crash-points` if the run itself passed
+
+    def take_crash_points(self) -> None:
+        """Make the result of the crash points that of this record."""
+        points = self.crash_points
+        assert points is not None, "no crash point was tried"
+        if points.groups:
+            self.judgement = points.groups[0].effect.judgement or self.judgement
+            self.reservations = (*self.reservations, CAVEAT)
+        if not points.passed:
+            self.state, self.reasons = points.state, [points.headline]
+
+    def failure_lines(self) -> list[str]:
+        if self.crash_points is None or self.crash_points.passed:
+            return super().failure_lines()
+        lines = self.crash_points.lines()
+        # The last block's own `again:` line is the one that `again_lines` returns.
+        return [*self.crash_points.notes(), *(lines[:-1] if lines[-1:] == self.again_lines() else lines)]
+
+    def to_json(self) -> dict[str, Any]:
+        return super().to_json() | ({} if self.crash_points is None else {"crash_points": self.crash_points.to_json()})
 
     @property
     def command(self) -> str:
+        if self.crash_points is not None and not self.crash_points.passed:
+            saved = next((group.again for group in self.crash_points.groups), "")
+            strict = ["--strict"] if self.strict else []
+            return saved or self.spec.command(None, *strict, f"--seeds {self.seed} --crash-points", name="test")
         if not (self.mutated_seeds or self.twice):
             return super().command
         seeds = f"--seeds {self.mutated_seeds} --mutate" if self.mutated_seeds else f"--seeds {self.seed} --twice"
@@ -99,8 +129,20 @@ class FileReport:
             return f"has an expectation that cannot fail ({count_of(len(self.runs), 'seed')})"
         if not failed_seeds:
             reservations = f", with {join_and(self.reservations, 4)}" if self.reservations else ""
-            return count_of(len(self.runs), "seed") + self._outages() + reservations
+            return count_of(len(self.runs), "seed") + self._crash_points() + self._outages() + reservations
         return f"{format_seeds(failed_seeds)} ({len(failed_seeds)} of {count_of(len(self.runs), 'run')})"
+
+    def _crash_points(self) -> str:
+        reports = [run.crash_points for run in self.runs if run.crash_points is not None]
+        tried, total = sum(report.tried for report in reports), sum(report.total for report in reports)
+        left_out = f" and {total - tried} left out" if total > tried else ""
+        return f", {count_of(tried, 'crash point')} tried{left_out}" if reports else ""
+
+    def _notes_on_crash_points(self) -> list[str]:
+        """Return the notes and warnings of the first seed that has a warning, or else of the first seed."""
+        reports = [run.crash_points for run in self.runs if run.crash_points is not None]
+        shown = sorted(reports, key=lambda report: not report.groups)[:1]
+        return [line for report in shown for line in (*report.notes(), *report.lines())]
 
     def _outages(self) -> str:
         times = [run.longest_outage for run in self.runs if run.longest_outage]
@@ -112,7 +154,7 @@ class FileReport:
     def details(self) -> list[str]:
         """Return the lines below the heading: the findings for the first failing seed, and how to repeat that run."""
         if self.state == "PASS":
-            return self._not_recovered()
+            return [*self._not_recovered(), *self._notes_on_crash_points()]
         if self.state == "SKIPPED":
             return []
         if self.state == "ERROR":
@@ -124,6 +166,10 @@ class FileReport:
         """Describe the runs that passed without recovering, which a scenario may expect."""
         seeds: dict[str, list[int]] = {}
         for run in self.runs:
-            if run.judgement is not None and run.judgement.findings:
+            if (
+                run.judgement is not None
+                and run.judgement.findings
+                and not (run.crash_points is not None and run.crash_points.groups)
+            ):
                 seeds.setdefault(run.judgement.summary, []).append(run.seed)
         return [f"{format_seeds(group)}: {summary}" for summary, group in seeds.items()]

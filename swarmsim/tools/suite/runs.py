@@ -98,6 +98,7 @@ def _runner_for(file: str, script: tuple[str, ...], stop: Path) -> CommandRunner
 def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: bool = True) -> SuiteRun:
     history, short_name = result.history, result.scenario.stack.short_name
     record = SuiteRun.of(spec, result, with_digest=with_digest, with_blocks=True, longest_outage=history.longest_outage)
+    record.ended_at = result.ended_at
     downtimes = history.downtime.items()
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
     record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)

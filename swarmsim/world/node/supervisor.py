@@ -436,6 +436,7 @@ class Supervisor(Machine):
             yield out.sleep(ROLE_CHANGE_TIMEOUT)
         if epoch == self._manager_epoch:
             self._awaits_role = False
+            self.node.host.may_lose_log |= removed  # it joins again, and deletes the new log once it is a worker
             self._start_manager(out)
 
     def _on_removed_from_raft(self, out: Outbox) -> None:

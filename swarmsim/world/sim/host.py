@@ -50,6 +50,8 @@ class Host:
         self.clock_errors: list[Callable[[Micros], Micros]] = []  # each maps the true time to a clock offset
         self.credentials: Any = None  # the certificate that it presents to other hosts, or None
         self._panicking = False
+        #: It rejoined the Raft group after its demotion, so the leader may count on a log that it has deleted.
+        self.may_lose_log = False
         self._recorded_crash = ""  # how the trace says that it went off, or "" if the trace says that it is on
         self._starts: deque[Micros] = deque(maxlen=START_LIMIT_BURST)  # the engine's most recent start times
         self.startup_time: tuple[Micros, Micros] = (0, 0)  # from the engine's launch until it is initialized
@@ -255,9 +257,9 @@ class Host:
     def panic(self, panic: Panic, cause: int) -> None:
         """Kill the engine after a machine panicked, and let systemd restart it (docker.service).
 
-        Only a damaged disk or a disabled rule can justify a panic. Any other is a bug in swarmsim, and is raised.
+        Only a damaged or lost log, or a disabled rule, can justify a panic. Any other is a bug, and is raised.
         """
-        if self.network.panic_is_bug:
+        if self.network.panic_is_bug and not self.may_lose_log:
             raise panic
         if self._panicking:
             return

@@ -1,0 +1,177 @@
+"""Explains the failures of a run with a crash point that say nothing against the user's logic (docs/crash-points.md).
+
+The interrupted run and the undisturbed run can part ways for a reason that no component controls: SwarmKit itself
+decides differently, or an entry of the timeline goes differently. Whatever differs at the end may follow from that, so
+it is reported with this reason, and fails only a strict run. No reason applies if a component's own writes had begun
+to differ earlier. Invariants are never excused, and the safety of Raft only for a manager that has lost its log
+through the limitation `demoted-manager-rejoins`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from swarmsim.api.states import UPDATE_PAUSED, UpdateState
+from swarmsim.api.values import Micros
+from ..checks import PASS, Applications, Convergence, TimelineCheck, Verdict
+from ..checks.expectations import EXPECTATION
+from ..checks.outcome import Finding, Outcome
+from ..checks.verdict import SAME_END
+from ..history.step_function import FOREVER
+from ..invariants.limitations import LIMITATIONS
+from ..invariants.result import FinishedRun
+from ..invariants.scope import swarm_components
+from .end_state import EXISTS, UPDATE, EndState, Write
+from .same_end import DIFFERENT_END, by_components, entry_results
+
+#: What unmodified SwarmKit does differently after an interruption: the name, the reason, and SwarmKit's source.
+BY_DESIGN = {
+    "update-sees-other-failures": (
+        "an update counts a new task that it loses with a node as failed, and a new leader forgets earlier failures",
+        "`Run` in manager/orchestrator/update/updater.go",
+    ),
+    "node-joins-twice": (
+        "a node that gets no answer while it joins asks again, and gets a new ID",
+        "`issueNodeCertificate` in ca/server.go",
+    ),
+    "tasks-placed-elsewhere": (
+        "a new leader places tasks on the nodes that have registered with it so far, and never moves them back",
+        "`markNodesUnknown` in manager/dispatcher/dispatcher.go",
+    ),
+}
+OTHER_TIMELINE = "timeline-differs"
+_FAILED_UPDATE = (*UPDATE_PAUSED, UpdateState.ROLLBACK_STARTED)
+#: The checks whose failure can follow from such a reason, in addition to the expectations.
+_EXCUSABLE = (SAME_END, Convergence.name, Applications.name, TimelineCheck.name)
+
+
+class Parting(NamedTuple):
+    """A reason why the two runs part ways, and up to which time each of them was not affected by it."""
+
+    outcome: Outcome
+    name: str
+    reason: str
+    ours_until: Micros
+    theirs_until: Micros
+    about: str = ""  # the service or node that it concerns
+
+
+def explain_differences(findings: Sequence[Finding], run: FinishedRun) -> list[Finding]:
+    """Give each violation that is not the user's the outcome "SwarmKit limitation" or "not judged"."""
+    if all(finding.outcome is not Outcome.VIOLATION for finding in findings):
+        return list(findings)
+    names = {*_EXCUSABLE, *(e.text for e in run.scenario.expect)}
+    excusable = (
+        problem for verdict in run.standard_verdicts if verdict.name in names for problem in verdict.violations
+    )
+    problems = {(problem.kind, problem.message) for problem in excusable}
+    rejoined = {name for name, host in run.cluster.hosts.items() if host.may_lose_log}
+    parting = _first_parting(run, findings)
+    limitations = [f for f in (*findings, *run.undisturbed.findings) if f.outcome is Outcome.LIMITATION]
+    explained = []
+    for finding in findings:
+        problem = finding.problem
+        of_service = [other for other in limitations if other.problem.service == problem.service != ""]
+        if finding.outcome is Outcome.VIOLATION and problem.node in rejoined and not problem.service:
+            known = next(limitation for limitation in LIMITATIONS if limitation.name == "demoted-manager-rejoins")
+            explained.append(Finding(problem, Outcome.LIMITATION, known.name, known.summary, known.advice))
+        elif finding.outcome is not Outcome.VIOLATION or (problem.kind, problem.message) not in problems:
+            explained.append(finding)
+        elif parting is not None:
+            explained.append(Finding(problem, parting.outcome, parting.name, parting.reason))
+        elif of_service and problem.signature == f"{DIFFERENT_END}/update":
+            explained.append(of_service[0]._replace(problem=problem))
+        elif problem.kind == EXPECTATION and _is_about_swarmkits_placement(problem.facts["wanted"], run):
+            explained.append(Finding(problem, Outcome.LIMITATION, *_by_design("tasks-placed-elsewhere")))
+        else:
+            explained.append(finding)
+    return explained
+
+
+def _by_design(name: str) -> tuple[str, str]:
+    reason, _ = BY_DESIGN[name]
+    return name, reason
+
+
+def _is_about_swarmkits_placement(text: str, run: FinishedRun) -> bool:
+    """Return whether the expectation says where tasks run or how many of them wait, and SwarmKit is unmodified."""
+    e = next(e for e in run.scenario.expect if e.text == text)
+    is_about_places = e.nodes or e.per or (e.subject, e.aspect) in (("node", "running"), ("service", "pending"))
+    return bool(is_about_places) and not swarm_components(run.scenario) and not run.scenario.without
+
+
+def _first_parting(run: FinishedRun, findings: Sequence[Finding]) -> Parting | None:
+    """Return the earliest reason that does not follow from a component's missing or extra write."""
+    ours, theirs = EndState(run.cluster), run.undisturbed.state
+    extra, lost = ours.own_writes(theirs), theirs.own_writes(ours)
+    differing = {finding.problem.facts["fact"] for finding in findings if finding.problem.kind == DIFFERENT_END}
+    partings = [*_other_entries(run)]
+    for write, name in _swarmkits_decisions(extra):
+        since = _last_common_command(theirs, lost, write)
+        partings.append(Parting(Outcome.LIMITATION, *_by_design(name), write.at, since, write.fact.name))
+    for write, name in _swarmkits_decisions(lost):
+        since = _last_common_command(ours, extra, write)
+        partings.append(Parting(Outcome.LIMITATION, *_by_design(name), since, write.at, write.fact.name))
+    for parting in sorted(partings, key=lambda parting: parting.theirs_until):
+        earlier = [write for write in extra if write.at < parting.ours_until]
+        earlier += [write for write in lost if write.at < parting.theirs_until]
+        if not any(w.fact in differing or w.fact.name == parting.about for w in by_components(earlier, run)):
+            return parting
+    return None
+
+
+def _swarmkits_decisions(writes: list[Write]) -> Iterator[tuple[Write, str]]:
+    """Yield the writes with which SwarmKit gives up an update or adds a node, each with its key in `BY_DESIGN`."""
+    for write in writes:
+        if write.writer == "orchestrator" and write.fact.path == UPDATE and write.value in _FAILED_UPDATE:
+            yield write, "update-sees-other-failures"
+        elif write.writer == "ca" and write.fact.path == EXISTS and "~" in write.fact.name:
+            yield write, "node-joins-twice"
+
+
+def _last_common_command(state: EndState, own: list[Write], decision: Write) -> Micros:
+    """Return when the run that lacks the decision last got the same order about its object as the other run."""
+    commands = (w for w in state.main_writes() if w.fact[:2] == decision.fact[:2] and w.writer != "orchestrator")
+    return max((write.at for write in commands if write not in own), default=0)
+
+
+def _other_entries(run: FinishedRun) -> Iterator[Parting]:
+    """Yield the entries that did not fire, hit other targets or got another answer than in the undisturbed run."""
+    results = entry_results(run)
+    for label, theirs in run.undisturbed.entries.items():
+        ours = results.get(label)
+        if ours is None:
+            reason = f"`{label}` did not fire"
+        elif ours.target != theirs.target:
+            reason = f"`{label}` hit {ours.target} instead of {theirs.target}"
+        elif ours.is_refused != theirs.is_refused:
+            reason = f"`{label}` was {'refused' if ours.is_refused else 'accepted'}, unlike in the undisturbed run"
+        else:
+            continue
+        yield Parting(Outcome.NOT_JUDGED, OTHER_TIMELINE, reason, ours.at if ours else FOREVER, theirs.at)
+
+
+def with_caveats(verdicts: list[Verdict], run: FinishedRun) -> list[Verdict]:
+    """Let each verdict pass with a caveat if all its violations have such a reason, or are known limitations."""
+    findings = {(finding.problem.kind, finding.problem.message): finding for finding in run.judgement.findings}
+    results = []
+    for verdict in verdicts:
+        own = [findings.get((problem.kind, problem.message)) for problem in verdict.violations]
+        reasons = [f for f in own if f is not None and (f.outcome is Outcome.LIMITATION or f.name == OTHER_TIMELINE)]
+        if not verdict.passed and reasons and len(reasons) == len(own):
+            kind = "SwarmKit limitation" if reasons[0].outcome is Outcome.LIMITATION else "not judged"
+            verdict = _passed(
+                verdict, reasons[0].name, f"{verdict.seen} ({kind} `{reasons[0].name}`: {reasons[0].reason})"
+            )
+        elif not verdict.passed and (verdict.name == TimelineCheck.name or verdict.violates):
+            verdict = _passed(verdict, OTHER_TIMELINE, f"the run went differently: {verdict.seen}")
+        results.append(verdict)
+    return results
+
+
+def _passed(verdict: Verdict, kind: str, caveat: str) -> Verdict:
+    return replace(
+        verdict, state=PASS, seen=caveat, caveat=caveat, caveat_kind=kind, details=(), broken=(), explanation=None
+    )

@@ -1,0 +1,166 @@
+"""Describes the state that a run must reach whether or not its leader is interrupted, and the writes that led to it.
+
+The state is a set of *facts*: that a service or node exists, each field of its spec, and the result of a service's last
+update. Tasks are left out, because *convergence* checks them and their nodes may differ.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import fields, is_dataclass
+from enum import Enum
+from typing import Any, NamedTuple
+
+from swarmsim.api.states import Availability, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import NodeChanged, ServiceChanged
+from swarmsim.world.cluster import Cluster
+
+EXISTS, UPDATE, REPLICAS = ("exists",), ("update",), ("mode", "replicas")
+AVAILABILITY, ROLE = ("availability",), ("desired_role",)
+IMAGE, FORCED = ("task", "container", "image"), ("task", "force_update")
+_AVAILABILITY_VERBS = {Availability.ACTIVE: "activated", Availability.PAUSE: "paused", Availability.DRAIN: "drained"}
+
+
+class Fact(NamedTuple):
+    """A field of a service or a node, such as the replicas of web. Its value is None while it is absent."""
+
+    subject: str  # `service` or `node`
+    name: str
+    path: tuple[str, ...]
+
+    @property
+    def is_label(self) -> bool:
+        return self.path[0] == "labels"
+
+    @property
+    def kind(self) -> str:
+        """The word under which failures are grouped and waived."""
+        if self.path in (EXISTS, UPDATE, REPLICAS, AVAILABILITY):
+            return self.path[-1]
+        return "labels" if self.is_label else "spec"
+
+    @property
+    def noun(self) -> str:
+        if self.is_label:
+            return f"the label `{self.path[1]}` of {self.name}"
+        known = {
+            IMAGE: "the image",
+            FORCED: "the number of forced updates",
+            AVAILABILITY: "the availability",
+            ROLE: "the role",
+        }
+        return f"{known.get(self.path) or '`' + '.'.join(self.path) + '`'} of {self.name}"
+
+
+class Write(NamedTuple):
+    """A change of one fact."""
+
+    at: Micros
+    writer: str  # the machine that made it
+    fact: Fact
+    value: Any
+
+
+class EndState:
+    """The facts at the end of a run, and all writes that changed one."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.writes: list[Write] = []
+        #: Labels and images can contain the values of variables, which are then not shown.
+        self._hides_text = cluster.store_recorder.numbers_specs
+        by_object: dict[tuple[str, str], dict[tuple[str, ...], Any]] = {}
+        last_seen: dict[tuple[str, str], tuple[Any, ...]] = {}
+        for recorded in cluster.trace.of(ServiceChanged, NodeChanged):
+            event = recorded.event
+            writer, spec = cluster.store_recorder.written_specs[event]
+            key = ("service", event.service) if isinstance(event, ServiceChanged) else ("node", event.id)
+            # An update that has completed leaves the same state as one that had no task to replace.
+            update = getattr(event, "update", None)
+            seen = (event.action == "REMOVE", spec, None if update is UpdateState.COMPLETED else update)
+            if last_seen.get(key) == seen:
+                continue
+            last_seen[key], before = seen, by_object.get(key, {})
+            now = by_object[key] = {} if seen[0] else {EXISTS: True, **dict(_leaves(spec)), UPDATE: seen[2]}
+            changed = (path for path in before | now if before.get(path) != now.get(path))
+            self.writes += [Write(recorded.at, writer, Fact(key[0], key[1], path), now.get(path)) for path in changed]
+        self.facts = {
+            Fact(key[0], key[1], path): value for key, now in by_object.items() for path, value in now.items()
+        }
+
+    def differences(self, other: EndState) -> list[Fact]:
+        """Return the facts that differ, the most telling first. Of an object that one run lacks, return only that."""
+        facts = [fact for fact in other.facts | self.facts if self.facts.get(fact) != other.facts.get(fact)]
+        missing = {fact[:2] for fact in facts if fact.path == EXISTS}
+        kept = [fact for fact in facts if fact.path == EXISTS or fact[:2] not in missing]
+        return sorted(kept, key=lambda fact: (fact.kind == "spec" and fact.path != IMAGE, fact.is_label))
+
+    def main_writes(self) -> list[Write]:
+        """Return the writes, without those of the single fields of an object that is being created or removed."""
+        whole = {(write.at, write.fact[:2]) for write in self.writes if write.fact.path == EXISTS}
+        return [write for write in self.writes if write.fact.path == EXISTS or (write.at, write.fact[:2]) not in whole]
+
+    def own_writes(self, other: EndState) -> list[Write]:
+        """Return the writes that the other run lacks, or has less often, whatever their time."""
+        left = Counter((write.fact, repr(write.value)) for write in other.main_writes())
+        own = []
+        for write in self.main_writes():
+            left[write.fact, repr(write.value)] -= 1
+            if left[write.fact, repr(write.value)] < 0:
+                own.append(write)
+        return own
+
+    def describe_difference(self, fact: Fact, other: EndState) -> str:
+        """Return a clause such as `blue has 4 replicas instead of 0`."""
+        ours, theirs = self.facts.get(fact), other.facts.get(fact)
+        if fact.path == EXISTS:
+            return f"the {fact.subject} {fact.name} {'is left over' if ours else 'is missing'}"
+        if fact.path == REPLICAS:
+            return f"{fact.name} has {ours} replica{'' if ours == 1 else 's'} instead of {theirs}"
+        if fact.path == UPDATE:
+            ours, theirs = (_format(state or UpdateState.COMPLETED) for state in (ours, theirs))
+            return f"the update of {fact.name} is `{ours}` instead of `{theirs}`"
+        if self._may_show(fact, ours) and self._may_show(fact, theirs):
+            return f"{fact.noun} is {_format(ours)} instead of {_format(theirs)}"
+        return f"{fact.noun} differs"
+
+    def describe_write(self, write: Write) -> str:
+        """Return a phrase such as `scaled blue to 0`."""
+        fact, value = write.fact, write.value
+        if fact.path == EXISTS:
+            return f"{'created' if value else 'removed'} {fact.name}"
+        if fact.path == REPLICAS:
+            return f"scaled {fact.name} to {value}"
+        if fact.path == AVAILABILITY:
+            return f"{_AVAILABILITY_VERBS[value]} {fact.name}"
+        if fact.path == UPDATE:
+            return f"marked the update of {fact.name} as `{_format(value or UpdateState.COMPLETED)}`"
+        if value is None:
+            return f"removed {fact.noun}"
+        return f"set {fact.noun} to {_format(value)}" if self._may_show(fact, value) else f"changed {fact.noun}"
+
+    def _may_show(self, fact: Fact, value: Any) -> bool:
+        """Return False for a value that could be a secret, such as a container's variables or command."""
+        if value is None or isinstance(value, int | float):
+            return True
+        return (fact.is_label or fact.path == IMAGE) and not self._hides_text
+
+
+def _leaves(value: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], Any]]:
+    """Yield the path and value of each field that takes part in comparing two specs."""
+    if is_dataclass(value):
+        value = {field.name: getattr(value, field.name) for field in fields(value) if field.compare}
+    if isinstance(value, Mapping):
+        for key, item in value.items():
+            yield from _leaves(item, (*path, str(key)))
+    else:
+        yield path, value
+
+
+def _format(value: Any) -> str:
+    if value is None:
+        return "absent"
+    if isinstance(value, Enum):
+        return value.name.lower().replace("_", " ")
+    return f"`{value.partition('@sha256')[0]}`" if isinstance(value, str) else str(value)

@@ -1,0 +1,50 @@
+"""Runs one scenario many times in parallel, each time with one more timeline entry that interrupts a node.
+
+`explore --matrix` and `test --crash-points` differ only in the entries that they try, and in how they judge a run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import partial
+from typing import Any, NamedTuple, TypeVar
+
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import RunSpec
+from ..gc_tuning import collect_finished_run
+from .parallel_map import ParallelMap
+
+T = TypeVar("T")
+Keys = Mapping[str, Any]
+
+#: Holds the scenario that this worker process has loaded.
+_loaded: list[Scenario] = []
+
+
+class Interruption(NamedTuple):
+    entry: Keys
+    seed: int
+
+    def added_to(self, keys: Keys) -> dict[str, Any]:
+        """Return the keys of the ordinary scenario that repeats the run."""
+        return {**keys, "timeline": [*(keys.get("timeline") or ()), self.entry], "seed": self.seed}
+
+
+def run_interrupted(
+    base: RunSpec, interruptions: Iterable[Interruption], judge: Callable[[Scenario, int], T], jobs: int | None
+) -> Iterator[T | None]:
+    """Yield `judge(scenario, seed)` for each interruption in order, or None if it keeps killing its process."""
+    work = partial(_run_one, base, judge)
+    yield from ParallelMap(work, interruptions, lambda _: None, jobs, prepare=_forget_loaded, loaders=[base.load])
+
+
+def _run_one(base: RunSpec, judge: Callable[[Scenario, int], T], interruption: Interruption) -> T | None:
+    collect_finished_run()
+    if not _loaded or (_loaded[0].file, _loaded[0].data) != (base.file, base.keys):
+        _loaded[:] = [base.load()]
+    return judge(_loaded[0].then([interruption.entry]), interruption.seed)
+
+
+def _forget_loaded() -> None:
+    """A Dask worker outlives a search, and the files may have changed since."""
+    _loaded.clear()

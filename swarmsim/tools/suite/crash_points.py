@@ -1,0 +1,221 @@
+"""Implements `test --crash-points`: interrupts the leader after each commit of a run (docs/crash-points.md).
+
+Each point becomes an ordinary scenario: the user's, with one entry that has `crash_point: true`, with more time, and
+without the expectations that the interruption itself would break. `analysis/judging/crash_point.py` judges its run.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+
+from swarmsim.analysis.checks.explanations import explain_all
+from swarmsim.analysis.checks.outcome import Outcome
+from swarmsim.analysis.checks.verdict import SAME_END, Verdict
+from swarmsim.analysis.invariants.scope import machine_of
+from swarmsim.analysis.judging.same_end import Undisturbed, describe_interruption
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.bugs import describe_bug
+from swarmsim.errors import ComponentError, SwarmsimError
+from swarmsim.runner.batch.interruptions import Interruption, run_interrupted
+from swarmsim.runner.result import Result
+from swarmsim.runner.run import run
+from swarmsim.scenario.language.resolved import Expectation
+from swarmsim.scenario.language.schema import TEN_YEARS
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import RunSpec, load
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from swarmsim.text import capitalize_first
+from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
+from .crash_point_report import CrashPoints, Effect
+
+#: The ways to interrupt the leader. A crashed node is back before it is marked DOWN. A frozen one stays away for long
+#: enough that another manager takes over.
+INTERRUPTIONS = {"crash": "10s", "freeze": "30s"}
+MAX_POINTS = 200
+MAX_DETAILS = 3  # sentences on a failed check
+#: A run lasts twice as long as the user's, so that the next leader can do all the work again, plus this time for the
+#: pause of the timeline and for convergence.
+EXTRA_TIME: Micros = 360_000_000
+_UNFINISHED = ("new", "pending", "assigned", "accepted", "preparing", "ready", "starting", "running")
+
+
+def crash_points(
+    scenario: Scenario | str | os.PathLike[str],
+    seed: int | None = None,
+    *,
+    components: Sequence[type | str] = (),
+    strict: bool = False,
+    max_points: int = MAX_POINTS,
+    jobs: int | None = None,
+) -> CrashPoints:
+    """Interrupt the leader after each commit of a run, like `swarmsim test --crash-points`. Write no files.
+
+    The result is true if the undisturbed run and all interrupted runs pass, so `assert` works on it.
+    """
+    if max_points < 1:
+        raise SwarmsimError(f"max_points must be at least 1, not {max_points}")
+    scenario = scenario if isinstance(scenario, Scenario) else load(scenario)
+    result = replace(run(scenario, seed, components=components, gossip=False), strict=strict)
+    report = CrashPoints(result.scenario.file, result.seed, result.is_strict)
+    if result.scenario.crash_point is not None:
+        raise SwarmsimError("the scenario has a crash point already; use swarmsim.run for it")
+    if result.passed:
+        try_points(report, result.scenario, result.ended_at, max_points, jobs)
+    else:
+        report.give_up(result.state, f"the undisturbed run does not pass: {_main_failure(result)}")
+    return report
+
+
+def _main_failure(result: Result) -> str:
+    [(_, explanation), *_] = explain_all(result.verdicts, result.history)
+    return explanation.headline
+
+
+def try_points(
+    report: CrashPoints,
+    scenario: Scenario,
+    ended_at: Micros,
+    max_points: int,
+    jobs: int | None,
+    progress: Callable[[int, int], None] = lambda done, total: None,
+) -> None:
+    """Try the points of a run that has passed and ended at that time. Each result is added to the report at once."""
+    reference = _longer_run(report, scenario, ended_at)
+    points = find_points(reference, ended_at)
+    if not points:
+        has_steady = reference.history.entries.steady_at is not None
+        why = "no service, node or task changes from `steady` on" if has_steady else "`steady` is never reached"
+        report.give_up("UNKNOWN", f"there is no crash point, because {why}")
+        return
+    if not reference.passed:
+        report.give_up("UNKNOWN", f"the undisturbed run does not pass if it lasts longer: {_main_failure(reference)}")
+        return
+    commits = reference.trace.of(ServiceChanged, NodeChanged, TaskChanged)
+    writers = {reference.cluster.store_recorder.writers[r.event.index] for r in commits if r.at in points}
+    orchestrators = (kind.__name__ for kind in scenario.components if issubclass(kind, Orchestrator))
+    report.total, report.idle = len(points), [name for name in orchestrators if name not in writers]
+    times = choose_points(points, max_points)
+    entries = [
+        {"at": format_duration(at + 1), verb: "leader", "for": length, "crash_point": True}
+        for at in times
+        for verb, length in INTERRUPTIONS.items()
+    ]
+    interruptions = [Interruption(entry, report.seed) for entry in entries]
+    base, judge = RunSpec(scenario.file, keys=report.keys), partial(_judge, Undisturbed.of(reference))
+    for done, effect in enumerate(run_interrupted(base, interruptions, judge, jobs)):
+        report.add(times[done // len(INTERRUPTIONS)], interruptions[done], effect)
+        progress(done + 1, len(interruptions))
+    report.is_complete = True
+
+
+def _longer_run(report: CrashPoints, scenario: Scenario, ended_at: Micros) -> Result:
+    """Run the scenario to which each interruption is added, and put its keys into the report."""
+    duration = min(2 * ended_at + EXTRA_TIME, TEN_YEARS)
+    keys = {key: value for key, value in scenario.data.items() if key not in ("stop_at", "strict", "expect")}
+    keys["duration"] = format_duration(duration - duration % 1_000_000)
+    if scenario.compares:
+        keys["checks"] = "invariants"
+    kept = [e for e in scenario.expect if _is_about_the_end(e)]
+    while True:
+        report.keys = {**keys, "expect": [scenario.data["expect"][e.index] for e in kept]}
+        report.not_judged = [e.text for e in scenario.expect if e not in kept]
+        result = replace(
+            run(RunSpec(scenario.file, keys=report.keys).load(), report.seed, gossip=False), counts_similar_runs=False
+        )
+        # An expectation may describe a state that lasts only until the end of the user's run.
+        failed = {verdict.name for verdict in result.verdicts if not verdict.passed}
+        if failed.isdisjoint(e.text for e in kept):
+            return result
+        kept = [e for e in kept if e.text not in failed]
+
+
+def _is_about_the_end(e: Expectation) -> bool:
+    """Return False for an expectation with a time, one that counts what happened, or one that names the leader."""
+    if e.kind is None:
+        return e.bound is None
+    is_timed = (
+        e.after or e.from_ or e.until or not e.kind.is_state or (e.aspect == "tasks" and e.state not in _UNFINISHED)
+    )
+    return not is_timed and (e.subject != "leader" or isinstance(e.target, str))
+
+
+def find_points(result: Result, until: Micros) -> dict[Micros, int]:
+    """Return the times of the commits, each with a rank: 0 for a component's, 1 for a service or node, 2 for tasks."""
+    steady_at, writers = result.history.entries.steady_at, result.cluster.store_recorder.writers
+    own = set(filter(None, map(machine_of, result.scenario.components)))
+    points: dict[Micros, int] = {}
+    for recorded in result.trace.of(ServiceChanged, NodeChanged, TaskChanged):
+        if steady_at is not None and steady_at < recorded.at <= until:
+            rank = 0 if writers[recorded.event.index] in own else 1 + isinstance(recorded.event, TaskChanged)
+            points[recorded.at] = min(rank, points.get(recorded.at, rank))
+    return points
+
+
+def choose_points(points: dict[Micros, int], limit: int) -> list[Micros]:
+    """Return at most `limit` points, by rank. Of a rank that does not fit, take points that are spread over the run."""
+    chosen: list[Micros] = []
+    for rank in sorted(set(points.values())):
+        times = [at for at in points if points[at] == rank]
+        count = min(len(times), limit - len(chosen))
+        chosen += [times[n * len(times) // count] for n in range(count)]
+    return chosen
+
+
+def _judge(undisturbed: Undisturbed, scenario: Scenario, seed: int) -> Effect:
+    """Run one point. An exception in a component is a failure of that point, because the undisturbed run has none."""
+    try:
+        result = run(scenario, seed, gossip=False)
+        result.known_undisturbed = undisturbed
+        return _effect(result)
+    except Exception as error:
+        entry = scenario.timeline[-1]
+        how = f"The leader {'crashed' if entry.verb == 'crash' else 'was frozen'} at {entry.at.low / 1e6:.3f} s."
+        if isinstance(error, SwarmsimError):
+            place = (error.problem.file, str(error.problem.line)) if isinstance(error, ComponentError) else ()
+            return Effect("FAIL", ("error", *place), "ends with an error", (how, f"Then it stopped at {error}"))
+        return Effect("BUG", ("bug", type(error).__name__), "ends with a bug in swarmsim", (how, describe_bug(error)))
+
+
+def _effect(result: Result) -> Effect:
+    if failed := [verdict for verdict in result.verdicts if not verdict.passed]:
+        return _effect_of_failure(result, failed)
+    caveats = [verdict for verdict in result.verdicts if verdict.caveat]
+    if not caveats:
+        return Effect("PASS")
+    verdict = next((verdict for verdict in caveats if verdict.name == SAME_END), caveats[0])
+    interruption = describe_interruption(result)
+    reason = next((finding for finding in result.judgement.findings if finding.name == verdict.caveat_kind), None)
+    if reason is None:
+        sentences = (interruption, f"{capitalize_first(verdict.caveat)}.")
+        return Effect("PASS", (verdict.caveat_kind,), "is not fully judged", sentences, result.judgement)
+    seen = (
+        f"At the end, {verdict.violations[0].message}." if verdict.name == SAME_END else f"It fails `{verdict.name}`."
+    )
+    summary, why = "is not fully judged", f"That may be because {reason.reason}."
+    if reason.outcome is Outcome.LIMITATION:
+        summary, why = "ends differently by SwarmKit's design", f"SwarmKit limitation `{reason.name}`: {reason.reason}."
+    return Effect("PASS", (reason.name,), summary, (interruption, seen, why), result.judgement)
+
+
+def _effect_of_failure(result: Result, failed: list[Verdict]) -> Effect:
+    key = tuple(sorted(part for verdict in failed for part in _signature(verdict)))
+    explained = {verdict.name: explanation for verdict, explanation in explain_all(failed, result.history)}
+    if same_end := explained.pop(SAME_END, None):
+        # An expectation on the end only repeats the difference.
+        checks = [name for name in explained if all(e.text != name for e in result.scenario.expect)]
+        also = [f"Another check fails too: {explained[name].headline}." for name in checks[:1]]
+        return Effect(result.state, key, "ends differently", (*same_end.sentences, *also), result.judgement)
+    first = next(iter(explained.values()))
+    details = [f"{text.rstrip('.')}." for text in first.sentences[:MAX_DETAILS]]
+    sentences = (describe_interruption(result), f"Then: {first.headline}.", *details)
+    return Effect(result.state, key, "fails" if result.state == "FAIL" else "is undecided", sentences, result.judgement)
+
+
+def _signature(verdict: Verdict) -> set[str]:
+    """Return what failures have in common if they have the same effect: the fields that differ, or the broken rule."""
+    if verdict.name == SAME_END:
+        return {repr(problem.facts["fact"]) for problem in verdict.violations}
+    return {f"{verdict.name}/{problem.kind}" for problem in verdict.violations} or {verdict.name}
