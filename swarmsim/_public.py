@@ -74,6 +74,10 @@ MEMBERS = {
 #: Descriptions of constants and attributes, and texts that take the place of a docstring in the reference. A key starts
 #: with the name of a class, or with the last parts of a module's name.
 DESCRIPTIONS = {
+    "CrashPoints.total": "The number of points that the run has.",
+    "CrashPoints.not_judged": "The texts of the expectations that the interrupted runs leave out.",
+    "PointGroup.state": "FAIL or UNKNOWN, or PASS for a difference that fails only a strict run.",
+    "PointGroup.points": "The time of each commit in microseconds, with its interruptions: `crash`, `freeze` or both.",
     "swarmsim.__version__": "The version of swarmsim.",
     "Scenario.data": "The scenario's keys, as plain data.",
     "Scenario.file": "The file that its paths are relative to.",

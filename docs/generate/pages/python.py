@@ -13,9 +13,9 @@ from swarmsim._public import DESCRIPTIONS, MEMBERS, NAMES
 from ..markdown import docstring, linked, summary
 
 #: Users receive or subclass these classes, so their constructors are left out.
-_BUILT_BY_SWARMSIM = {"CrashPoints", "PointGroup", 
+_BUILT_BY_SWARMSIM = {
     "Dispatcher", "Measure", "NodeInfo", "Outbox", "RawNode", "RestartSupervisor", "Result", "Swarm", "Transaction",
-    "Updater",
+    "Updater", "CrashPoints", "PointGroup",
 }  # fmt: skip
 
 
