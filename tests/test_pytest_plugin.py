@@ -119,3 +119,14 @@ def test_pytest_runs_every_scenario_and_counts_the_skipped_files(tmp_path: Path)
     assert f" {len(SCENARIOS)} failed in " in out
     assert f"did not collect {len(UNRELATED)} other YAML files" in out
     assert "did not collect 1 stack file (name one on the command line to test it): shop.yml" in out
+
+
+@pytest.mark.slow
+def test_crash_points_are_part_of_each_test(project: Path) -> None:
+    busy = GOOD.replace("expect: [{service: web, running: 1}]", "timeline: [{at: 10s, label: m1, labels: {a: b}}]")
+    (project / "busy.yaml").write_text(busy, encoding="utf-8")
+
+    out = run(project, "--swarmsim-crash-points", "good.yaml", "busy.yaml")
+
+    assert "busy.yaml::run: PASS: 1 crash point tried" in out
+    assert "good.yaml::run - UNKNOWN: there is no crash point" in out

@@ -21,6 +21,7 @@ from . import counting, judge, outages, promises, triggers
 from .expectations import (
     coincident_expectations,
     expectations,
+    placement_expectations,
     promised_expectations,
     recovery_expectations,
     route_expectations,
@@ -56,6 +57,7 @@ def _expectations(spec: Keys, seen: Observed) -> list[Keys]:
         recovery_expectations,
         route_expectations,
         coincident_expectations,
+        placement_expectations,
         promised_expectations,
     )
     return [expect for generate in generators for expect in generate(spec, seen)]
@@ -135,6 +137,8 @@ def _measures(service: str, seen: Observed, has_forecast: bool) -> dict[str, int
 
 
 def _form(expect: Keys) -> str:
+    if expect.keys() & {"nodes", "per"}:
+        return "nodes and per"
     form = next((form for form in FORMS if form in expect), "other expectations")
     if form not in RECOVERY_FORMS:
         return form

@@ -51,6 +51,40 @@ def route_expectations(spec: Keys, seen: Observed) -> list[Keys]:
     ]
 
 
+def placement_expectations(spec: Keys, seen: Observed) -> list[Keys]:
+    """Generate expectations with `nodes` and `per`, and every kind of time, from a separate stream."""
+    rng = Random(f"placement expectations {spec['seed']}")
+    results = []
+    for _ in range(6):
+        anchor = rng.choice(["steady", *_anchors(spec)])
+        time = time_of(anchor, seen) or 0
+        short, long = sorted((_span(rng, seen, time), _span(rng, seen, time)))
+        timing = _time(rng, anchor, short, max(long, short + 1), counter=False)
+        if "within" in timing and rng.random() < 0.3:
+            timing["reached_within"] = timing.pop("within")
+        targets = [
+            f"{name}.target" for name, entry in seen.entries.items() if entry.nodes and name == entry.data["name"]
+        ]
+        sample = seen.at(rng.choice([time - 1, time + short, time + long, seen.end]))
+        results.append(placed_condition(rng, spec, seen, sample, targets) | timing)
+    return results
+
+
+def placed_condition(rng: Random, spec: Keys, seen: Observed, sample: Sample, targets: list[str]) -> Keys:
+    """Generate a condition with `nodes` or `per`, which is usually true in the sample."""
+    labels = [key for entry in spec["timeline"] for key in entry.get("labels", ())]
+    labels += {key for node in seen.at(0).store.settings.values() for key in node.labels}
+    nodes = {"nodes": rng.choice([*seen.nodes, "workers", rng.sample(seen.nodes, 2), *targets])}
+    place = rng.choice(
+        [nodes, nodes, {"per": "node"}, {"per": "node", **nodes}, *({"per": key} for key in sorted(labels))]
+    )
+    subject = {"service": rng.choice(["web", *spec["services"]]), **place}
+    key = rng.choice(["running", "serving"])
+    conditions = [subject | {key: counts} for counts in (0, 1, 2, "1..", "2..", "..1", "..2", "1..2")]
+    true = [condition for condition in conditions if holds(condition, sample, seen)]
+    return rng.choice(true if true and rng.random() < 0.85 else conditions)
+
+
 def coincident_expectations(spec: Keys, seen: Observed) -> list[Keys]:
     """Generate expectations whose deadline or period ends in the microsecond in which the last entry begins."""
     rng = Random(f"coincident expectations {spec['seed']}")

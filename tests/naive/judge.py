@@ -52,8 +52,9 @@ def _repetitions(expect: Keys, seen: Observed) -> list[Keys]:
     if len(names) < 2:
         return [expect]
     parts = {name: expect | {"after": expect["after"].replace(anchor, name)} for name in names}
-    if expect.get("node") == f"{anchor}.target":
-        return [part | {"node": f"{name}.target"} for name, part in parts.items()]
+    for key in ("node", "nodes"):
+        if expect.get(key) == f"{anchor}.target":
+            return [part | {key: f"{name}.target"} for name, part in parts.items()]
     if "node" not in expect or not _nodes(expect["node"], seen):
         return list(parts.values())
     results = []
@@ -65,6 +66,22 @@ def _repetitions(expect: Keys, seen: Observed) -> list[Keys]:
 
 
 def _verdict(expect: Keys, seen: Observed) -> str:
+    """A condition with `per` proves nothing if no node has the label while it must hold."""
+    if "nodes" in expect and not _nodes(expect["nodes"], seen):
+        return UNKNOWN
+    state = _verdict_on_condition(expect, seen)
+    if state != PASS or "per" not in expect:
+        return state
+    first, last = seen.end, seen.end
+    if limit := expect.get("within") or expect.get("reached_within"):
+        first = min(seen.end, _window(limit, time_of(expect["after"], seen))[1])
+    elif expect.keys() & {"from", "until"}:
+        first = time_of(expect.get("from", "0s"), seen)
+        last = min(last, time_of(expect["until"], seen) - 1) if "until" in expect else last
+    return PASS if any(has_places(expect, sample, seen) for _, sample in seen.during(first, last)) else UNKNOWN
+
+
+def _verdict_on_condition(expect: Keys, seen: Observed) -> str:
     times = {key: time_of(expect[key], seen) for key in ("after", "from", "until") if key in expect}
     if None in times.values() or ("node" in expect and not _nodes(expect["node"], seen)):
         return UNKNOWN
@@ -190,6 +207,8 @@ def _already_held(expect: Keys, seen: Observed, after: int) -> bool:
 
 
 def _missed_outage(expect: Keys, seen: Observed, after: int, deadline: int) -> bool:
+    if _is_placed(expect):
+        return False
     if "leader" in expect:
         periods = leaderless.periods(seen.committers, seen.end)
         spans = [(start, end) for start, end, same_leader in periods if not (same_leader and end <= deadline)]
@@ -241,7 +260,29 @@ def holds(expect: Keys, sample: Sample, seen: Observed) -> bool:
         "completed": list(service.completed if service else ()),
     }
     [key] = counted.keys() & expect.keys()
+    if _is_placed(expect):
+        places = _places(expect, sample, seen)
+        return all(_fits([c for c in counted[key] if c.node in nodes], expect[key]) for nodes in places)
     return _fits(counted[key], expect[key])
+
+
+def _is_placed(expect: Keys) -> bool:
+    return bool(expect.keys() & {"nodes", "per"})
+
+
+def _places(expect: Keys, sample: Sample, seen: Observed) -> list[set[str]]:
+    """Return the groups of nodes in each of which the containers are counted."""
+    nodes = _nodes(expect.get("nodes", "nodes"), seen)
+    if "per" not in expect:
+        return [set(nodes)]
+    if expect["per"] == "node":
+        return [{node} for node in nodes]
+    values = {node: sample.store.settings[node].labels.get(expect["per"]) for node in nodes}
+    return [{node for node in nodes if values[node] == value} for value in sorted(set(values.values()) - {None})]
+
+
+def has_places(expect: Keys, sample: Sample, seen: Observed) -> bool:
+    return not _is_placed(expect) or any(_places(expect, sample, seen))
 
 
 def _waits(task: Task) -> bool:
@@ -304,6 +345,9 @@ def _changed_nothing(entry: Entry, seen: Observed) -> bool:
 def _related(expect: Keys, entry: Entry, seen: Observed, time: int, end: int) -> bool:
     if "leader" in expect:
         return _affects_a_manager(entry, seen)
+    if "per" in expect and _is(entry, "label") and time <= end <= (entry.ended or end):
+        if _places(expect, seen.at(end - 1), seen) != _places(expect, seen.at(end), seen):
+            return True
     if "service" in expect:
         return _related_to_service(expect["service"], entry, seen, time, end)
     nodes = _nodes(expect["node"], seen)

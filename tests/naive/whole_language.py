@@ -12,7 +12,7 @@ from __future__ import annotations
 from itertools import pairwise
 from random import Random
 
-from .expectations import condition_in
+from .expectations import condition_in, placed_condition
 from .judge import holds
 from .sampler import observe
 from .samples import Observed
@@ -28,10 +28,12 @@ def whole_scenario(seed: int) -> Keys:
     if rng.random() < 0.35:
         spec["timeline"].append(_further_entry(rng, spec) | {"name": "further"})
     _add_rollback(Random(f"rollback {seed}"), spec)
+    _add_zones(Random(f"zones {seed}"), spec)
     for number in range(rng.choice([1, 1, 2])):
         seen = observe(spec)[1]
         start = rng.choice([_coincidence, _coincidence, _state_trigger, _state_trigger, _event_trigger])
         spec["timeline"].append(start(rng, spec, seen) | _harm(rng, spec, seen) | {"name": f"aimed{number}"})
+        _place_trigger(Random(f"placed trigger {seed} {number}"), spec, seen)
     return spec
 
 
@@ -69,6 +71,21 @@ def _add_rollback(rng: Random, spec: Keys) -> None:
     update = next((entry for entry in spec["timeline"] if entry.get("update") == "web"), None)
     if update is not None and rng.random() < 0.2:
         spec["timeline"].append({"at": f"{update['name']} + {rng.randint(1, 20)}s", "rollback": "web", "name": "undo"})
+
+
+def _add_zones(rng: Random, spec: Keys) -> None:
+    """Put most nodes into one of two zones."""
+    cluster = spec["cluster"]
+    names = [f"{role[0]}{n + 1}" for role in ("managers", "workers") for n in range(cluster[role])]
+    for name in (name for name in names if rng.random() < 0.8):
+        cluster.setdefault("nodes", {}).setdefault(name, {}).setdefault("labels", {})["zone"] = rng.choice("ab")
+
+
+def _place_trigger(rng: Random, spec: Keys, seen: Observed) -> None:
+    """Sometimes let the last entry wait for containers in some places, instead of those of the whole service."""
+    entry = spec["timeline"][-1]
+    if "service" in entry.get("when", {}) and "event" not in entry["when"] and rng.random() < 0.4:
+        entry["when"] = placed_condition(rng, spec, seen, rng.choice(seen.samples), [])
 
 
 def _further_entry(rng: Random, spec: Keys) -> Keys:

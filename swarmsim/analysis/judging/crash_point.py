@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from swarmsim.api.states import UPDATE_PAUSED, UpdateState
 from swarmsim.api.values import Micros
-from ..checks import PASS, Applications, Convergence, TimelineCheck, Verdict
+from ..checks import PASS, UNKNOWN, Applications, Convergence, TimelineCheck, Verdict
 from ..checks.expectations import EXPECTATION
 from ..checks.outcome import Finding, Outcome
 from ..checks.verdict import SAME_END
@@ -24,7 +24,7 @@ from ..invariants.limitations import LIMITATIONS
 from ..invariants.result import FinishedRun
 from ..invariants.scope import swarm_components
 from .end_state import EXISTS, UPDATE, EndState, Write
-from .same_end import DIFFERENT_END, by_components, entry_results
+from .same_end import DIFFERENT_END, UNSETTLED, by_components, entry_results
 
 #: What unmodified SwarmKit does differently after an interruption: the name, the reason, and SwarmKit's source.
 BY_DESIGN = {
@@ -55,7 +55,6 @@ class Parting(NamedTuple):
     reason: str
     ours_until: Micros
     theirs_until: Micros
-    about: str = ""  # the service or node that it concerns
 
 
 def explain_differences(findings: Sequence[Finding], run: FinishedRun) -> list[Finding]:
@@ -110,14 +109,15 @@ def _first_parting(run: FinishedRun, findings: Sequence[Finding]) -> Parting | N
     partings = [*_other_entries(run)]
     for write, name in _swarmkits_decisions(extra):
         since = _last_common_command(theirs, lost, write)
-        partings.append(Parting(Outcome.LIMITATION, *_by_design(name), write.at, since, write.fact.name))
+        partings.append(Parting(Outcome.LIMITATION, *_by_design(name), write.at, since))
     for write, name in _swarmkits_decisions(lost):
         since = _last_common_command(ours, extra, write)
-        partings.append(Parting(Outcome.LIMITATION, *_by_design(name), since, write.at, write.fact.name))
+        partings.append(Parting(Outcome.LIMITATION, *_by_design(name), since, write.at))
     for parting in sorted(partings, key=lambda parting: parting.theirs_until):
         earlier = [write for write in extra if write.at < parting.ours_until]
         earlier += [write for write in lost if write.at < parting.theirs_until]
-        if not any(w.fact in differing or w.fact.name == parting.about for w in by_components(earlier, run)):
+        # A component may keep its progress in labels, with values that differ from run to run.
+        if all(write.fact.is_label and write.fact not in differing for write in by_components(earlier, run)):
             return parting
     return None
 
@@ -167,6 +167,8 @@ def with_caveats(verdicts: list[Verdict], run: FinishedRun) -> list[Verdict]:
             )
         elif not verdict.passed and (verdict.name == TimelineCheck.name or verdict.violates):
             verdict = _passed(verdict, OTHER_TIMELINE, f"the run went differently: {verdict.seen}")
+        elif verdict.state is UNKNOWN and verdict.name == Convergence.name and run.undisturbed.unsettled:
+            verdict = _passed(verdict, UNSETTLED, "convergence is undecided, because the run never comes to rest")
         results.append(verdict)
     return results
 

@@ -106,7 +106,11 @@ def test_runs_of_a_dead_worker_are_neither_lost_nor_counted_twice(
 
 @pytest.mark.parametrize(
     "line",
-    ["survive shop.yml --failure gone --seeds 1", "plan shop.yml --from shop.yml --set services.web.image=web:9"],
+    [
+        "survive shop.yml --failure gone --seeds 1",
+        "plan shop.yml --from shop.yml --set services.web.image=web:9",
+        "test drain --crash-points --max-points 3",
+    ],
 )
 @pytest.mark.slow
 def test_a_report_matches_a_local_run(

@@ -1,0 +1,110 @@
+"""`nodes` and `per` count a service's containers by place. tests/naive compares them with a witness."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim import Scenario, ScenarioError
+from swarmsim.components import BinPack
+
+Keys = dict[str, Any]
+
+CLUSTER = {
+    "managers": 1,
+    "workers": 3,
+    "nodes": {"m1": {"availability": "drain"}, "w1..w2": {"labels": {"zone": "a"}}, "w3": {"labels": {"zone": "b"}}},
+}
+CRASH = {"at": "10s", "crash": "w3"}
+DRAIN = {"at": "10s", "drain": "w1"}
+
+
+def scenario(expect: Keys, *timeline: Keys) -> Scenario:
+    """Return a scenario in which each worker starts with one container."""
+    services = {"web": {"image": "web:1", "deploy": {"replicas": 3}}}
+    return Scenario(cluster=CLUSTER, services=services, timeline=list(timeline), expect=[{"service": "web", **expect}])
+
+
+@pytest.mark.parametrize(
+    ("expect", "timeline", "state"),
+    [
+        ({"running": "1..", "per": "zone", "from": "steady"}, [DRAIN], "PASS"),
+        ({"running": "1..", "per": "zone", "from": "steady"}, [CRASH], "FAIL"),
+        ({"serving": "1..", "per": "zone"}, [{"at": "10s", "partition": "w3"}], "FAIL"),
+        ({"running": "1..", "per": "zone"}, [{"at": "10s", "partition": "w3"}], "PASS"),
+        ({"running": "..1", "per": "node"}, [], "PASS"),
+        ({"running": "..1", "per": "node"}, [DRAIN], "FAIL"),
+        ({"running": 1, "per": "node"}, [], "FAIL"),
+        ({"running": 1, "per": "node", "nodes": "workers"}, [], "PASS"),
+        ({"running": 2, "nodes": "zone=a"}, [], "PASS"),
+        ({"running": 0, "nodes": "w1", "within": "20s", "after": "drain"}, [DRAIN], "PASS"),
+        ({"running": 0, "nodes": "drain.target", "reached_within": "1ms", "after": "drain"}, [DRAIN], "FAIL"),
+        # A node counts for the value that its label has at the time, and from its join until its removal.
+        ({"running": 3, "per": "zone"}, [{"at": "10s", "label": "w3", "labels": {"zone": "a"}}], "PASS"),
+        ({"running": "1..", "per": "zone"}, [{"at": "10s", "label": "m1", "labels": {"zone": "c"}}], "FAIL"),
+        (
+            {"running": 1, "per": "node", "nodes": "workers", "until": "9s", "from": "steady"},
+            [{"at": "10s", "join": "w4"}],
+            "PASS",
+        ),
+        ({"running": 1, "per": "node", "nodes": "workers"}, [{"at": "10s", "join": "w4"}], "FAIL"),
+        ({"running": "1..", "per": "zone"}, [CRASH, {"at": "40s", "remove_node": "w3"}], "PASS"),
+        (
+            {"running": 9, "per": "rack", "until": "9s"},
+            [{"at": "10s", "label": "w1", "labels": {"rack": "1"}}],
+            "UNKNOWN",
+        ),
+    ],
+)
+def test_the_condition_must_hold_in_every_place(expect: Keys, timeline: list[Keys], state: str) -> None:
+    assert swarmsim.run(scenario(expect, *timeline), gossip=False).verdicts[0].state == state
+
+
+def test_when_waits_until_every_place_has_its_count() -> None:
+    entry = {"when": {"service": "web", "running": "1..", "per": "node", "nodes": "workers"}, "drain": "w1"}
+
+    history = swarmsim.run(scenario({"running": 3}, entry), gossip=False).history
+
+    assert history.entries.began["drain"] == history.services.by_name["web"].started[2] + 1
+
+
+@pytest.mark.parametrize(
+    ("expect", "headline", "cause"),
+    [
+        ({"running": "..1", "per": "node", "from": "steady"}, "on each node", "The scheduler placed web."),
+        ({"running": "1..", "per": "zone"}, "but it had 0 in zone b", " instead at "),
+    ],
+)
+def test_a_failure_names_the_place_and_the_decision(expect: Keys, headline: str, cause: str) -> None:
+    verdict = swarmsim.run(scenario(expect, CRASH), gossip=False).verdicts[0]
+
+    assert headline in verdict.explanation.headline
+    assert any(cause in sentence for sentence in verdict.explanation.sentences)
+
+
+def test_a_placement_is_blamed_with_its_decision() -> None:
+    (problem,) = swarmsim.run(scenario({"running": "..1", "per": "node"}), components=[BinPack]).violations
+
+    assert problem.component.endswith("BinPack")
+    assert f"on {problem.node}" in problem.decision
+
+
+@pytest.mark.parametrize(
+    ("expect", "message"),
+    [
+        ({"running": 1, "per": "zoen"}, "no node has the label `zoen`; did you mean `zone`"),
+        ({"running": 1, "per": "node.labels.zone"}, "did you mean `zone`"),
+        ({"running": 1, "per": "zone", "nodes": "m1"}, "none of the nodes in `nodes` has the label"),
+        ({"running": 1, "nodes": "zone=c"}, "no node has the label `zone=c`"),
+        ({"running": 1, "nodes": "leader"}, "can change during a run"),
+        ({"running": 1, "per": None}, "the value is missing"),
+        ({"pending": 1, "per": "zone"}, "applies only to `running` and `serving`"),
+        ({"restored_within": "1m", "nodes": "w1"}, "applies only to `running` and `serving`"),
+        ({"running": 1, "node": "w1"}, "write `nodes` instead of `node`"),
+    ],
+)
+def test_a_place_that_cannot_be_counted_is_an_error(expect: Keys, message: str) -> None:
+    with pytest.raises(ScenarioError, match=message):
+        scenario(expect)

@@ -1,0 +1,371 @@
+"""`test --crash-points` finds the bugs that lie between two writes, and blames no correct code."""
+
+from __future__ import annotations
+
+import json
+import shlex
+import shutil
+from pathlib import Path
+from typing import Any
+from xml.etree import ElementTree
+
+import pytest
+
+import swarmsim
+from swarmsim import Scenario, ScenarioError
+from swarmsim.cli.app import main
+from swarmsim.scenario.files.writer import as_file
+from swarmsim.tools.suite.crash_point_report import CrashPoints
+from swarmsim.tools.suite.crash_points import choose_points
+from . import orchestrators
+from .orchestrators import (
+    Follows,
+    Forgets,
+    ForgetsAnUpdate,
+    ForgetsAPassword,
+    NeverRests,
+    OneLeader,
+    Raises,
+    Repeats,
+    Resumes,
+    ResumesLate,
+    Stamps,
+    StampsOnPurpose,
+)
+
+SWITCH: dict[str, Any] = {
+    "cluster": {"managers": 3, "workers": 1},
+    "services": {
+        "blue": {"image": "web:1", "deploy": {"replicas": 2}},
+        "green": {"image": "web:2", "deploy": {"replicas": 0}},
+    },
+    "timeline": [{"at": "10s", "scale": "green", "replicas": 1}],
+}
+
+
+def try_switch(*components: type, max_points: int = 2, strict: bool = False, **changes: Any) -> CrashPoints:
+    scenario = Scenario(**SWITCH | changes)
+    return swarmsim.crash_points(scenario, components=components, max_points=max_points, strict=strict, jobs=1)
+
+
+def sentences(report: CrashPoints) -> str:
+    return " ".join(report.groups[0].effect.sentences)
+
+
+def test_a_lost_write_is_found_without_any_expectation() -> None:
+    report = try_switch(Forgets)
+
+    assert not report
+    assert report.headline == "1 of 2 crash points ends differently"
+    assert list(report.groups[0].points.values()) == [["crash", "freeze"]]
+    first, *others = report.groups[0].effect.sentences
+    assert first.endswith("just after Forgets scaled green to 2.")
+    assert others == [
+        "Undisturbed, its next write scaled blue to 0. That write never came.",
+        "At the end, blue has 2 replicas instead of 0.",
+    ]
+
+
+def test_a_repeated_write_is_found() -> None:
+    report = try_switch(Repeats)
+
+    assert "Repeats scaled green to 3, which it never does undisturbed." in sentences(report)
+    assert "green has 3 replicas instead of 2" in sentences(report)
+
+
+def test_a_component_that_resumes_its_work_passes_at_every_point() -> None:
+    report = try_switch(Resumes, max_points=200)
+
+    assert report
+    assert report.tried == report.total > 10
+
+
+@pytest.mark.parametrize("end", [{}, {"duration": "75s"}], ids=["it ends before the work", "it ends just after"])
+def test_an_interrupted_run_gets_the_time_that_it_needs(end: dict[str, str]) -> None:
+    report = try_switch(ResumesLate, max_points=4, **end)
+
+    assert report.passed and report.tried == 4
+
+
+def test_an_exception_under_the_next_leader_fails_the_point() -> None:
+    report = try_switch(Raises)
+
+    assert report.state == "FAIL"
+    assert "orchestrators.py" in sentences(report) and "has_begun" in sentences(report)
+
+
+def test_an_invariant_of_the_user_must_hold() -> None:
+    report = try_switch(OneLeader)
+
+    assert report.state == "FAIL"
+    assert "OneLeader" in sentences(report)
+
+
+def test_an_expectation_on_the_end_must_hold_and_one_with_a_time_is_not_judged() -> None:
+    services = {**SWITCH["services"], "once": {"image": "once:1", "deploy": {"restart_policy": {"condition": "none"}}}}
+    services["once"]["deploy"]["placement"] = {"constraints": ["node.hostname == m1"]}
+    timed = [{"service": "green", "running": 1, "within": "5s", "after": "scale"}, {"leader_changes": 0}]
+
+    passing = try_switch(services=services, expect=[*timed, {"leader": "m1"}])
+    failing = try_switch(services=services, expect=[{"service": "once", "running": 1}])
+
+    assert passing
+    assert passing.not_judged == ["green running 1 within 5s after scale", "leader_changes 0", "leader m1"]
+    assert "not judged at crash points" in str(passing)
+    assert failing.state == "FAIL"
+    assert "expected once to have 1 running container" in sentences(failing)
+
+
+def test_a_label_that_differs_fails_unless_it_is_waived() -> None:
+    assert "the label `stopped` of blue is" in sentences(try_switch(Stamps))
+    assert try_switch(StampsOnPurpose)
+
+
+def test_a_field_that_never_settles_is_left_out_with_a_warning() -> None:
+    report = try_switch(NeverRests, duration="70s", max_points=1)
+
+    assert report.passed
+    assert "leaves out the label `seen` of w1" in sentences(report)
+
+
+def test_a_run_without_points_is_unknown() -> None:
+    report = try_switch(timeline=[])
+
+    assert report.state == "UNKNOWN"
+    assert "there is no crash point" in repr(report)
+
+
+def test_a_run_that_fails_undisturbed_gets_no_points() -> None:
+    report = try_switch(expect=[{"service": "blue", "running": 0}])
+
+    assert report.state == "FAIL" and not report.tried
+
+
+def test_a_limit_takes_the_components_writes_first_and_spreads_the_rest() -> None:
+    points = {1: 2, 2: 2, 3: 1, 4: 2, 5: 0, 6: 2, 7: 0}
+
+    assert choose_points(points, 2) == [5, 7]
+    assert choose_points(points, 5) == [5, 7, 3, 1, 4]
+    assert sorted(choose_points(points, 99)) == sorted(points)
+
+
+# ---- the operator's commands -----------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("managers", [1, 3])
+def test_commands_wait_for_a_leader_and_keep_their_order(managers: int) -> None:
+    timeline = [
+        {"at": "10s", "scale": "green", "replicas": 1},
+        {"at": "11s", "scale": "green", "replicas": 3},
+        {"at": "12s", "drain": "w1"},
+        {"when": {"service": "green", "running": 3}, "wait": "5s", "activate": "w1"},
+    ]
+
+    report = try_switch(cluster={"managers": managers, "workers": 1}, timeline=timeline, max_points=4, strict=True)
+
+    assert report
+
+
+@pytest.mark.parametrize("via", ["m1", "m2"])
+def test_a_command_that_is_cut_off_takes_effect_exactly_once(via: str) -> None:
+    timeline = [
+        {"at": "10s", "label": "nodes", "labels": {"zone": "a"}, "via": via},
+        {"at": "20s", "label": "nodes", "labels": {"zone": None}, "via": via},  # a second removal would be refused
+    ]
+
+    report = try_switch(timeline=timeline, max_points=8, strict=True)
+
+    assert report.tried == 8 and report
+
+
+def test_a_fault_and_a_client_last_longer_by_the_pause() -> None:
+    web = {"image": "web:1", "ports": ["80:80"], "deploy": {"replicas": 2}}
+    timeline = [
+        {"at": "5s", "crash": "w1", "for": "20s"},
+        {"at": "5s", "request": "web", "rate": "200/s", "for": "30s"},
+        {"at": "crash.end + 5s", "label": "m1", "labels": {"a": "b"}},
+        {"at": "10s", "crash": "leader", "for": "10s", "crash_point": True},
+    ]
+
+    result = swarmsim.run(Scenario(cluster=SWITCH["cluster"], services={"web": web}, timeline=timeline, duration="5m"))
+
+    entries, (client,) = result.history.entries, result.history.clients
+    pause = entries.ended["crash"] - 25_000_000
+    assert pause > 10_000_000
+    assert client.event.until == 35_000_000 + pause
+    assert entries.began["label"] == 30_000_000 + pause
+
+
+def test_a_command_that_hits_another_node_is_not_judged() -> None:
+    timeline = [*SWITCH["timeline"], {"at": "30s", "drain": "leader"}]
+
+    report = try_switch(timeline=timeline, max_points=1)
+
+    assert report.passed
+    assert report.groups[0].effect.judgement.outcome == "not-judged"
+    assert "instead of m1" in sentences(report)
+
+
+def test_an_entry_that_never_fires_does_not_excuse_the_lost_write_that_it_waits_for() -> None:
+    timeline = [*SWITCH["timeline"], {"when": {"service": "blue", "running": 0}, "at": "10s", "remove": "blue"}]
+
+    assert try_switch(Forgets, timeline=timeline).state == "FAIL"
+    assert try_switch(Resumes, timeline=timeline)
+
+
+# ---- differences by design -------------------------------------------------------------------------------
+
+LATE_FAILURE = {
+    "services": {
+        "blue": {"image": "web:1"},
+        "green": {"image": "web:2", "deploy": {"update_config": {"monitor": "30s", "failure_action": "rollback"}}},
+    },
+    "timeline": [{"at": "10s", "update": "green", "image": "web:3", "x-sim": {"run": "20s", "exit": 1}}],
+}
+
+
+@pytest.mark.parametrize("components", [(), (Follows,)], ids=["SwarmKit", "a component that follows the update"])
+def test_a_forgotten_failure_of_an_update_fails_only_a_strict_run(components: tuple[type, ...]) -> None:
+    report = try_switch(*components, **LATE_FAILURE, max_points=8)
+
+    assert report.passed
+    assert "SwarmKit limitation `update-sees-other-failures`" in str(report)
+    assert not swarmsim.run(report.groups[0].scenario)
+    assert swarmsim.run(report.groups[0].scenario.but(strict=False))
+
+
+def test_strict_fails_a_difference_by_design() -> None:
+    changes = {"cluster": {"managers": 1, "workers": 1}, "expect": [{"service": "green", "running": 1, "per": "node"}]}
+    changes["timeline"] = [{"at": "10s", "scale": "green", "replicas": 2}]
+
+    assert "tasks-placed-elsewhere" in str(lenient := try_switch(**changes))
+    assert lenient.passed
+    assert try_switch(**changes, strict=True).state == "FAIL"
+
+
+def test_swarmkits_decision_does_not_excuse_the_lost_write_that_would_have_caused_it() -> None:
+    cluster = {**SWITCH["cluster"], "images": {"missing:1": "missing"}}
+    services = {**SWITCH["services"], "idle": {"image": "missing:1", "deploy": {"replicas": 0}}}
+
+    report = try_switch(
+        ForgetsAnUpdate, cluster=cluster, services=services, expect=[{"convergence": "waived"}], duration="40s"
+    )
+
+    assert report.state == "FAIL"
+    assert "set the image of blue to `missing:1`. That write never came." in sentences(report)
+
+
+@pytest.mark.parametrize("name", ["autoscaler", "rebalancer", "bin-pack", "drain", "stalled-disk", "leader-demoted"])
+def test_shipped_scenarios_pass_at_their_crash_points(name: str) -> None:
+    assert swarmsim.crash_points(name, max_points=6, jobs=1)
+
+
+def test_a_frozen_node_is_not_blamed_for_keeping_a_secret() -> None:
+    assert swarmsim.crash_points("secret-needed-again", jobs=1)
+
+
+# ---- the entry -------------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("keys", "message"),
+    [({}, "write for: 10s"), ({"for": "5s", "times": 2, "every": "1m"}, "only one crash point")],
+)
+def test_a_crash_point_happens_once_and_ends(keys: dict[str, Any], message: str) -> None:
+    with pytest.raises(ScenarioError, match=message):
+        Scenario(cluster={"managers": 1}, timeline=[{"at": "1s", "crash": "m1", "crash_point": True, **keys}])
+
+
+# ---- the command -----------------------------------------------------------------------------------------
+
+
+@pytest.fixture
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A scenario and its component, in a folder below the working directory."""
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "tests").mkdir()
+    shutil.copy(orchestrators.__file__, tmp_path / "tests" / "switching.py")
+    keys = SWITCH | {"components": ["switching:Forgets"], "expect": [{"service": "blue", "running": 0}]}
+    (tmp_path / "tests" / "switch.yaml").write_text(as_file(keys | {"duration": "1m"}, ()))
+    return tmp_path
+
+
+def test_the_report_ends_on_the_failure_and_its_scenario_fails_by_itself(
+    project: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    options = ["--max-points", "2", "--seeds", "1..2", "--json", "r.json", "--junit", "r.xml", "-j", "1"]
+
+    assert main(["test", "tests/switch.yaml", "--crash-points", *options]) == 1
+
+    last = capsys.readouterr().out.splitlines()[-15:]
+    assert "  FAIL: 1 of 2 crash points ends differently" in last
+    assert any("crash points were left out" in line for line in last)
+    assert " 10 runs " in last[-1]
+    runs = json.loads((project / "r.json").read_text())["runs"]
+    assert [run["state"] for run in runs] == ["FAIL", "FAIL"]
+    assert runs[0]["crash_points"]["left_out"] == runs[0]["crash_points"]["total"] - 2
+    assert "That write never came." in next(ElementTree.parse(project / "r.xml").iter("failure")).text
+    assert f"  again: {runs[0]['again']}" in last
+    assert main([*shlex.split(runs[1]["again"])[1:], "--out", ""]) == 1
+
+
+def test_a_saved_point_passes_once_the_bug_is_fixed(project: Path) -> None:
+    main(["test", "tests/switch.yaml", "--crash-points", "--max-points", "1", "-j", "1"])
+    (saved,) = (project / "out").iterdir()
+
+    saved.write_text(saved.read_text().replace(":Forgets", ":Resumes"))
+
+    assert main(["test", "out", "--crash-points", "-j", "1"]) == 0
+
+
+def test_a_pass_says_how_many_points_were_tried_and_left_out(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["test", "scale", "--crash-points", "--max-points", "1", "-j", "1"]) == 0
+
+    assert "1 crash point tried and 14 left out" in capsys.readouterr().out
+    assert not (project / "out").exists()
+
+
+def test_ctrl_c_lists_and_saves_what_was_found(
+    project: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    def add(report: CrashPoints, *arguments: Any, method: Any = CrashPoints.add) -> None:
+        method(report, *arguments)
+        if report.runs == 4:
+            raise KeyboardInterrupt
+
+    monkeypatch.setattr(CrashPoints, "add", add)
+
+    assert main(["test", "tests/switch.yaml", "--crash-points", "-j", "1"]) == 130
+
+    out = capsys.readouterr().out
+    assert "FAIL: 1 of 2 crash points ends differently" in out
+    assert "again: swarmsim run out/switch-crash-point.yaml" in out
+
+
+def test_a_value_of_a_variable_is_not_shown_in_a_difference() -> None:
+    report = try_switch(ForgetsAPassword)
+
+    assert "`task.container.env` of blue differs" in sentences(report)
+    assert "hunter2" not in str(report)
+
+
+def test_explore_names_the_command_that_uses_the_files_timeline(
+    project: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    keys = {"cluster": {"managers": 1}, "services": {"web": {"image": "web:1"}}, "components": ["switching:Forgets"]}
+    Path("tests/idle.yaml").write_text(as_file(keys | {"timeline": [{"at": "5s", "scale": "web", "replicas": 2}]}, ()))
+
+    assert main(["explore", "tests/idle.yaml", "--seeds", "1..1", "-j", "1"]) == 1
+
+    assert "swarmsim test tests/idle.yaml --crash-points" in capsys.readouterr().out
+
+
+def test_an_expectation_on_a_components_own_work_clears_nobody() -> None:
+    crash = {"when": {"event": "ComponentCommand"}, "crash": "leader", "for": "10s"}
+    keys = SWITCH | {"timeline": [*SWITCH["timeline"], crash], "expect": [{"service": "blue", "running": 0}]}
+
+    (problem,) = swarmsim.run(Scenario(**keys), components=[Forgets]).violations
+
+    assert not problem.component
+    assert "no component is blamed" not in problem.text
+    assert "before `crash`" in problem.decision and problem.decision.endswith("it scaled green to 2")
