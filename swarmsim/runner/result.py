@@ -82,7 +82,7 @@ class Result:
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         warnings = [*unused_settings(self.scenario, self.cluster), *self.unused_in_run]
         warnings += unused_names(self.scenario, self.history)
-        if {expectation.nothing_happens for expectation in self.scenario.expect} == {True}:
+        if {e.nothing_happens for e in self.scenario.expect} == {True} or self.scenario.crash_point is not None:
             warnings = [w for w in warnings if w.kind != COMPONENT]  # the scenario may show that it stays idle
         by_subject = {
             w.subject: w for w in warnings if w.kind != FAULT or not has_removed_a_route(w.subject, self.history)

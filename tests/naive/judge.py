@@ -66,22 +66,8 @@ def _repetitions(expect: Keys, seen: Observed) -> list[Keys]:
 
 
 def _verdict(expect: Keys, seen: Observed) -> str:
-    """A condition with `per` proves nothing if no node has the label while it must hold."""
     if "nodes" in expect and not _nodes(expect["nodes"], seen):
         return UNKNOWN
-    state = _verdict_on_condition(expect, seen)
-    if state != PASS or "per" not in expect:
-        return state
-    first, last = seen.end, seen.end
-    if limit := expect.get("within") or expect.get("reached_within"):
-        first = min(seen.end, _window(limit, time_of(expect["after"], seen))[1])
-    elif expect.keys() & {"from", "until"}:
-        first = time_of(expect.get("from", "0s"), seen)
-        last = min(last, time_of(expect["until"], seen) - 1) if "until" in expect else last
-    return PASS if any(has_places(expect, sample, seen) for _, sample in seen.during(first, last)) else UNKNOWN
-
-
-def _verdict_on_condition(expect: Keys, seen: Observed) -> str:
     times = {key: time_of(expect[key], seen) for key in ("after", "from", "until") if key in expect}
     if None in times.values() or ("node" in expect and not _nodes(expect["node"], seen)):
         return UNKNOWN
@@ -261,7 +247,7 @@ def holds(expect: Keys, sample: Sample, seen: Observed) -> bool:
     }
     [key] = counted.keys() & expect.keys()
     if _is_placed(expect):
-        places = _places(expect, sample, seen)
+        places = _places(expect, sample, seen) or [set()]
         return all(_fits([c for c in counted[key] if c.node in nodes], expect[key]) for nodes in places)
     return _fits(counted[key], expect[key])
 
@@ -279,10 +265,6 @@ def _places(expect: Keys, sample: Sample, seen: Observed) -> list[set[str]]:
         return [{node} for node in nodes]
     values = {node: sample.store.settings[node].labels.get(expect["per"]) for node in nodes}
     return [{node for node in nodes if values[node] == value} for value in sorted(set(values.values()) - {None})]
-
-
-def has_places(expect: Keys, sample: Sample, seen: Observed) -> bool:
-    return not _is_placed(expect) or any(_places(expect, sample, seen))
 
 
 def _waits(task: Task) -> bool:

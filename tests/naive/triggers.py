@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from .judge import Keys, duration, has_places, holds, time_of
-from .samples import Entry, Observed, Sample
+from .judge import Keys, duration, holds, time_of
+from .samples import Entry, Observed
 
 
 def met_at(entry: Entry, seen: Observed) -> int | None:
     """Return the first microsecond at whose end the condition is true, or None if there is none."""
     when = entry.data["when"]
     since = time_of(entry.data.get("at", "0s"), seen)
-    if "at" not in entry.data and "event" not in when and _is_met(when, seen.at(0), seen):
+    if "at" not in entry.data and "event" not in when and holds(when, seen.at(0), seen):
         since = seen.steady
     if since is None:
         return None
@@ -18,13 +18,9 @@ def met_at(entry: Entry, seen: Observed) -> int | None:
     return next((time for time in _times(when, seen, since) if time <= until), None)
 
 
-def _is_met(when: Keys, sample: Sample, seen: Observed) -> bool:
-    return holds(when, sample, seen) and has_places(when, sample, seen)
-
-
 def _times(when: Keys, seen: Observed, since: int) -> list[int]:
     if "event" not in when:
-        return [time for time, sample in seen.during(since, seen.end) if _is_met(when, sample, seen)]
+        return [time for time, sample in seen.during(since, seen.end) if holds(when, sample, seen)]
     starts = [time for time, service in seen.starts if service == when.get("service")]
     events = {"ContainerStarted": starts, "BecameLeader": seen.elections}[when["event"]]
     return [time for time in events if time >= since][when.get("count", 1) - 1 :]

@@ -30,6 +30,6 @@ def page() -> Iterator[str]:
     )
     yield "\n".join(f"- `{name}`: {reason} ({source})." for name, (reason, source) in BY_DESIGN.items())
     yield (
-        "The last one explains only an expectation with `pending`, `nodes`, `per` or a node's `running`, and only in a "
-        "run without components and disabled rules."
+        "The last one explains only an expectation with `pending`, `nodes`, `per` or a node's `running`, and only if "
+        "no rule is disabled, and the only components are orchestrators that write neither the service nor any node."
     )

@@ -255,7 +255,7 @@ def _explain_change(e: BoundExpectation, q: Quantity, history: History, since: M
         return causes or [*last_entries(history, at), *explain_failed_task(history, name, at)]
     if q.holds_without:
         view = View.REACHABLE if e.property == "serving" else View.AVAILABLE
-        causes = [*entries, *explain_place(e, history, q.steps.at(at), at)]
+        causes = [*(last_entries(history, since, q.relation) or entries), *explain_place(e, history, at)]
         return causes or explain_shortfall(history, name, at, view) or explain_desired(history, name, at)
     if e.property in ("running", "serving") and q.steps.at(at) > counts_of(e)[0]:
         duplicates = [f"{capitalize_first(text)}." for text in describe_duplicates_at(history, name, at)[:1]]

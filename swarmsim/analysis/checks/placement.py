@@ -9,20 +9,22 @@ from __future__ import annotations
 
 from functools import partial
 from itertools import dropwhile
+from typing import NamedTuple
 
+from swarmsim.api.states import Availability
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PER_NODE
 from swarmsim.text import join_and
 from swarmsim.trace.events import TaskPlaced
 from swarmsim.trace.recorder import Recorded
 from ..history import History
-from ..history.places import ALL_MET, NO_PLACE, PlaceCount, PlaceQuery, Places, count_changes, places_of
-from ..history.services import CountChange
+from ..history.places import PlaceCount, PlaceQuery, Places, count_changes, places_of
+from ..history.services import CountChange, should_run
 from ..history.traffic import service_of
 from . import related
 from .answer import Answer, counts_of
 from .levels import LevelProperty, Quantity, is_counted
-from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
+from .verdict import FAIL, BoundExpectation, format_seconds
 
 MAX_NAMES = 4
 
@@ -43,20 +45,10 @@ class PlacedContainers(LevelProperty):
         )
         return [quantity]
 
-    def holds_now(self, e: BoundExpectation, history: History) -> bool:
-        value = places_of(_query(e), history).steps.now
-        return value.is_met and value != NO_PLACE
-
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
-        answer, steps = super().judge(e, history, end), places_of(_query(e), history).steps
-        if answer.state is FAIL:
-            decision = deciding_placement(e, history, steps.at(answer.failed_at), answer.failed_at)
-            return answer._replace(decision=decision.seq if decision else 0)
-        since = e.from_ if e.within is None else (e.after or 0) + e.within[1]
-        judged = steps.spans(end if e.at_end else min(since, end), min(e.until or end + 1, end + 1))
-        if answer.state is PASS and all(value == NO_PLACE for _, _, value in judged):
-            return Answer(UNKNOWN, f"{_format_count(e, NO_PLACE)} at that time")
-        return answer
+        answer = super().judge(e, history, end)
+        decision = deciding_placement(e, history, answer.failed_at) if answer.state is FAIL else None
+        return answer if decision is None else answer._replace(decision=decision.seq)
 
 
 def _query(e: BoundExpectation) -> PlaceQuery:
@@ -85,63 +77,104 @@ def _describe_place(e: BoundExpectation, place: str) -> str:
 
 
 def _format_count(e: BoundExpectation, value: PlaceCount) -> str:
-    if value == NO_PLACE:
-        return "no node was in the swarm" if e.per == PER_NODE else f"no node had the label `{e.per}`"
-    if e.per and value == ALL_MET:
+    if value.place is None:
+        return "0 (none of the nodes was in the swarm)" if e.per == PER_NODE else f"0 (no node had the label `{e.per}`)"
+    if e.per and value.is_met:
         return f"met {describe_places(e)}"
     return f"{value.containers} {_describe_place(e, value.place)}"
 
 
-def _changes_in(e: BoundExpectation, history: History, place: str, at: Micros) -> tuple[set[str], list[CountChange]]:
-    """Return the nodes of the place at that time, and the last change until then of each container on them."""
+class WrongPlace(NamedTuple):
+    """A place with a wrong count at one time."""
+
+    name: str  # with a preposition, such as `in zone a`
+    has_too_many: bool
+    nodes: dict[str, Micros]  # each with the time since which it has been in the place
+    counted: list[CountChange]  # the start of each container that is counted, oldest first
+    lost: list[CountChange]  # the end of each container that was counted earlier, oldest first
+
+
+def _wrong_place(e: BoundExpectation, history: History, at: Micros) -> WrongPlace | None:
     query = _query(e)
-    labels = {change.node: change.labels for change in history.nodes.label_changes if change.at <= at}
-    nodes = {node for node in history.nodes.by_name if query.place_of(node, labels.get(node)) == place}
-    changes = {c.task: c for c in count_changes(query, history) if c.at <= at and c.node in nodes}
-    return nodes, sorted(changes.values())
+    value = places_of(query, history).steps.at(at)
+    if value.is_met or value.place is None:
+        return None
+    nodes: dict[str, Micros] = {}
+    for change in history.nodes.label_changes:
+        if change.at <= at and change.labels is not None:
+            if query.place_of(change.node, change.labels) == value.place:
+                nodes.setdefault(change.node, change.at)
+            else:
+                nodes.pop(change.node, None)
+    last = {c.task: c for c in count_changes(query, history) if c.at <= at and c.node in nodes}
+    counted, lost = ([change for change in sorted(last.values()) if change.change == sign] for sign in (1, -1))
+    return WrongPlace(_describe_place(e, value.place), value.containers > query.low, nodes, counted, lost)
 
 
-def deciding_placement(e: BoundExpectation, history: History, value: PlaceCount, at: Micros) -> Recorded | None:
+def deciding_placement(e: BoundExpectation, history: History, at: Micros) -> Recorded | None:
     """Return the decision that put the newest container into a place with too many.
 
-    For a place with too few, return the decision that sent the replica which it lost last to another place. If it lost
-    none, return the last decision for another place.
+    For a place with too few, return the decision that sent the replica which it lost last elsewhere. If it lost none,
+    return the last decision that passed it over. No decision is at fault if the place has a task that is not counted.
     """
-    if value.is_met:
+    place, service = _wrong_place(e, history, at), history.services.by_name.get(e.names[0])
+    if place is None or service is None or not place.nodes:
         return None
-    nodes, changes = _changes_in(e, history, value.place, at)
-    placed = [r for r in history.trace.of(TaskPlaced) if service_of(r.event.name) == e.names[0]]
-    if value.containers > counts_of(e)[0]:
-        newest = [change.task for change in changes if change.change > 0][-1]
-        return next((r for r in reversed(placed) if r.event.task == newest), None)
-    if lost := [change.task for change in changes if change.change < 0]:
-        own = [r for r in placed if r.event.name == history.replicas.tasks[lost[-1]].name]
-        successors = list(dropwhile(lambda r: r.event.task != lost[-1], own))
-        return next((r for r in successors if r.event.node not in nodes), None)
-    return next((r for r in reversed(placed) if r.event.node not in nodes and r.at <= at), None)
+    placed = [r for r in history.trace.of(TaskPlaced) if service_of(r.event.name) == service.name]
+    if place.has_too_many:
+        return next((r for r in reversed(placed) if r.event.task == place.counted[-1].task), None)
+    if service.mode.startswith("global") or _uncounted_tasks(e, history, place, at):
+        return None
+    if place.lost:
+        lost = history.replicas.tasks[place.lost[-1].task]
+        successors = dropwhile(lambda r: r.event.task != lost.id, (r for r in placed if r.event.name == lost.name))
+        return next((r for r in successors if r.event.node not in place.nodes), None)
+    since = min(place.nodes.values())
+    return next((r for r in reversed(placed) if r.event.node not in place.nodes and since <= r.at <= at), None)
 
 
-def explain_place(e: BoundExpectation, history: History, value: PlaceCount, at: Micros) -> list[str]:
+def _uncounted_tasks(e: BoundExpectation, history: History, place: WrongPlace, at: Micros) -> list[str]:
+    """Describe the tasks that should run in the place, and have never been counted."""
+    known = {change.task for change in (*place.counted, *place.lost)}
+    texts = []
+    for task in history.replicas.of(e.names[0]).tasks:
+        stored = history.tasks.by_id[task.id].at(at) if task.id in history.tasks.by_id else None
+        status = task.status.at(at)
+        if status and should_run(stored) and stored and stored.node in place.nodes and task.id not in known:
+            texts.append(f"{task.name} on {stored.node} was {status.reason.text}")
+    return texts
+
+
+def explain_place(e: BoundExpectation, history: History, at: Micros) -> list[str]:
     """Say why a place had too many or too few containers at that time."""
-    if value.is_met:
+    place = _wrong_place(e, history, at)
+    if place is None:
         return []
-    nodes, changes = _changes_in(e, history, value.place, at)
-    place, is_too_many = _describe_place(e, value.place), value.containers > counts_of(e)[0]
-    names = {change: history.replicas.tasks[change.task].name for change in changes}
-    sentences = []
-    if is_too_many:
-        present = sorted(name for change, name in names.items() if change.change > 0)
-        sentences.append(f"Counted {place} at {format_seconds(at)}: {join_and(present, MAX_NAMES)}.")
-    elif lost := [change for change in changes if change.change < 0]:
-        last = lost[-1]
-        sentences.append(f"{names[last]} stopped {e.property} on {last.node} at {format_seconds(last.at)}.")
-    if decision := deciding_placement(e, history, value, at):
-        placed: TaskPlaced = decision.event
-        where = placed.node if is_too_many else f"{placed.node} instead"
-        sentences.append(
-            f"The scheduler placed {placed.name} on {where} at {format_seconds(decision.at)}: {placed.why}."
-        )
-        for name, _, rejected in () if is_too_many else placed.refusals:
-            if own := [node for node in rejected if node in nodes]:
-                sentences.append(f"Its `{name}` filter rejected {join_and(own, MAX_NAMES)}.")
+    decision, tasks = deciding_placement(e, history, at), history.replicas.tasks
+    if place.has_too_many:
+        names = sorted(tasks[change.task].name for change in place.counted)
+        sentences = [f"Counted {place.name} at {format_seconds(at)}: {join_and(names, MAX_NAMES)}."]
+    else:
+        sentences = [
+            f"{tasks[c.task].name} stopped {e.property} on {c.node} at {format_seconds(c.at)}." for c in place.lost[-1:]
+        ]
+        sentences += [f"At {format_seconds(at)}, {text}." for text in _uncounted_tasks(e, history, place, at)[:1]]
+    if decision is None:
+        return [*sentences, *_describe_nodes(history, place, at)]
+    placed: TaskPlaced = decision.event
+    where = placed.node if place.has_too_many else f"{placed.node} instead"
+    sentences.append(f"The scheduler placed {placed.name} on {where} at {format_seconds(decision.at)}: {placed.why}.")
+    for name, _, rejected in () if place.has_too_many else placed.refusals:
+        if own := [node for node in rejected if node in place.nodes]:
+            sentences.append(f"Its `{name}` filter rejected {join_and(own, MAX_NAMES)}.")
     return sentences
+
+
+def _describe_nodes(history: History, place: WrongPlace, at: Micros) -> list[str]:
+    """Name the drained nodes of a place that got no task, or say that it appeared after the tasks were placed."""
+    nodes = [history.nodes.by_name[name] for name in place.nodes]
+    if drained := [node.name for node in nodes if node.availability.at(at) is Availability.DRAIN]:
+        return [f"{join_and(drained, MAX_NAMES)} {'was' if len(drained) == 1 else 'were'} drained."]
+    if not place.lost and (since := min(place.nodes.values(), default=0)):
+        return [f"The count {place.name} began at {format_seconds(since)}, and SwarmKit does not move running tasks."]
+    return []

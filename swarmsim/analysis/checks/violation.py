@@ -64,7 +64,9 @@ class Violation:
     @property
     def responsible(self) -> str:
         """The responsible component as text: `with mine:BinPack; its last relevant decision: ...`."""
-        if self.decision and not self.component:  # the evidence is neither for nor against the component
+        if (
+            self.decision and self.evidence and not self.component
+        ):  # the evidence is neither for nor against the component
             return f"{self.evidence}; {self.decision}"
         if not self.component:
             return self.evidence and f"no component is blamed: {self.evidence}"

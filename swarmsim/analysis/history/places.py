@@ -2,7 +2,8 @@
 
 A *place* is a node, the nodes that have one value of a label, or all selected nodes together. Labels are read from the
 store, so a container moves to another place when its node is relabelled. A place exists while one of its nodes is in
-the store, whatever that node's state. A node without the label belongs to no place.
+the store, whatever that node's state, or still has a container. A node without the label belongs to no place. While
+there is no place at all, the count is 0.
 """
 
 from __future__ import annotations
@@ -33,14 +34,12 @@ class PlaceQuery(NamedTuple):
     def allows(self, count: int) -> bool:
         return self.low <= count and (self.high is None or count <= self.high)
 
-    def place_of(self, node: str, labels: Iterable[tuple[str, str]] | None) -> str | None:
-        """Return the name of the node's place, or None if it has none. `labels` is None if it is not in the store."""
+    def place_of(self, node: str, labels: Iterable[tuple[str, str]]) -> str | None:
+        """Return the name of the node's place, or None if it has none."""
         if self.nodes is not None and node not in self.nodes:
             return None
         if not self.per:
             return ""
-        if labels is None:
-            return None
         return node if self.per == PER_NODE else dict(labels).get(self.per)
 
 
@@ -48,12 +47,8 @@ class PlaceCount(NamedTuple):
     """The place that has had a wrong count for longest. If there is none, `is_met` is set."""
 
     is_met: bool
-    place: str = ""
+    place: str | None = ""  # None while there is no place; "" for all places, or for the nodes together
     containers: int = 0
-
-
-#: The value while every place of a `per` has an allowed count, and the value while there is no place.
-ALL_MET, NO_PLACE = PlaceCount(True), PlaceCount(True, containers=-1)
 
 
 class Places:
@@ -63,18 +58,19 @@ class Places:
         self.query = query
         #: The writes that moved a node into or out of a place.
         self.moves: list[LabelChange] = []
-        self._place_of: dict[str, str | None] = dict.fromkeys(() if query.per else query.nodes or (), "")
-        self._nodes_in: Counter[str | None] = Counter(self._place_of.values())
+        self._place_of: dict[str, str | None] = {}  # a removed node keeps its place, for the containers that still run
+        self._members: dict[str, set[str]] = {}  # the nodes in the store, by place
         self._on_node: Counter[str] = Counter()
         self._in_place: Counter[str | None] = Counter()
         self._wrong: dict[str, None] = {}
-        self._existing = 0 if query.per else 1
         self._labels_read = self._counts_read = 0
-        self._check("" if not query.per else None)
+        if not query.per:
+            self._place_of, self._members = dict.fromkeys(query.nodes or (), ""), {"": set(query.nodes or ())}
+            self._check("")
         self.steps = StepFunction(self._value())
 
     def catch_up(self, history: History) -> None:
-        labels, counts = history.nodes.label_changes, count_changes(self.query, history)
+        labels, counts = history.nodes.label_changes if self.query.per else [], count_changes(self.query, history)
         changes: list[LabelChange | CountChange] = [*labels[self._labels_read :], *counts[self._counts_read :]]
         for change in sorted(changes, key=lambda change: change.at):
             if isinstance(change, LabelChange):
@@ -92,23 +88,32 @@ class Places:
         return all(self.query.allows(self._in_place[place] - lost[place]) for place in lost if place is not None)
 
     def _move(self, change: LabelChange) -> None:
-        old, new = self._place_of.get(change.node), self.query.place_of(change.node, change.labels)
-        if old == new:
+        node, is_removed = change.node, change.labels is None
+        old = self._place_of.get(node)
+        new = old if change.labels is None else self.query.place_of(node, change.labels)
+        was_member = old is not None and node in self._members.get(old, ())
+        if old == new and (new is None or was_member != is_removed):
             return
-        self._place_of[change.node] = new
         self.moves.append(change)
-        for place, sign in ((old, -1), (new, 1)):
-            self._in_place[place] += sign * self._on_node[change.node]
-            if place is not None:
-                existed = self._nodes_in[place] > 0
-                self._nodes_in[place] += sign
-                self._existing += (self._nodes_in[place] > 0) - existed
-                self._check(place)
+        self._place_of[node] = new
+        self._in_place[old] -= self._on_node[node]
+        self._in_place[new] += self._on_node[node]
+        if old is not None:
+            self._members.get(old, set()).discard(node)
+        if new is not None and not is_removed:
+            self._members.setdefault(new, set()).add(node)
+        self._check(old)
+        self._check(new)
 
     def _check(self, place: str | None) -> None:
         if place is None:
             return
-        if self._nodes_in[place] and not self.query.allows(self._in_place[place]):
+        exists = bool(self._members.get(place) or self._in_place[place])
+        if exists:
+            self._members.setdefault(place, set())
+        else:
+            self._members.pop(place, None)
+        if exists and not self.query.allows(self._in_place[place]):
             self._wrong[place] = None
         else:
             self._wrong.pop(place, None)
@@ -116,9 +121,9 @@ class Places:
     def _value(self) -> PlaceCount:
         for place in self._wrong:
             return PlaceCount(False, place, self._in_place[place])
-        if not self.query.per:
-            return PlaceCount(True, "", self._in_place[""])
-        return ALL_MET if self._existing else NO_PLACE
+        if not self._members:
+            return PlaceCount(self.query.allows(0), None)
+        return PlaceCount(True, "", self._in_place[""] if not self.query.per else 0)
 
 
 def count_changes(query: PlaceQuery, history: History) -> list[CountChange]:

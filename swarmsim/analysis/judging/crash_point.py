@@ -15,6 +15,7 @@ from typing import NamedTuple
 
 from swarmsim.api.states import UPDATE_PAUSED, UpdateState
 from swarmsim.api.values import Micros
+from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from ..checks import PASS, UNKNOWN, Applications, Convergence, TimelineCheck, Verdict
 from ..checks.expectations import EXPECTATION
 from ..checks.outcome import Finding, Outcome
@@ -24,7 +25,7 @@ from ..invariants.limitations import LIMITATIONS
 from ..invariants.result import FinishedRun
 from ..invariants.scope import swarm_components
 from .end_state import EXISTS, UPDATE, EndState, Write
-from .same_end import DIFFERENT_END, UNSETTLED, by_components, entry_results
+from .same_end import ANY_NODE, DIFFERENT_END, UNSETTLED, by_components, entry_results, written_by_components
 
 #: What unmodified SwarmKit does differently after an interruption: the name, the reason, and SwarmKit's source.
 BY_DESIGN = {
@@ -95,10 +96,14 @@ def _by_design(name: str) -> tuple[str, str]:
 
 
 def _is_about_swarmkits_placement(text: str, run: FinishedRun) -> bool:
-    """Return whether the expectation says where tasks run or how many of them wait, and SwarmKit is unmodified."""
+    """Return whether the expectation says where tasks run or how many of them wait, and only SwarmKit decides that."""
     e = next(e for e in run.scenario.expect if e.text == text)
     is_about_places = e.nodes or e.per or (e.subject, e.aspect) in (("node", "running"), ("service", "pending"))
-    return bool(is_about_places) and not swarm_components(run.scenario) and not run.scenario.without
+    if not is_about_places or run.scenario.without:
+        return False
+    written = written_by_components(run) | run.undisturbed.written
+    has_written = bool(written & {ANY_NODE, e.target} if e.subject == "service" else written)
+    return not has_written and all(issubclass(kind, Orchestrator) for kind in swarm_components(run.scenario))
 
 
 def _first_parting(run: FinishedRun, findings: Sequence[Finding]) -> Parting | None:

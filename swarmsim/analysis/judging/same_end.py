@@ -24,6 +24,7 @@ from .end_state import UPDATE, EndState, Fact, Write
 DIFFERENT_END = "different-end"
 UNSETTLED = "still-changing"
 MAX_DIFFERENCES = 3
+ANY_NODE = ""
 _WRITERS = {"controlapi": "the operator's command", "ca": "the CA", "": "the leader"}
 
 
@@ -41,12 +42,21 @@ class Undisturbed(NamedTuple):
     unsettled: frozenset[Fact]
     entries: dict[str, EntryResult]
     findings: tuple[Finding, ...]
+    written: frozenset[str]  # see `written_by_components`
 
     @classmethod
     def of(cls, run: FinishedRun) -> Undisturbed:
         state = EndState(run.cluster)
         unsettled = frozenset(write.fact for write in state.writes if write.at > run.ended_at // 2)
-        return cls(state, unsettled, entry_results(run), run.judgement.findings)
+        return cls(state, unsettled, entry_results(run), run.judgement.findings, written_by_components(run))
+
+
+def written_by_components(run: FinishedRun) -> frozenset[str]:
+    """Return the services whose spec or tasks the user's orchestrators have written, and `ANY_NODE` for a node."""
+    recorder = run.cluster.store_recorder
+    writes = (recorded.event for recorded in run.trace.of(ServiceChanged, NodeChanged, TaskChanged))
+    own = (event for event in writes if recorder.writers[event.index] in recorder.orchestrators)
+    return frozenset(getattr(event, "service", ANY_NODE) for event in own)
 
 
 def entry_results(run: FinishedRun) -> dict[str, EntryResult]:
@@ -130,7 +140,7 @@ def _describe_writes(run: FinishedRun, ours: EndState, theirs: EndState, differi
     """Name a write of a component that only one of the runs has, preferably one that shows at the end."""
 
     def most_telling(state: EndState, other: EndState) -> Write | None:
-        own = by_components(state.own_writes(other), run)
+        own = [w for w in by_components(state.own_writes(other), run) if w.fact not in run.undisturbed.unsettled]
         return min(own, key=lambda write: write.fact not in differing, default=None)
 
     fault = interruption_of(run)

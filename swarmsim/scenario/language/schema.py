@@ -206,7 +206,7 @@ class _ServiceKeys(TimingKeys):
         default=None,
         description="With `running` or `serving`: a node label, or `node`. The condition must hold for all values that "
         "the swarm's nodes have at that time, including nodes that are off or drained. `nodes` limits these nodes, and "
-        "those without the label are left out.",
+        "those without the label are left out. While no node has it, the count is 0.",
     )
 
 

@@ -79,12 +79,15 @@ class PointGroup:
 class CrashPoints:
     """The result of interrupting the leader at the crash points of one run."""
 
+    total: int
+    not_judged: list[str]
+
     def __init__(self, file: str, seed: int, strict: bool) -> None:
         self.file, self.seed, self.strict = file, seed, strict
         self.keys: dict[str, Any] = {}  # of the scenario to which each interruption is added
         self.total = 0
-        self.not_judged: list[str] = []
-        self.idle: list[str] = []  # the orchestrators that made none of the commits
+        self.not_judged = []
+        self.untried: list[str] = []  # notes on the writes of orchestrators that are not among the points
         self.runs = 0
         self.is_complete = False  # False until all points within the limit have been tried
         self._tried: set[Micros] = set()
@@ -147,8 +150,7 @@ class CrashPoints:
         if self.is_complete and self.tried < self.total:
             left_out = f"{self.total - self.tried} of {self.total} crash points were left out"
             notes.append(f"{left_out}; to try them all, set --max-points {self.total}")
-        if self.idle and self.runs:
-            notes.append(f"no crash point follows a write of {join_and(self.idle)}, which made none after `steady`")
+        notes += self.untried
         if self.not_judged and self.runs:
             texts = join_and([f"`{text}`" for text in self.not_judged], 4)
             notes.append(f"not judged at crash points, because an interruption takes time and changes the run: {texts}")
@@ -168,7 +170,7 @@ class CrashPoints:
     def to_json(self) -> dict[str, Any]:
         counts = {"total": self.total, "tried": self.tried, "left_out": self.total - self.tried}
         groups = [group.to_json() for group in self.groups]
-        return {"state": self.state, **counts, "not_judged": self.not_judged, "groups": groups}
+        return {"state": self.state, **counts, "not_judged": self.not_judged, "notes": self.untried, "groups": groups}
 
     def __str__(self) -> str:
         return "\n".join([*self.notes(), *self.lines(), *([f"PASS: {self.headline}"] if self.passed else [])])

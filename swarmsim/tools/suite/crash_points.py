@@ -7,10 +7,11 @@ without the expectations that the interruption itself would break. `analysis/jud
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
+from swarmsim.analysis.checks import UNKNOWN, Convergence
 from swarmsim.analysis.checks.explanations import explain_all
 from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.checks.verdict import SAME_END, Verdict
@@ -27,7 +28,7 @@ from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec, load
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
-from swarmsim.text import capitalize_first
+from swarmsim.text import capitalize_first, count_of
 from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
 from .crash_point_report import CrashPoints, Effect
 
@@ -90,13 +91,11 @@ def try_points(
         why = "no service, node or task changes from `steady` on" if has_steady else "`steady` is never reached"
         report.give_up("UNKNOWN", f"there is no crash point, because {why}")
         return
-    if not reference.passed:
+    # A component that never rests leaves convergence undecided at any end. The points then have a caveat.
+    if any(not v.passed and (v.name, v.state) != (Convergence.name, UNKNOWN) for v in reference.verdicts):
         report.give_up("UNKNOWN", f"the undisturbed run does not pass if it lasts longer: {_main_failure(reference)}")
         return
-    commits = reference.trace.of(ServiceChanged, NodeChanged, TaskChanged)
-    writers = {reference.cluster.store_recorder.writers[r.event.index] for r in commits if r.at in points}
-    orchestrators = (kind.__name__ for kind in scenario.components if issubclass(kind, Orchestrator))
-    report.total, report.idle = len(points), [name for name in orchestrators if name not in writers]
+    report.total, report.untried = len(points), list(_untried_writes(reference, ended_at))
     times = choose_points(points, max_points)
     entries = [
         {"at": format_duration(at + 1), verb: "leader", "for": length, "crash_point": True}
@@ -152,6 +151,20 @@ def find_points(result: Result, until: Micros) -> dict[Micros, int]:
             rank = 0 if writers[recorded.event.index] in own else 1 + isinstance(recorded.event, TaskChanged)
             points[recorded.at] = min(rank, points.get(recorded.at, rank))
     return points
+
+
+def _untried_writes(result: Result, until: Micros) -> Iterator[str]:
+    """Name the orchestrators that write nothing, and count their commits before `steady` and after `until`."""
+    recorder, steady_at = result.cluster.store_recorder, result.history.entries.steady_at or 0
+    commits = {r.at: recorder.writers[r.event.index] for r in result.trace.of(ServiceChanged, NodeChanged, TaskChanged)}
+    for name in (kind.__name__ for kind in result.scenario.components if issubclass(kind, Orchestrator)):
+        times = [at for at, writer in commits.items() if writer == name]
+        if not times:
+            yield f"{name} wrote nothing, so no crash point tests it"
+        if early := sum(at <= steady_at for at in times):
+            yield f"not tried: {count_of(early, 'write')} of {name} before `steady`; start its work with a later entry"
+        if late := sum(at > until for at in times):
+            yield f"not tried: {count_of(late, 'write')} of {name} after the end of your run; set a longer `duration`"
 
 
 def choose_points(points: dict[Micros, int], limit: int) -> list[Micros]:

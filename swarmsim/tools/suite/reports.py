@@ -8,7 +8,8 @@
 
 With `--crash-points`, a run that passed by itself has `crash_points`, and takes its `state` and `outcome` from there:
 
-- `state`; the numbers of points in `total`, `tried` and `left_out`; and the expectations that were `not_judged`.
+- `state`; the numbers of points in `total`, `tried` and `left_out`; the expectations that were `not_judged`; and
+  `notes` on the writes of components that are not among the points.
 - `groups`: the points with one effect, worst first. Each group has its `state`, `outcome` and `sentences`, the saved
   `scenario` and the command that runs it (`again`). Its `points` have the commit's `time` and the `interruptions`.
 

@@ -45,6 +45,7 @@ class SuiteRun(RunRecord):
         assert points is not None, "no crash point was tried"
         if points.groups:
             self.judgement = points.groups[0].effect.judgement or self.judgement
+        if points.groups or points.untried:
             self.reservations = (*self.reservations, CAVEAT)
         if not points.passed:
             self.state, self.reasons = points.state, [points.headline]

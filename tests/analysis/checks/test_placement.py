@@ -18,6 +18,8 @@ CLUSTER = {
     "nodes": {"m1": {"availability": "drain"}, "w1..w2": {"labels": {"zone": "a"}}, "w3": {"labels": {"zone": "b"}}},
 }
 CRASH = {"at": "10s", "crash": "w3"}
+RACK = {"at": "10s", "label": "w1", "labels": {"rack": "1"}}
+REMOVAL = {"at": "40s", "remove_node": "w3"}
 DRAIN = {"at": "10s", "drain": "w1"}
 
 
@@ -50,12 +52,13 @@ def scenario(expect: Keys, *timeline: Keys) -> Scenario:
             "PASS",
         ),
         ({"running": 1, "per": "node", "nodes": "workers"}, [{"at": "10s", "join": "w4"}], "FAIL"),
-        ({"running": "1..", "per": "zone"}, [CRASH, {"at": "40s", "remove_node": "w3"}], "PASS"),
-        (
-            {"running": 9, "per": "rack", "until": "9s"},
-            [{"at": "10s", "label": "w1", "labels": {"rack": "1"}}],
-            "UNKNOWN",
-        ),
+        ({"running": "1..", "per": "zone"}, [CRASH, REMOVAL], "PASS"),
+        # While no node has the label, the count is 0.
+        ({"running": 9, "per": "rack", "within": "5s", "after": "1s"}, [RACK], "FAIL"),
+        ({"running": 1, "per": "rack", "reached_within": "5s", "after": "label"}, [RACK], "PASS"),
+        ({"running": "..1", "per": "rack", "from": "steady"}, [RACK], "PASS"),
+        # A container counts for as long as it runs, even on a node that was removed.
+        ({"running": 0, "per": "node", "nodes": ["m1", "w3"]}, [{"at": "10s", "partition": "w3"}, REMOVAL], "FAIL"),
     ],
 )
 def test_the_condition_must_hold_in_every_place(expect: Keys, timeline: list[Keys], state: str) -> None:
@@ -82,6 +85,22 @@ def test_a_failure_names_the_place_and_the_decision(expect: Keys, headline: str,
 
     assert headline in verdict.explanation.headline
     assert any(cause in sentence for sentence in verdict.explanation.sentences)
+
+
+@pytest.mark.parametrize(
+    ("expect", "timeline", "cause"),
+    [
+        ({"running": "1..", "per": "node", "nodes": "workers"}, [{"at": "10s", "join": "w4"}], "does not move running"),
+        ({"running": "1..", "per": "zone", "from": "1s", "until": "2s"}, [], "was pulling its image"),
+    ],
+)
+def test_no_decision_is_named_that_could_not_have_filled_the_place(
+    expect: Keys, timeline: list[Keys], cause: str
+) -> None:
+    explanation = swarmsim.run(scenario(expect, *timeline), gossip=False).verdicts[0].explanation
+
+    assert cause in explanation.text
+    assert "The scheduler placed" not in explanation.text
 
 
 def test_a_placement_is_blamed_with_its_decision() -> None:

@@ -44,6 +44,7 @@ class FakeScenario:
     without: tuple[str, ...] = ()
     components: tuple[type, ...] = ()
     by_invariants: bool = False
+    crash_point: None = None
     link_overrides: tuple[()] = ()
     restored: tuple[str, ...] = ()
     expectation: str = ""

@@ -60,6 +60,8 @@ WRITERS = [
     f"run {FAILING} --out '' --record r.jsonl --trace t.jsonl --html h.html --json j.json --junit j.xml",
     "run --figure f.svg",
     f"test {FAILING} --jobs 1 --junit j.xml --json j.json --baseline b.json",
+    "test --crash w1@5s+20s --crash-points --max-points 2 --jobs 1 --out out --junit j.xml --json j.json "
+    "--set 'expect=[{node: m1, running: 1}]'",
     "validate --json j.json --junit j.xml",
     "why web",
     "diff --seed 1 --seed 2",

@@ -128,6 +128,15 @@ def test_a_field_that_never_settles_is_left_out_with_a_warning() -> None:
     assert "leaves out the label `seen` of w1" in sentences(report)
 
 
+def test_writes_that_are_no_points_are_named() -> None:
+    services = {**SWITCH["services"], "green": {"image": "web:2"}}
+
+    early = try_switch(Forgets, services=services, timeline=[{"at": "10s", "drain": "w1"}], max_points=1)
+
+    assert "not tried: 2 writes of Forgets before `steady`" in str(early)
+    assert "not tried: 1 write of ResumesLate after the end" in str(try_switch(ResumesLate, max_points=1))
+
+
 def test_a_run_without_points_is_unknown() -> None:
     report = try_switch(timeline=[])
 
@@ -241,6 +250,15 @@ def test_strict_fails_a_difference_by_design() -> None:
     assert "tasks-placed-elsewhere" in str(lenient := try_switch(**changes))
     assert lenient.passed
     assert try_switch(**changes, strict=True).state == "FAIL"
+
+
+def test_a_placement_is_swarmkits_unless_a_component_writes_that_service() -> None:
+    services = {**SWITCH["services"], "web": {"image": "web:1", "deploy": {"replicas": 0}}}
+    timeline = [{"at": "5s", "scale": "web", "replicas": 2}, *SWITCH["timeline"]]
+    keys = {"cluster": {"managers": 1, "workers": 1}, "services": services, "timeline": timeline, "max_points": 200}
+
+    assert try_switch(Resumes, **keys, expect=[{"service": "web", "running": 1, "per": "node"}])
+    assert not try_switch(Resumes, **keys, expect=[{"service": "green", "running": 1, "per": "node"}])
 
 
 def test_swarmkits_decision_does_not_excuse_the_lost_write_that_would_have_caused_it() -> None:
