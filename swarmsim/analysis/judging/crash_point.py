@@ -30,8 +30,8 @@ from .same_end import ANY_NODE, DIFFERENT_END, UNSETTLED, by_components, entry_r
 #: What unmodified SwarmKit does differently after an interruption: the name, the reason, and SwarmKit's source.
 BY_DESIGN = {
     "update-sees-other-failures": (
-        "an update counts a new task that it loses with a node as failed, and a new leader forgets earlier failures",
-        "`Run` in manager/orchestrator/update/updater.go",
+        "an update counts a new task that it loses with a node as failed, and a new leader forgets the tasks to watch",
+        "`Run` in manager/orchestrator/update/updater.go; the forgetting was observed on Docker Engine 20.10.24",
     ),
     "node-joins-twice": (
         "a node that gets no answer while it joins asks again, and gets a new ID",
