@@ -65,7 +65,7 @@ def describe_places(e: BoundExpectation) -> str:
     """Say where the condition must hold, such as `in each zone` or `on w1 and w2`."""
     nodes = "" if e.nodes is None else join_and(e.nodes, MAX_NAMES)
     if e.per == PER_NODE:
-        return f"on each of {nodes}" if nodes else "on each node"
+        return f"on {'each of ' if len(e.nodes or ()) > 1 else ''}{nodes}" if nodes else "on each node"
     where = f"{'on' if len(e.nodes or ()) == 1 else 'across'} {nodes}" if nodes else ""
     return f"in each {e.per} {where}".rstrip() if e.per else where
 
@@ -78,7 +78,11 @@ def _describe_place(e: BoundExpectation, place: str) -> str:
 
 def _format_count(e: BoundExpectation, value: PlaceCount) -> str:
     if value.place is None:
-        return "0 (none of the nodes was in the swarm)" if e.per == PER_NODE else f"0 (no node had the label `{e.per}`)"
+        return (
+            "0 (none of the nodes was in the swarm)"
+            if e.per == PER_NODE
+            else f"0 (none of the nodes had the label `{e.per}`)"
+        )
     if e.per and value.is_met:
         return f"met {describe_places(e)}"
     return f"{value.containers} {_describe_place(e, value.place)}"
@@ -160,7 +164,7 @@ def explain_place(e: BoundExpectation, history: History, at: Micros) -> list[str
         ]
         sentences += [f"At {format_seconds(at)}, {text}." for text in _uncounted_tasks(e, history, place, at)[:1]]
     if decision is None:
-        return [*sentences, *_describe_nodes(history, place, at)]
+        return sentences or _describe_nodes(history, place, at)
     placed: TaskPlaced = decision.event
     where = placed.node if place.has_too_many else f"{placed.node} instead"
     sentences.append(f"The scheduler placed {placed.name} on {where} at {format_seconds(decision.at)}: {placed.why}.")
@@ -176,5 +180,5 @@ def _describe_nodes(history: History, place: WrongPlace, at: Micros) -> list[str
     if drained := [node.name for node in nodes if node.availability.at(at) is Availability.DRAIN]:
         return [f"{join_and(drained, MAX_NAMES)} {'was' if len(drained) == 1 else 'were'} drained."]
     if not place.lost and (since := min(place.nodes.values(), default=0)):
-        return [f"The count {place.name} began at {format_seconds(since)}, and SwarmKit does not move running tasks."]
+        return [f"The count {place.name} began only at {format_seconds(since)}, when a node joined or was labelled."]
     return []

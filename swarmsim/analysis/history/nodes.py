@@ -85,7 +85,8 @@ class LabelChange(NamedTuple):
 
     at: Micros
     seq: int
-    node: str
+    id: str
+    node: str  # its host, which has several IDs if it has joined again
     labels: tuple[tuple[str, str], ...] | None
 
 
@@ -124,6 +125,7 @@ class NodeHistories:
         self.group = RaftMemberIds()  # the node ids of the Raft members
         self.elected: list[Micros] = []  # the times at which a server became leader
         self.label_changes: list[LabelChange] = []
+        self._labels: dict[str, tuple[tuple[str, str], ...] | None] = {}  # by ID
         self._leading: dict[str, NodeHistory] = {}
         self._started_empty: set[str] = set()  # the initial members that had no log entry, as in the Raft paper
         self._ids: dict[str, str] = {}  # host -> the id of its current or most recent node
@@ -276,6 +278,11 @@ class NodeHistories:
     def _on_node_changed(self, recorded: Recorded) -> None:
         e: events.NodeChanged = recorded.event
         self.group.on_node_changed(e)
+        labels = None if e.action == "REMOVE" else e.labels
+        # A host that joins again is known by an ID such as `w1~2` until it reports its name.
+        if labels != self._labels.get(e.id) and "~" not in e.node:
+            self._labels[e.id] = labels
+            self.label_changes.append(LabelChange(recorded.at, recorded.seq, e.id, e.node, labels))
         if e.id != e.node:
             self._drop_id_placeholder(e)
         node = self.get(e.node, recorded.at)
@@ -287,10 +294,6 @@ class NodeHistories:
                 self.former[node.event.id] = node.event
         self._ids[e.node] = e.id
         self.former.pop(e.id, None)
-        labels = None if e.action == "REMOVE" else e.labels
-        # A host that joins again is known by an ID such as `w1~2` until it reports its name.
-        if labels != (node.event and node.event.labels) and "~" not in e.node:
-            self.label_changes.append(LabelChange(recorded.at, recorded.seq, e.node, labels))
         self._write(node, e, recorded.at)
 
     def _write(self, node: NodeHistory, e: events.NodeChanged, at: Micros) -> None:

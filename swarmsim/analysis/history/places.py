@@ -58,8 +58,10 @@ class Places:
         self.query = query
         #: The writes that moved a node into or out of a place.
         self.moves: list[LabelChange] = []
-        self._place_of: dict[str, str | None] = {}  # a removed node keeps its place, for the containers that still run
-        self._members: dict[str, set[str]] = {}  # the nodes in the store, by place
+        self._place_of: dict[str, str | None] = {}  # by host; that of its containers, even after a removal
+        self._place_of_id: dict[str, str | None] = {}
+        self._newest_id: dict[str, str] = {}  # by host
+        self._members: dict[str, set[str]] = {}  # the IDs of the nodes in the store, by place
         self._on_node: Counter[str] = Counter()
         self._in_place: Counter[str | None] = Counter()
         self._wrong: dict[str, None] = {}
@@ -88,22 +90,25 @@ class Places:
         return all(self.query.allows(self._in_place[place] - lost[place]) for place in lost if place is not None)
 
     def _move(self, change: LabelChange) -> None:
-        node, is_removed = change.node, change.labels is None
-        old = self._place_of.get(node)
-        new = old if change.labels is None else self.query.place_of(node, change.labels)
-        was_member = old is not None and node in self._members.get(old, ())
-        if old == new and (new is None or was_member != is_removed):
-            return
-        self.moves.append(change)
-        self._place_of[node] = new
-        self._in_place[old] -= self._on_node[node]
-        self._in_place[new] += self._on_node[node]
+        if change.id not in self._place_of_id:
+            self._newest_id[change.node] = change.id
+        old = self._place_of_id.get(change.id)
+        new = self._place_of_id[change.id] = (
+            None if change.labels is None else self.query.place_of(change.node, change.labels)
+        )
+        left = self._place_of.get(change.node)
+        if change.labels is not None and self._newest_id[change.node] == change.id:
+            self._place_of[change.node] = new
+            self._in_place[left] -= self._on_node[change.node]
+            self._in_place[new] += self._on_node[change.node]
         if old is not None:
-            self._members.get(old, set()).discard(node)
-        if new is not None and not is_removed:
-            self._members.setdefault(new, set()).add(node)
-        self._check(old)
-        self._check(new)
+            self._members[old].discard(change.id)
+        if new is not None:
+            self._members.setdefault(new, set()).add(change.id)
+        if old != new:
+            self.moves.append(change)
+        for place in (old, left, new):
+            self._check(place)
 
     def _check(self, place: str | None) -> None:
         if place is None:

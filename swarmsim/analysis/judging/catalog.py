@@ -24,10 +24,10 @@ _OTHER_VERDICTS = {
     "behind `reachable_within`, a replica that a command took away or whose node was away behind either, or a leader "
     "that cannot commit behind `leader: any` or `convergence`. See docs/checks.md#strict-runs.",
     "same end": "A run with a crash point ends with the same services, specs, results of updates and nodes as the run "
-    "without it.\n\nFields that the undisturbed run still changes in its second half are left out, with a caveat. An "
-    "update that has completed counts as the same as none. A component can waive `different-end`, or one of its "
-    "variants: `exists`, `replicas`, `labels`, `availability`, `update` and `spec`, as in `different-end/labels`. See "
-    "docs/crash-points.md.",
+    "without it.\n\nA job must have run equally often. An update that has completed counts as the same as none. "
+    "Fields that the undisturbed run still changes in its second half, and in its last 12 hours, are left out with a "
+    "caveat. A component can waive `different-end`, or one of its variants: `exists`, `replicas`, `labels`, "
+    "`availability`, `update`, `runs` and `spec`, as in `different-end/labels`. See docs/crash-points.md.",
     "EXPECTATION": "An entry of the scenario's `expect` holds.\n\nEach has a verdict that is named after its text. "
     "See docs/scenarios.md#expectations.",
     "CLASS": "An `Invariant` of your own holds.\n\nThe verdict has the name of your class. It is UNKNOWN if the class "

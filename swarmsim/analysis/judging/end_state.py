@@ -1,7 +1,7 @@
 """Describes the state that a run must reach whether or not its leader is interrupted, and the writes that led to it.
 
-The state is a set of *facts*: that a service or node exists, each field of its spec, and the result of a service's last
-update. Tasks are left out, because *convergence* checks them and their nodes may differ.
+The state is a set of *facts*: that a service or node exists, each field of its spec, the result of a service's last
+update, and how often a job has run. Tasks are left out, because *convergence* checks them and their nodes may differ.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from swarmsim.trace.events import NodeChanged, ServiceChanged
 from swarmsim.world.cluster import Cluster
 
 EXISTS, UPDATE, REPLICAS = ("exists",), ("update",), ("mode", "replicas")
-AVAILABILITY, ROLE = ("availability",), ("desired_role",)
+AVAILABILITY, ROLE, RUNS = ("availability",), ("desired_role",), ("runs",)
 IMAGE, FORCED = ("task", "container", "image"), ("task", "force_update")
 _AVAILABILITY_VERBS = {Availability.ACTIVE: "activated", Availability.PAUSE: "paused", Availability.DRAIN: "drained"}
 
@@ -37,7 +37,7 @@ class Fact(NamedTuple):
     @property
     def kind(self) -> str:
         """The word under which failures are grouped and waived."""
-        if self.path in (EXISTS, UPDATE, REPLICAS, AVAILABILITY):
+        if self.path in (EXISTS, UPDATE, REPLICAS, AVAILABILITY, RUNS):
             return self.path[-1]
         return "labels" if self.is_label else "spec"
 
@@ -50,6 +50,7 @@ class Fact(NamedTuple):
             FORCED: "the number of forced updates",
             AVAILABILITY: "the availability",
             ROLE: "the role",
+            RUNS: "the number of runs",
         }
         return f"{known.get(self.path) or '`' + '.'.join(self.path) + '`'} of {self.name}"
 
@@ -77,12 +78,14 @@ class EndState:
             writer, spec = cluster.store_recorder.written_specs[event]
             key = ("service", event.service) if isinstance(event, ServiceChanged) else ("node", event.id)
             # An update that has completed leaves the same state as one that had no task to replace.
-            update = getattr(event, "update", None)
-            seen = (event.action == "REMOVE", spec, None if update is UpdateState.COMPLETED else update)
+            update, iteration = getattr(event, "update", None), getattr(event, "iteration", None)
+            status: dict[tuple[str, ...], Any] = {UPDATE: None if update is UpdateState.COMPLETED else update}
+            status[RUNS] = None if iteration is None else iteration + 1
+            seen = (event.action == "REMOVE", spec, status)
             if last_seen.get(key) == seen:
                 continue
             last_seen[key], before = seen, by_object.get(key, {})
-            now = by_object[key] = {} if seen[0] else {EXISTS: True, **dict(_leaves(spec)), UPDATE: seen[2]}
+            now = by_object[key] = {} if seen[0] else {EXISTS: True, **dict(_leaves(spec)), **status}
             changed = (path for path in before | now if before.get(path) != now.get(path))
             self.writes += [Write(recorded.at, writer, Fact(key[0], key[1], path), now.get(path)) for path in changed]
         self.facts = {

@@ -24,6 +24,7 @@ from .end_state import UPDATE, EndState, Fact, Write
 DIFFERENT_END = "different-end"
 UNSETTLED = "still-changing"
 MAX_DIFFERENCES = 3
+MAX_SETTLING: Micros = 12 * 3_600_000_000
 ANY_NODE = ""
 _WRITERS = {"controlapi": "the operator's command", "ca": "the CA", "": "the leader"}
 
@@ -38,7 +39,8 @@ class Undisturbed(NamedTuple):
     """What the comparison needs of the run without the interruption. It is small enough to send between processes."""
 
     state: EndState
-    #: The facts that changed in the second half of the run. The interrupted run may not have had time for that.
+    #: The facts that changed late: in the second half of the run, and in its last 12 hours.
+    #: The interrupted run may not have had time for that.
     unsettled: frozenset[Fact]
     entries: dict[str, EntryResult]
     findings: tuple[Finding, ...]
@@ -47,7 +49,8 @@ class Undisturbed(NamedTuple):
     @classmethod
     def of(cls, run: FinishedRun) -> Undisturbed:
         state = EndState(run.cluster)
-        unsettled = frozenset(write.fact for write in state.writes if write.at > run.ended_at // 2)
+        since = max(run.ended_at // 2, run.ended_at - MAX_SETTLING)
+        unsettled = frozenset(write.fact for write in state.writes if write.at > since)
         return cls(state, unsettled, entry_results(run), run.judgement.findings, written_by_components(run))
 
 
@@ -78,7 +81,7 @@ def same_end_verdict(run: FinishedRun) -> Verdict:
         if not undisturbed.unsettled:
             return Verdict(SAME_END, PASS, seen)
         nouns = join_and(sorted({fact.noun for fact in undisturbed.unsettled}), MAX_DIFFERENCES)
-        caveat = f"the comparison leaves out {nouns}, which the undisturbed run still changes in its second half"
+        caveat = f"the comparison leaves out {nouns}, which the undisturbed run still changes late"
         return Verdict(SAME_END, PASS, f"{seen}, but {caveat}", caveat=caveat, caveat_kind=UNSETTLED)
     texts = [ours.describe_difference(fact, undisturbed.state) for fact in facts]
     problems = []

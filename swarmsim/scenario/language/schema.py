@@ -200,7 +200,9 @@ class _ServiceKeys(TimingKeys):
         default=None, description="With `pending`, count only the tasks whose status contains this text."
     )
     nodes: NodesField = Field(
-        default=None, description="With `running` or `serving`, count only the containers on these nodes."
+        default=None,
+        description="With `running` or `serving`, count only the containers on these nodes. A group such as `zone=a` "
+        "has the nodes that start in it, whatever happens later.",
     )
     per: StrictStr | None = Field(
         default=None,

@@ -10,13 +10,14 @@ import os
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from swarmsim.analysis.checks import UNKNOWN, Convergence
 from swarmsim.analysis.checks.explanations import explain_all
 from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.checks.verdict import SAME_END, Verdict
 from swarmsim.analysis.invariants.scope import machine_of
-from swarmsim.analysis.judging.same_end import Undisturbed, describe_interruption
+from swarmsim.analysis.judging.same_end import MAX_SETTLING, Undisturbed, describe_interruption
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.bugs import describe_bug
 from swarmsim.errors import ComponentError, SwarmsimError
@@ -34,11 +35,14 @@ from .crash_point_report import CrashPoints, Effect
 
 #: The ways to interrupt the leader. A crashed node is back before it is marked DOWN. A frozen one stays away for long
 #: enough that another manager takes over.
-INTERRUPTIONS = {"crash": "10s", "freeze": "30s"}
+INTERRUPTIONS: tuple[dict[str, Any], ...] = (
+    {"crash": "leader", "for": "10s", "torn": False},  # a torn write could keep the next commit, and hide its loss
+    {"freeze": "leader", "for": "30s"},
+)
 MAX_POINTS = 200
 MAX_DETAILS = 3  # sentences on a failed check
 #: A run lasts twice as long as the user's, so that the next leader can do all the work again, plus this time for the
-#: pause of the timeline and for convergence.
+#: pause of the timeline and for convergence. Doubling adds at most a day.
 EXTRA_TIME: Micros = 360_000_000
 _UNFINISHED = ("new", "pending", "assigned", "accepted", "preparing", "ready", "starting", "running")
 
@@ -97,11 +101,7 @@ def try_points(
         return
     report.total, report.untried = len(points), list(_untried_writes(reference, ended_at))
     times = choose_points(points, max_points)
-    entries = [
-        {"at": format_duration(at + 1), verb: "leader", "for": length, "crash_point": True}
-        for at in times
-        for verb, length in INTERRUPTIONS.items()
-    ]
+    entries = [{"at": format_duration(at + 1), **how, "crash_point": True} for at in times for how in INTERRUPTIONS]
     interruptions = [Interruption(entry, report.seed) for entry in entries]
     base, judge = RunSpec(scenario.file, keys=report.keys), partial(_judge, Undisturbed.of(reference))
     for done, effect in enumerate(run_interrupted(base, interruptions, judge, jobs)):
@@ -112,7 +112,7 @@ def try_points(
 
 def _longer_run(report: CrashPoints, scenario: Scenario, ended_at: Micros) -> Result:
     """Run the scenario to which each interruption is added, and put its keys into the report."""
-    duration = min(2 * ended_at + EXTRA_TIME, TEN_YEARS)
+    duration = min(ended_at + min(ended_at, 2 * MAX_SETTLING) + EXTRA_TIME, TEN_YEARS)
     keys = {key: value for key, value in scenario.data.items() if key not in ("stop_at", "strict", "expect")}
     keys["duration"] = format_duration(duration - duration % 1_000_000)
     if scenario.compares:

@@ -57,6 +57,8 @@ def scenario(expect: Keys, *timeline: Keys) -> Scenario:
         ({"running": 9, "per": "rack", "within": "5s", "after": "1s"}, [RACK], "FAIL"),
         ({"running": 1, "per": "rack", "reached_within": "5s", "after": "label"}, [RACK], "PASS"),
         ({"running": "..1", "per": "rack", "from": "steady"}, [RACK], "PASS"),
+        # The old node of a host that has joined again keeps its zone.
+        ({"running": "1..", "per": "zone"}, [{"at": "10s", "leave": "w3"}, {"at": "20s", "join": "w3"}], "FAIL"),
         # A container counts for as long as it runs, even on a node that was removed.
         ({"running": 0, "per": "node", "nodes": ["m1", "w3"]}, [{"at": "10s", "partition": "w3"}, REMOVAL], "FAIL"),
     ],
@@ -90,7 +92,7 @@ def test_a_failure_names_the_place_and_the_decision(expect: Keys, headline: str,
 @pytest.mark.parametrize(
     ("expect", "timeline", "cause"),
     [
-        ({"running": "1..", "per": "node", "nodes": "workers"}, [{"at": "10s", "join": "w4"}], "does not move running"),
+        ({"running": "1..", "per": "node", "nodes": "workers"}, [{"at": "10s", "join": "w4"}], "began only at 10.0 s"),
         ({"running": "1..", "per": "zone", "from": "1s", "until": "2s"}, [], "was pulling its image"),
     ],
 )

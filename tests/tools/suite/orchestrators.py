@@ -54,6 +54,14 @@ class Repeats(Resumes):
             yield from self.finish(blue, out)
 
 
+class RunsAJob(Resumes):
+    def handle(self, changes: Any, out: Any) -> Work:
+        blue, green, job = (self.store.by_name(Service, name) for name in ("blue", "green", "job"))
+        if job and self.is_due(blue.spec.mode.replicas, green.spec.mode.replicas):
+            yield from self.api.update(job, job.spec, out)
+            yield from self.finish(blue, out)
+
+
 class Raises(Resumes):
     """Finishes only a switch that it remembers having begun."""
 

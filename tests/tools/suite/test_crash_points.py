@@ -29,6 +29,7 @@ from .orchestrators import (
     Repeats,
     Resumes,
     ResumesLate,
+    RunsAJob,
     Stamps,
     StampsOnPurpose,
 )
@@ -64,6 +65,19 @@ def test_a_lost_write_is_found_without_any_expectation() -> None:
         "Undisturbed, its next write scaled blue to 0. That write never came.",
         "At the end, blue has 2 replicas instead of 0.",
     ]
+
+
+@pytest.mark.parametrize("seed", range(1, 7))
+def test_a_crash_of_the_only_manager_always_loses_the_next_write(seed: int) -> None:
+    assert not try_switch(Forgets, cluster={"managers": 1}, seed=seed, max_points=1)
+
+
+def test_a_job_that_runs_twice_is_found() -> None:
+    job = {"image": "job:1", "deploy": {"mode": "replicated-job"}, "x-sim": {"run": "1s"}}
+
+    report = try_switch(RunsAJob, services={**SWITCH["services"], "job": job}, duration="30s")
+
+    assert "the number of runs of job is 3 instead of 2" in sentences(report)
 
 
 def test_a_repeated_write_is_found() -> None:
