@@ -224,6 +224,6 @@ def test_list_shows_each_limitation_and_its_advice(capsys: pytest.CaptureFixture
 def test_the_reference_describes_every_limitation() -> None:
     page = (ROOT / "docs/reference/limitations.md").read_text(encoding="utf-8")
 
-    for item, section in zip(LIMITATIONS, page.split("\n## ")[1:], strict=True):
+    for item, section in zip(LIMITATIONS, page.split("\n## `")[1:], strict=True):
         texts = item.name, item.summary[1:], item.condition, item.advice, item.observed, item.evidence, item.scenario
         assert all(text and text in section for text in texts), item.name

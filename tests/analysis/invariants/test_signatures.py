@@ -34,6 +34,7 @@ COMPUTED_VARIANTS = {
     "invariants/leader_caches.py": {"kind"},
     "invariants/leaks.py": {"kind"},
     "invariants/update_failures.py": {"why"},
+    "judging/same_end.py": {"fact.kind"},
     "monitors/capacity.py": {"variant"},
     "monitors/commands.py": {"path[0]"},
     "monitors/containers.py": {"task.state.name"},
