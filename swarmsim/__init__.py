@@ -8,7 +8,8 @@ Each folder is a layer, and imports only the layers below it (docs/architecture.
 
     cli/          the command line
     lab/          programming exercises for students
-    tools/        the tools behind the commands, such as `test`, `explore`, `survive` and `serve`
+    tools/        the tools behind the commands, such as `test`, `explore`, `play` and `serve`
+    advice/       `plan`, `survive` and `why`, which advise an operator
     runner/       runs one scenario, or many in parallel
     analysis/     judges a run and reports on it
     scenario/     the scenario language, stack files, faults and operators' commands

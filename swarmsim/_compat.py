@@ -53,7 +53,12 @@ ALIASES = {
     "swarmsim.sim": "swarmsim.world.sim",
     "swarmsim.store": "swarmsim.swarm.store",
     "swarmsim.suite": "swarmsim.tools.suite",
-    "swarmsim.survive": "swarmsim.tools.survive",
+    "swarmsim.survive": "swarmsim.advice.survive",
+    "swarmsim.tools.diagnostics": "swarmsim.advice.diagnostics",
+    "swarmsim.tools.impact": "swarmsim.advice.impact",
+    "swarmsim.tools.plan": "swarmsim.advice.plan",
+    "swarmsim.tools.survive": "swarmsim.advice.survive",
+    "swarmsim.tools.why": "swarmsim.advice.why",
     "swarmsim.web": "swarmsim.analysis.web",
     "swarmsim.workload": "swarmsim.scenario.steps",
     # Names in a module.

@@ -73,7 +73,8 @@ print(*sys.modules, file=sys.stderr)
 """
     libraries = ("asyncio", "matplotlib", "multiprocessing", "networkx", "numpy", "rich")
     unused = (
-        "tools", "lab", "runner.batch", "cli.commands.explore", "analysis.report.timeline", "analysis.report.why",
+        "tools", "advice", "lab", "runner.batch", "cli.commands.explore", "analysis.report.timeline",
+        "analysis.report.why",
         "analysis.history.logs", "scenario.sections.assumed_cluster", "scenario.faults.partition",
         "scenario.steps.raft_steps",
     )  # fmt: skip

@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 
 import swarmsim
+from swarmsim.advice.survive.deployment import CachedDeployment
 from swarmsim.errors import relative_path
-from swarmsim.tools.survive.deployment import CachedDeployment
 
 POSIX_ONLY = {
     "signal": "SIGVTALRM SIGALRM SIGPROF SIGKILL SIGPIPE SIGHUP SIGUSR1 ITIMER_VIRTUAL setitimer alarm pthread_kill",

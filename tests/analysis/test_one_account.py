@@ -10,6 +10,10 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.advice.impact.services import impacts
+from swarmsim.advice.plan.rollout import Rollout, Setup, Specs, _measure
+from swarmsim.advice.survive.runs import judge as judge_trial
+from swarmsim.advice.survive.trial import Policy, Trial
 from swarmsim.analysis.checks import judge
 from swarmsim.analysis.history import History, replicas
 from swarmsim.analysis.history.missing import describe_missing, outage_phases, outage_statuses
@@ -19,10 +23,6 @@ from swarmsim.analysis.report.summary import service_lines
 from swarmsim.analysis.report.why import explain
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.tools.impact.services import impacts
-from swarmsim.tools.plan.rollout import Rollout, Setup, Specs, _measure
-from swarmsim.tools.survive.runs import judge as judge_trial
-from swarmsim.tools.survive.trial import Policy, Trial
 from swarmsim.trace.reader import read_trace
 
 Data = dict[str, Any]

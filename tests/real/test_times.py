@@ -11,9 +11,9 @@ from subprocess import CompletedProcess
 
 import pytest
 
+from swarmsim.advice.plan import planner
+from swarmsim.advice.plan.rollout import Rollout, Setup, simulate
 from swarmsim.cli import app
-from swarmsim.tools.plan import planner
-from swarmsim.tools.plan.rollout import Rollout, Setup, simulate
 from tests.plan_tutorial import FENCED
 from .times_agreement import load, score, write_files
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from swarmsim.advice.plan.rules import RULES
+from swarmsim.advice.survive.blocks import BRIEF_CAUSES, CHOSEN_CAUSES, UNAVOIDABLE_CAUSES
+from swarmsim.advice.survive.findings import SurveyFinding
+from swarmsim.advice.survive.wordings import WORDINGS
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import KINDS, MAX_SAMPLED_NODES, FailureKind
 from swarmsim.scenario.workload.images import IMAGES, KnownImage
 from swarmsim.scenario.workload.roles import DESCRIPTIONS
-from swarmsim.tools.plan.rules import RULES
-from swarmsim.tools.survive.blocks import BRIEF_CAUSES, CHOSEN_CAUSES, UNAVOIDABLE_CAUSES
-from swarmsim.tools.survive.findings import SurveyFinding
-from swarmsim.tools.survive.wordings import WORDINGS
 from ..markdown import table
 
 

@@ -8,8 +8,8 @@ from importlib import import_module
 from ..markdown import details
 
 MODULES = {
-    "`plan --json`": "tools.plan.json_report",
-    "`survive --json` and `--baseline`": "tools.survive.json_report",
+    "`plan --json`": "advice.plan.json_report",
+    "`survive --json` and `--baseline`": "advice.survive.json_report",
     "`test --json` and `run --json`": "tools.suite.reports",
     "`validate --json`": "cli.commands.validate",
     "`explore --json`": "cli.commands.explore",

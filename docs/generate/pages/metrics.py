@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from swarmsim.advice.survive.baseline import TOLERANCE
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.analysis.history.reasons import Reason, View
 from swarmsim.runner import comparison
 from swarmsim.tools.suite.baseline import MIN_INCREASE
-from swarmsim.tools.survive.baseline import TOLERANCE
 from ..markdown import table
 
 

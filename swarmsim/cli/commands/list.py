@@ -88,8 +88,8 @@ def _commands(ctx: typer.Context) -> list[tuple[str, str]]:
 
 
 def _findings() -> list[tuple[str, str]]:
+    from swarmsim.advice.plan.rules import RULES
     from swarmsim.scenario.compose.findings import Cause
-    from swarmsim.tools.plan.rules import RULES
 
     of_plan = [(name, f"plan: {rule.title}") for name, rule in RULES.items()]
     return of_plan + [(str(cause), f"survive: {cause.summary}") for cause in Cause]

@@ -21,8 +21,8 @@ from .times import parse_time
 from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
+    from swarmsim.advice.plan.report import Report
     from swarmsim.runner.batch.record import RunRecord
-    from swarmsim.tools.plan.report import Report
 
 _STACK_OPTIONS = ("over", "stack", "prune", "env", "env_file", "stand_in", "stand_in_env", "with_stack")
 
@@ -78,14 +78,14 @@ def plan(
 
     As in docker stack deploy, variables also come from the shell.
     """
+    from swarmsim.advice.diagnostics import excerpts
+    from swarmsim.advice.diagnostics.sarif import log as sarif_log
+    from swarmsim.advice.plan.comparison import Options
+    from swarmsim.advice.plan.inputs import Inputs
+    from swarmsim.advice.plan.json_report import as_json
+    from swarmsim.advice.plan.planner import Plan
+    from swarmsim.advice.plan.report import Report, as_markdown, lines, quiet_lines
     from swarmsim.scenario.steps.deploy import RESOLVE_MODES
-    from swarmsim.tools.diagnostics import excerpts
-    from swarmsim.tools.diagnostics.sarif import log as sarif_log
-    from swarmsim.tools.plan.comparison import Options
-    from swarmsim.tools.plan.inputs import Inputs
-    from swarmsim.tools.plan.json_report import as_json
-    from swarmsim.tools.plan.planner import Plan
-    from swarmsim.tools.plan.report import Report, as_markdown, lines, quiet_lines
     from .docker_cli import inspect_files, inspect_swarm
 
     if quiet and markdown is None:

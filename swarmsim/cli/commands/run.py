@@ -98,7 +98,7 @@ def run(
             result = run_scenario(scenario, seed, on_event=on_event)
     result.strict = strict
     if overrides.failure:
-        from swarmsim.tools.survive.runs import verdicts_of_survive
+        from swarmsim.advice.survive.runs import verdicts_of_survive
 
         result.verdicts.extend(verdicts_of_survive(result, overrides.failure[0]))
     if trace is not None:

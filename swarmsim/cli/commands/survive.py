@@ -27,10 +27,10 @@ from .times import parse_time
 from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
+    from swarmsim.advice.survive.report import Report
     from swarmsim.scenario.compose.findings import Category
     from swarmsim.scenario.loader import Scenario
     from swarmsim.scenario.run_spec import RunSpec
-    from swarmsim.tools.survive.report import Report
 
 
 @with_overrides(*FILE_OPTIONS, "request", "without", "with_", "with_component")
@@ -90,19 +90,19 @@ def survive(
     dask: Dask = None,
 ) -> int:
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
+    from swarmsim.advice.survive import text
+    from swarmsim.advice.survive.baseline import baseline_as_json, compare, read_baseline
+    from swarmsim.advice.survive.examination import Examination, fold, select_failures
+    from swarmsim.advice.survive.findings import Surveyor
+    from swarmsim.advice.survive.json_report import report_as_json
+    from swarmsim.advice.survive.markdown import markdown as as_markdown
+    from swarmsim.advice.survive.sarif import sarif as as_sarif
+    from swarmsim.advice.survive.trial import Policy
     from swarmsim.scenario.files.file_kinds import is_stack
     from swarmsim.scenario.files.shipped import resolve_file
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.scenario.survival.failure_cases import cases_by_name, check_starting_state
     from swarmsim.text import join_and
-    from swarmsim.tools.survive import text
-    from swarmsim.tools.survive.baseline import baseline_as_json, compare, read_baseline
-    from swarmsim.tools.survive.examination import Examination, fold, select_failures
-    from swarmsim.tools.survive.findings import Surveyor
-    from swarmsim.tools.survive.json_report import report_as_json
-    from swarmsim.tools.survive.markdown import markdown as as_markdown
-    from swarmsim.tools.survive.sarif import sarif as as_sarif
-    from swarmsim.tools.survive.trial import Policy
 
     started = time.perf_counter()
     if quiet:
@@ -229,7 +229,7 @@ def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], forc
 
 def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSpec]) -> None:
     """Write the HTML report, and the viewer pages of the worst runs in a folder next to it."""
-    from swarmsim.tools.survive.html import html, page_of_run, worst_runs
+    from swarmsim.advice.survive.html import html, page_of_run, worst_runs
 
     path = outputs.paths["survive html"]
     pages = {}

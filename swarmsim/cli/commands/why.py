@@ -69,9 +69,9 @@ def why(
 
 
 def _explain_swarm(dump: str | None, subject: str | None, json_: str | None, force: bool) -> None:
+    from swarmsim.advice.why.quorum import manager_problem
+    from swarmsim.advice.why.report import answer, as_json, lines
     from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
-    from swarmsim.tools.why.quorum import manager_problem
-    from swarmsim.tools.why.report import answer, as_json, lines
 
     try:
         inspected = InspectedObjects.of(swarm_documents(None if dump is None else [dump], dump is None, "why"))

@@ -17,7 +17,7 @@ from swarmsim.text import describe_value
 from .classroom import Classroom
 
 if TYPE_CHECKING:
-    from ..survive.report import Report
+    from swarmsim.advice.survive.report import Report
 
 #: The directory into which the worker unpacks the lessons.
 LESSONS = Path("/site/lessons")
@@ -41,13 +41,13 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
 
     The result has either the key `error`, or `summary`, `lines`, `html` and `run` (the worst run's page, if any).
     """
+    from swarmsim.advice.survive.examination import Examination, fold
+    from swarmsim.advice.survive.findings import Surveyor
+    from swarmsim.advice.survive.html import html, worst_runs
+    from swarmsim.advice.survive.runs import run_until_settled
+    from swarmsim.advice.survive.text import lines
+    from swarmsim.advice.survive.trial import Policy
     from swarmsim.scenario.survival.failure_cases import default_cases
-    from ..survive.examination import Examination, fold
-    from ..survive.findings import Surveyor
-    from ..survive.html import html, worst_runs
-    from ..survive.runs import run_until_settled
-    from ..survive.text import lines
-    from ..survive.trial import Policy
 
     started = time.perf_counter()
     with TemporaryDirectory() as folder, chdir(folder):
@@ -74,8 +74,8 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
 
 def _summary(report: Report) -> dict[str, Any]:
     """Return the verdict, remarks and tables. The first row of each table is its header."""
-    from ..diagnostics.folding import folded_line
-    from ..survive.blocks import diagnostics, verdict
+    from swarmsim.advice.diagnostics.folding import folded_line
+    from swarmsim.advice.survive.blocks import diagnostics, verdict
 
     findings = [["result", "what happens", "where", "what to change"]]
     for diagnostic in diagnostics(report):

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 import swarmsim
+from swarmsim.advice.survive.runs import verdicts_of_survive
 from swarmsim.analysis.checks.bound import PARTS, ConvergenceBound
 from swarmsim.analysis.checks.violation import JSON_KEYS, Violation
 from swarmsim.analysis.invariants import monitors
@@ -17,7 +18,6 @@ from swarmsim.analysis.judging.catalog import describe_checks, describe_invarian
 from swarmsim.analysis.report.saved import _unknown_result
 from swarmsim.cli.app import main
 from swarmsim.components import Invariant, Swarm
-from swarmsim.tools.survive.runs import verdicts_of_survive
 
 
 class Holds(Invariant):

@@ -1,0 +1,215 @@
+"""Reports the services that are not well before the deploy, and what the deploy makes of them.
+
+No limit is passed by a service that is down already. One that is meant to end, such as a migration, is not down.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
+from swarmsim.advice.why.diagnosis import Problem
+from swarmsim.api.present import CURRENT, Activity, ServiceNow
+from swarmsim.api.specs import Global, Replicated, RestartCondition
+from swarmsim.api.values import format_duration
+from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
+from swarmsim.scenario.workload.roles import roles
+from swarmsim.text import format_range, join_and, shell_quote
+from .changes import Action
+from .locations import finding, quote
+from .planner import Plan
+from .rollout import Rollout, simulate
+from .setup import setup_of
+from .sick_start import assumes_cure, failed_before, is_outdated
+
+#: The problems that end by themselves, and those that concern only the service's history.
+_PASSING = ("starting", "restarting", "updating", "rolled-back")
+_REPAIR_FIRST = "Repair it in a deploy of its own, and plan that one without --max-downtime."
+
+
+def present_findings(plan: Plan) -> Iterator[Diagnostic]:
+    names = [name for name in plan.sent if name in plan.running.services and plan.running.services[name].state]
+    uncured: list[Rollout] = []
+    if any(assumes_cure(plan, name) for name in names):
+        uncured = simulate(setup_of(plan, is_cured=False), plan.options.seeds, 1)
+    for name in names:
+        problem = plan.running.services[name].problem
+        if problem is not None and not _is_meant_to_end(plan, name) and plan.sent[name].mode != Replicated(0):
+            yield from _findings_of(plan, name, problem, uncured)
+    for name in (name for name in plan.sent if name in plan.running.services):
+        yield from _not_in_dump(plan, name)
+        yield from _kept_on_paused_nodes(plan, name)
+
+
+def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Diagnostic]:
+    if plan.changes[name].action is not Action.REPLACED or not isinstance(plan.sent[name].mode, Global):
+        return
+    paused = (host.name for host in plan.before.hosts if host.availability == "pause")
+    if nodes := join_and([node for node in paused if node in plan.running.services[name].nodes]):
+        message = f"the old task of {plan.short_name(name)} stays on {nodes}"
+        why = "Docker does not update a global service on a paused node until that is active again."
+        yield finding(plan, "warning", "update-stuck", message, [name], [quote(plan, name)], details=[why])
+
+
+def _not_in_dump(plan: Plan, name: str) -> Iterator[Diagnostic]:
+    """Report what the plan cannot judge, because the dump lacks a task or the node of the data."""
+    running, short_name, quotes = plan.running.services[name], plan.short_name(name), [quote(plan, name)]
+    if running.may_hide_a_fault:
+        message = f"the state of {short_name} is not known, because the dump lacks some of its tasks"
+        why = "Its update is unfinished, or a task has just ended, so it may be down or go down."
+        level: Level = "warning" if plan.options.max_downtime is None else "error"
+        rule = "already-broken" if level == "warning" else "downtime"
+        yield finding(plan, level, rule, message, [name], quotes, details=[why], fix="Read the swarm again.")
+    is_freed = not ServiceFacts(plan.before, name).matching and ServiceFacts(plan.after, name).matching
+    if running.has_unlocated_data and is_freed:
+        why = "No node meets its old constraints. If it has run before, its data stayed on a node that is not listed."
+        fix = "Bring that node back, or restore the data on the new one first."
+        message = f"{short_name} may start without its data"
+        yield finding(plan, "warning", "empty-volume", message, [name], quotes, details=[why], fix=fix)
+
+
+def _findings_of(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rollout]) -> Iterator[Diagnostic]:
+    is_reported = problem.code in _PASSING or _is_reported(plan, name)
+    end = _worst_end(plan, name)
+    if _state(plan, name).is_down and plan.options.max_downtime is not None:
+        yield _limit_is_broken(plan, name, problem)
+    elif end is not None and not is_reported and not assumes_cure(plan, name):
+        yield _stays_broken(plan, name, problem, *end)
+    if assumes_cure(plan, name):
+        yield _assumed_cure(plan, name, problem, uncured)
+    elif problem.code == "update-stuck" and end is None and not is_outdated(plan, name, CURRENT):
+        yield _may_stay_pending(plan, name, problem)
+    elif problem.code == "may-be-failing":
+        message = f"the tasks of {plan.short_name(name)} may be in a crash loop"
+        yield _finding(plan, "warning", "already-broken", message, name, problem)
+
+
+def _finding(
+    plan: Plan, level: Level, rule: str, message: str, name: str, problem: Problem, *, details: Sequence[str] = ()
+) -> Diagnostic:
+    """Return a finding with the problem's cause. No message begins with the name, because those are grouped."""
+    cause = plan.hide_variables(problem.cause)
+    return finding(
+        plan, level, rule, message, [name], [quote(plan, name)], details=[cause, *details], fix=_ask(plan, name)
+    )
+
+
+def _state(plan: Plan, name: str) -> ServiceNow:
+    state = plan.running.services[name].state
+    assert state is not None, f"{name} has no state"
+    return state
+
+
+def _is_meant_to_end(plan: Plan, name: str) -> bool:
+    state, restart = _state(plan, name), ServiceFacts(plan.before, name).restart
+    if state.failures:
+        return False
+    is_periodic = (restart.delay or 0) >= LONG_DELAY and plan.running.services[name].last_exit_is_clean
+    if is_periodic and all(task.activity is Activity.RESTARTING for task in state.tasks):
+        return True
+    is_one_off = roles(plan.after)[name].role is WorkloadRole.JOB or restart.condition is RestartCondition.NONE
+    return state.is_finished and is_one_off
+
+
+def _is_reported(plan: Plan, name: str) -> bool:
+    """Return whether the deploy changes the service, and another rule says that its new tasks wait or fail."""
+    has_failed = any(name in rollout.failed for rollout in plan.rollouts)
+    return bool(plan.why_blocked(name)) or (plan.changes[name].action is Action.REPLACED and has_failed)
+
+
+def _worst_end(plan: Plan, name: str) -> tuple[int, int] | None:
+    """Return the available and the desired replicas with the worst seed, or None if the service ends well."""
+    state = _state(plan, name)
+    if state.is_finished and plan.changes[name].action is not Action.REPLACED:
+        return 0, state.desired  # a run counts it as available, because it might be meant to end
+    ends = [rollout.lacking[name] for rollout in plan.rollouts if name in rollout.lacking]
+    return min(ends, default=None)
+
+
+def _ask(plan: Plan, name: str) -> Suggestion:
+    return Suggestion(f"For the next step, run `{plan.running.why_command} {shell_quote(name)}`.", label="advice")
+
+
+def _stays_broken(plan: Plan, name: str, problem: Problem, available: int, desired: int) -> Diagnostic:
+    state, short_name = _state(plan, name), plan.short_name(name)
+    level: Level = "warning"
+    if available >= desired:
+        outcome = "its update does not finish"
+    elif available:
+        outcome = f"it is left at {available}/{desired}"
+    elif state.running:
+        level, outcome = "error", "it goes down for good"
+    else:
+        outcome = "it stays down"
+    message = f"the service {short_name} is at {state.running}/{state.desired} now, and {outcome} after this deploy"
+    hints = ["If it is meant to end, write x-sim: {role: job}."] if problem.code == "finished" else []
+    return _finding(
+        plan, level, "no-start" if state.failures else "already-broken", message, name, problem, details=hints
+    )
+
+
+def _limit_is_broken(plan: Plan, name: str, problem: Problem) -> Diagnostic:
+    assert plan.options.max_downtime is not None
+    limit, short_name = format_duration(plan.options.max_downtime), plan.short_name(name)
+    message = f"the {limit} of --max-downtime cannot be met, because {short_name} is down already"
+    available, desired = _worst_end(plan, name) or (1, 1)
+    details = ["This downtime began before the deploy, but it counts against the limit."]
+    if available >= desired:
+        details.append("It is expected to run after this deploy. To judge a repair, leave out --max-downtime.")
+    elif available:
+        details += [f"It is left at {available}/{desired} after this deploy.", _REPAIR_FIRST]
+    else:
+        details += ["It stays down after this deploy.", _REPAIR_FIRST]
+    if problem.code == "finished":
+        details.append("If it is meant to end, write x-sim: {role: job}.")
+    return _finding(plan, "error", "downtime", message, name, problem, details=details)
+
+
+def _assumed_cure(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rollout]) -> Diagnostic:
+    """Say what happens if the cure fails. No limit is passed on the hope that the failing image works this time."""
+    state, short_name, limit = _state(plan, name), plan.short_name(name), plan.options.max_downtime
+    assert uncured, f"the deploy was not simulated without the cure of {name}"
+    available, desired = min(rollout.lacking.get(name, (state.desired, state.desired)) for rollout in uncured)
+    goes_down = state.running and not available
+    outcome = "it goes down for good" if goes_down else f"it ends at {available}/{desired}"
+    otherwise = f"If the new spec fails too, {outcome}."
+    images = {spec.task.container.image for spec in (plan.running.services[name].spec, plan.sent[name])}
+    if goes_down and limit is not None and len(images) == 1:
+        message = f"the {format_duration(limit)} of --max-downtime is met only if the new settings cure {short_name}"
+        return _finding(plan, "error", "downtime", message, name, problem, details=[otherwise])
+    message = f"the tasks of {short_name} are failing now, and the plan assumes that the deploy cures that"
+    return _finding(plan, "warning", "no-start", message, name, problem, details=[otherwise])
+
+
+def _may_stay_pending(plan: Plan, name: str, problem: Problem) -> Diagnostic:
+    """Report a deploy that frees the place of a waiting task. Real Docker left the task pending in 3 of 9 tries.
+
+    The scheduler drops a task with an older spec version if any other event makes it run before the old task stops.
+    """
+    message = f"the waiting task of {plan.short_name(name)} may stay pending after its old task has stopped"
+    why = "The scheduler can drop a waiting task when its service changes. Only an update that replaces it is safe."
+    level: Level = "warning" if plan.options.max_downtime is None else "error"
+    return _finding(plan, level, "update-stuck", message, name, problem, details=[why])
+
+
+def as_repeated_failure(plan: Plan, name: str, diagnostic: Diagnostic) -> Diagnostic:
+    """Say in the finding about a service's failing new tasks that their spec has failed on this swarm before."""
+    failed = failed_before(plan, name)
+    if not failed:
+        return diagnostic
+    state, image = _state(plan, name), plan.hide_variables(plan.sent[name].task.container.image.partition("@")[0])
+    message = f"{plan.short_name(name)} gets a spec with {image} that has already failed here"
+    details = [plan.hide_variables(plan.running.services[name].causes[failed])]
+    available, desired = _worst_end(plan, name) or (state.desired, state.desired)
+    if name in plan.rollouts[0].rolled_back:
+        details.append("Docker rolls the update back.")
+    if available < state.running:
+        details.append(f"The deploy takes it from {state.running}/{state.desired} to {available}/{desired}, for good.")
+    elif available and plan.impact(name).down:
+        details.append(f"It is down for {format_range([plan.impact(name).down])} meanwhile.")
+    fix = (
+        "Deploy a spec that has worked. If the cause was outside the spec and is gone, write x-sim: {accept: no-start}."
+    )
+    return replace(diagnostic, message=message, details=tuple(details), suggestions=(Suggestion(fix), _ask(plan, name)))

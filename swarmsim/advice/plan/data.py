@@ -1,0 +1,342 @@
+"""Reports the data that a deploy loses or leaves behind, as the modules of `workload` decide."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from swarmsim.advice.diagnostics import excerpts
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
+from swarmsim.blocks import Excerpt
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.convert import STAND_IN
+from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.workload.data_layout import data_layout, expanded
+from swarmsim.scenario.workload.data_risks import (
+    DataRisk,
+    RiskKind,
+    advice,
+    data_risks,
+    finds_its_data,
+    first_mounts,
+    masked_reason,
+    sparing_minorities,
+)
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.first_start import ignored_variables
+from swarmsim.scenario.workload.images import COMMAND
+from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.storage import label_of, share_files
+from swarmsim.scenario.workload.versions import RESTORE_A_DUMP, TAKE_A_DUMP, VersionRisk
+from swarmsim.text import capitalize_first, join_and
+from .changes import Action
+from .data_use import (
+    later_losses,
+    misses_old_files,
+    mount_hint,
+    other_version,
+    read_only,
+    restart_losses,
+    risk_of_version,
+)
+from .host_paths import folder_of, is_relative
+from .locations import finding, quote, quote_restart, suggest
+from .planner import Plan
+
+_CONSTRAINTS = ("deploy", "placement", "constraints")
+#: The constraint that a fix prints if the node with the data is not known.
+UNKNOWN_NODE = "node.hostname == NODE"
+_OLD_PATH = (
+    "Mount the data as before. If the program's settings and the links in its data use the new path, write "
+    "x-sim: {accept: empty-volume} for this deploy."
+)
+_KEPT_FROM_NOW_ON = (
+    "The new file keeps the data from now on. Back it up before this deploy, restore it to a new, empty volume, and "
+    "write x-sim: {accept: empty-volume} for this deploy."
+)
+
+
+def data_findings(plan: Plan) -> Iterator[Diagnostic]:
+    predecessors = {name: _predecessor(plan, name) for name in plan.changes}
+    risks = {name: _risks(plan, old, name) for name, old in predecessors.items() if old}
+    affected = {
+        predecessors[name]: ServiceFacts(plan.before, predecessors[name]).size
+        for name, own in risks.items()
+        if any(risk.is_certain for risk in own)
+    }
+    for name, own in risks.items():
+        old = ServiceFacts(plan.before, predecessors[name])
+        reported = sparing_minorities(plan.before, old.name, own, affected)
+        is_removed = plan.changes[name].action is Action.REMOVED
+        if not is_removed and (name == old.name or name in plan.successors(old.name)):
+            yield from _with_old_data(plan, old, ServiceFacts(plan.after, name), reported)
+        else:
+            yield from _describe_risks(plan, old, name, reported)
+        if is_removed:
+            yield from _removed(plan, old, has_successor=list(predecessors.values()).count(name) > 1)
+        if plan.changes[name].action is Action.REPLACED:
+            yield from _first_mounts(plan, old)
+        if not own and plan.changes[name].action is Action.REPLACED:
+            yield from _emptied_cache(plan, old)
+
+
+def _with_old_data(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Diagnostic]:
+    """Yield the findings on a service that is meant to go on with the data of `old`.
+
+    A new version that cannot open the old files may also look in another folder, as PostgreSQL 18 does. That is one
+    error. If the file accepts it, the folder gets its own finding again, so that accepting one does not hide the other.
+    """
+    version = other_version(plan, old, new)
+    other_risks = [risk for risk in risks if not risk.is_due_to_image]
+    if version is not None and version.level == "error" and other_risks != risks:
+        moved = "The new version also looks for its data in another folder."
+        version, risks = replace(version, details=(*version.details, moved, *mount_hint(plan, new.name))), other_risks
+    losses = list(_describe_risks(plan, old, new.name, risks))
+    yield from losses
+    yield from read_only(plan, old, new)
+    if version is not None:
+        yield version
+    are_accepted = all(each.level == "note" for each in (*losses, version) if each is not None)
+    if losses and are_accepted:
+        yield from later_losses(plan, old, new, risks)
+        yield from _left_on_old_storage(plan, new, risks)
+        yield from _accepted_earlier(plan, old, new, risks)
+    yield from _first_start(plan, old, new)
+
+
+def describe_sources(plan: Plan, sources: list[str]) -> str:
+    return plan.hide_variables(join_and([f"the {text}" if text.startswith("volume ") else text for text in sources]))
+
+
+def _predecessor(plan: Plan, name: str) -> str:
+    """Return the running service whose data is at stake when the deploy changes this one, or ""."""
+    action = plan.changes[name].action
+    if action is Action.CREATED:  # it may have been renamed
+        dropped = plan.with_action(Action.REMOVED, Action.ORPHANED)
+        new = data_layout(plan.after, name)
+        same_data = (old for old in dropped if name in plan.successors(old))
+        alike = (old for old in dropped if not plan.successors(old) and new.may_succeed(data_layout(plan.before, old)))
+        return next(same_data, "") or next(alike, "")
+    if action in (Action.UNCHANGED, Action.ORPHANED) or roles(plan.before)[name].role is WorkloadRole.JOB:
+        return ""
+    return name
+
+
+def _risks(plan: Plan, old_name: str, name: str) -> list[DataRisk]:
+    """Return the risks that the deploy takes: those of containers that it stops, and those of the ones it starts."""
+    action, old = plan.changes[name].action, ServiceFacts(plan.before, old_name)
+    holders, is_known = plan.data_nodes(old_name)
+    has_moved = any(move[0] == name for rollout in plan.rollouts for move in rollout.moves)
+    before = data_layout(plan.before, old_name)
+    before = before.with_data_on(*holders, is_known=is_known and not (has_moved and len(holders) > 1))
+    if action is Action.REMOVED:
+        return restart_losses(before) if old.replicas != 0 else []
+    new = ServiceFacts(plan.after, name)
+    if action is Action.UPDATED:
+        stops = new.replicas == 0 or bool(plan.excluded_nodes(name))
+        starts = new.replicas is None or (old.replicas == 0 and new.replicas != 0)
+    else:
+        assert action in (Action.CREATED, Action.REPLACED), f"{name} is {action}, so none of its data is at stake"
+        stops, starts = action is Action.REPLACED, True
+    risks = []
+    for risk in data_risks(before, data_layout(plan.after, name)):
+        if risk.kind.ends_with_container:
+            applies = stops and old.replicas != 0
+        elif risk.kind is RiskKind.REDEFINED:
+            applies = starts and risk.is_certain  # otherwise the finding `ignored` says the same
+        else:
+            applies = starts or not risk.kind.is_about_nodes
+        if applies:
+            risks.append(risk)
+    return risks
+
+
+def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRisk]) -> Iterator[Diagnostic]:
+    """Yield one finding for each kind of risk. The first risk of a kind is its most certain one."""
+    for kind in dict.fromkeys(risk.kind for risk in risks):
+        first = next(risk for risk in risks if risk.kind is kind)
+        same = [risk for risk in risks if (risk.kind, risk.is_certain) == (kind, first.is_certain)]
+        details = [f"{capitalize_first(masked_reason(risk, plan.hide_variables))}." for risk in same[:3]]
+        if name != old.name:
+            details.insert(0, f"It seems to replace {plan.short_name(old.name)}.")
+        details += [*filter(None, [first.doubt]), *_remarks(plan, first)]
+        fix = _fix(plan, old, name, first)
+        if name in plan.sent and misses_old_files(plan, old, first):
+            details += mount_hint(plan, name)
+            if version := risk_of_version(plan, old, name):
+                details.append(version.reason)
+                fix = _fix_for_other_version(version, kind)
+        level: Level = "error"
+        if not first.is_certain:
+            level = "note" if first.is_minor else "warning"
+        message, quotes = f"{plan.short_name(name)} {first.effect}", list(_quotes(plan, name, first))
+        yield finding(
+            plan, level, "empty-volume", message, [name], quotes, details=map(plan.hide_variables, details), fix=fix
+        )
+
+
+def _remarks(plan: Plan, risk: DataRisk) -> Iterator[str]:
+    if risk.old is None:
+        return
+    if risk.kind is RiskKind.OTHER_STORAGE and risk.new and is_relative(risk.new) and not is_relative(risk.old):
+        yield f"A relative path starts from the folder of the stack file, {folder_of(plan.stack)}."
+    if risk.kind.is_about_nodes and risk.is_certain and (risk.old.type == "bind" or "labels" not in risk.old.options):
+        yield f"If all nodes mount the same storage there, say so with x-sim: {{shared: [{risk.old.source}]}}."
+
+
+def _quotes(plan: Plan, name: str, risk: DataRisk) -> Iterator[Excerpt]:
+    if name not in plan.sent:
+        return
+    if risk.kind.ends_with_container:
+        yield quote_restart(plan, name)
+    elif risk.setting in ("image", "hostname"):
+        yield quote(plan, name, (risk.setting,))
+    elif risk.setting:
+        is_in_command = risk.setting.startswith("-") or risk.setting == COMMAND
+        yield quote(plan, name, ("command",) if is_in_command else ("environment", risk.setting))
+    elif risk.kind.is_about_nodes and ServiceFacts(plan.after, name).placement.constraints:
+        yield quote(plan, name, _CONSTRAINTS)
+    else:
+        yield quote(plan, name, ("volumes",))
+        if (path := _volume_name_path(plan, risk)) and excerpts.written(plan.stack, path):
+            yield excerpts.excerpt(plan.stack, path)
+
+
+def _volume_name_path(plan: Plan, risk: DataRisk) -> tuple[str, str, str] | None:
+    if risk.kind is not RiskKind.OTHER_STORAGE or risk.new is None or risk.new.type != "volume" or not risk.new.source:
+        return None
+    key = origin.object_key(plan.stack, "volumes", risk.new.source)
+    is_declared = excerpts.written(plan.stack, ("volumes", key)) is not None  # a name with a template is not found
+    return ("volumes", key, "name") if is_declared else None
+
+
+def _fix(plan: Plan, old: ServiceFacts, name: str, risk: DataRisk) -> Suggestion | str:
+    path = _volume_name_path(plan, risk)
+    if risk.is_due_to_image:
+        return RESTORE_A_DUMP
+    if risk.kind in (RiskKind.NO_VOLUME, RiskKind.ANONYMOUS) and name in plan.sent:
+        if ServiceFacts(plan.after, name).data_mounts and not restart_losses(data_layout(plan.after, name)):
+            return _KEPT_FROM_NOW_ON
+    if path and risk.old and risk.new and replace(risk.new, source=risk.old.source) == risk.old:
+        return _keep_volume_name(plan, risk.old.source, path)
+    if risk.kind is RiskKind.OTHER_STORAGE and risk.old and not risk.new:
+        mounts = data_layout(plan.after, name).container.mounts
+        if share_files([risk.old], (mount for mount in mounts if mount.target != risk.old.target)):
+            return _OLD_PATH  # it has the same files, so there is nothing to copy
+    if risk.kind is RiskKind.ANY_NODE and old.size <= 1:
+        holders, is_known = plan.data_nodes(old.name)
+        has_copies = old.name in plan.running.services and plan.running.services[old.name].has_data_copies
+        is_real = is_known and not plan.scenario.is_size_assumed and not has_copies
+        return _pin(plan, old.name, name, holders[0] if is_real else "")
+    return plan.hide_variables(f"{capitalize_first(advice(risk, old.size))}.")
+
+
+def _fix_for_other_version(version: VersionRisk, kind: RiskKind) -> str:
+    """Return the fix for data that a new version could not open, even if the files were copied."""
+    if not version.can_use_dump:
+        return "Change the version and the place of the data in separate deploys, and plan each of them."
+    if kind.ends_with_container:  # keeping the image would not save it
+        return f"{capitalize_first(TAKE_A_DUMP)}."
+    return RESTORE_A_DUMP
+
+
+def _keep_volume_name(plan: Plan, old_name: str, path: tuple[str, str, str]) -> Suggestion:
+    """Return the fix for a volume that was only renamed: `name` lets the new key refer to the old volume."""
+    is_guessed = plan.scenario.is_name_assumed and old_name.startswith(f"{plan.stack.name}_")
+    if is_guessed or plan.hide_variables(old_name) != old_name:
+        return Suggestion("Undo the rename, or set `name` to the old volume's name in `docker volume ls`.")
+    version = origin.required_version(plan.stack, {"volumes": {path[1]: {"name": old_name}}})
+    text = "Give the volume its old name." + (f' This needs version: "{version}".' if version else "")
+    return Suggestion(text, excerpts.diff(plan.stack, [(path, old_name)]), settings=((path, old_name),))
+
+
+def _pin(plan: Plan, old_name: str, name: str, node: str) -> Suggestion:
+    text = "Pin the service to the node that has its data."
+    if not node:
+        text += f" `docker service ps {old_name}` shows which NODE that is."
+    written = (origin.service_keys(plan.stack, name).get("deploy") or {}).get("placement") or {}
+    kept = [*written.get("constraints", ()), f"node.hostname == {node}" if node else UNKNOWN_NODE]
+    return suggest(plan, text, name, ".".join(_CONSTRAINTS), list(map(plan.hide_variables, kept)))
+
+
+# ---- other harm to data -------------------------------------------------------------------------------------
+
+
+def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
+    """Note a cache that keeps no files. It is meant to start empty, but may hold sessions or queued work."""
+    role = roles(plan.before)[old.name]
+    if role.store == "cache" and not (old.has_volume or role.group or role.role is WorkloadRole.STATELESS):
+        message, why = f"{plan.short_name(old.name)} starts empty", "It is a cache without a volume."
+        fix = "If it may start empty, write x-sim: {accept: empty-volume}."
+        yield finding(
+            plan, "note", "empty-volume", message, [old.name], [quote_restart(plan, old.name)], details=[why], fix=fix
+        )
+
+
+def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
+    """Warn about files that may be in the old container. A volume that is already in use is meant to provide files."""
+    role = roles(plan.before)[old.name]
+    if role.store or old.replicas == 0 or (role.declared and role.role is WorkloadRole.STATELESS):
+        return
+    running = plan.before.services.items()
+    in_use = {expanded(mount, name).source for name, spec in running for mount in spec.task.container.mounts}
+    mounts = first_mounts(data_layout(plan.before, old.name), data_layout(plan.after, old.name))
+    if paths := [mount.target for mount in mounts if mount.source not in in_use]:
+        shown = plan.hide_variables(join_and(paths, 3))
+        message = f"{plan.short_name(old.name)} may start without its files in {shown}"
+        why = "The old container has no volume there, and Docker does not copy its files to the new one."
+        fix = (
+            "If it has written files there, stop its writes, and copy them out with `docker cp` before the deploy, and "
+            "then into the volume. For a database, take a dump instead. Scaling to 0 would remove the container."
+        )
+        quotes = [quote(plan, old.name, ("volumes",))]
+        yield finding(plan, "warning", "empty-volume", message, [old.name], quotes, details=[why], fix=fix)
+
+
+def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Diagnostic]:
+    """Warn about a service, such as one that makes backups, that keeps the storage which another one leaves."""
+    mounts = (risk.old for risk in risks if risk.kind is RiskKind.OTHER_STORAGE and risk.old is not None)
+    left = [mount for mount in mounts if not share_files([mount], new.container.mounts)]
+    if not left:
+        return
+    for name in (name for name in plan.sent if name in plan.before.services):
+        own = ServiceFacts(plan.after, name).container.mounts
+        if kept := [label_of(mount) for mount in left if share_files([mount], own)]:
+            message = f"{plan.short_name(name)} still mounts {describe_sources(plan, kept)}"
+            why = f"{plan.short_name(new.name)} no longer writes there."
+            quotes, fix = [quote(plan, name, ("volumes",))], "If it needs the current data, change its mount too."
+            yield finding(plan, "warning", "empty-volume", message, [name], quotes, details=[why], fix=fix)
+
+
+def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Diagnostic]:
+    """Warn if data moves in this deploy, but the `accept` that hides it may be left over from an earlier one."""
+    moves = (RiskKind.OTHER_STORAGE, RiskKind.OTHER_FOLDER, RiskKind.OTHER_NODE)
+    risk = next((risk for risk in risks if risk.is_certain and risk.kind in moves), None)
+    if risk is None or plan.running.files is None:  # a real swarm does not keep `x-sim`
+        return
+    if "empty-volume" in origin.accepted_findings(plan.running.files, old.name):
+        message = f"{plan.short_name(new.name)} {risk.effect}"
+        why = f"{capitalize_first(masked_reason(risk, plan.hide_variables))}."
+        fix = "The old file accepts empty-volume too. If that was meant for an earlier deploy, remove it."
+        quotes = _quotes(plan, new.name, risk)
+        yield finding(plan, "warning", "unused-volume", message, [new.name], quotes, details=[why], fix=fix)
+
+
+def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
+    secrets = {secret.name: secret.data for secret in plan.stack.secrets if secret.data not in (STAND_IN, b"")}
+    variables = ignored_variables(old.container, new.container, roles(plan.after)[new.name], secrets)
+    if not variables or not finds_its_data(data_layout(plan.before, old.name), data_layout(plan.after, new.name)):
+        return
+    message = f"{plan.short_name(new.name)} ignores the change of {join_and(variables, 4)}"
+    why = "The image reads such a variable only if its data folder is empty. Clients that need the new value fail."
+    fix = "If the value differs, make the same change in the running program with its own tools when you deploy."
+    quotes = [quote(plan, new.name, ("environment", variables[0]))]
+    yield finding(plan, "warning", "first-start", message, [new.name], quotes, details=[why], fix=fix)
+
+
+def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Diagnostic]:
+    if old.data_mounts and not has_successor:
+        sources = describe_sources(plan, list(map(label_of, old.data_mounts)))
+        message = f"{plan.short_name(old.name)} leaves its data behind"
+        why = f"Nothing uses {sources} any more. Docker does not delete the data."
+        yield finding(plan, "warning", "empty-volume", message, [old.name], details=[why])

@@ -1,0 +1,130 @@
+"""Reports a store that cannot use its data after a deploy: it cannot open or write the files, or does not keep them.
+
+`data.py` answers the question before these: whether the new container finds the old files at all.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level
+from swarmsim.api.specs import is_within
+from swarmsim.scenario.workload.data_layout import DataLayout, data_layout
+from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, advice, data_risks, masked_reason
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.storage import data_mounts, files_at, mount_at, share_files
+from swarmsim.scenario.workload.versions import VersionRisk, version_risk
+from swarmsim.text import capitalize_first
+from .locations import finding, quote
+from .planner import Plan
+
+_KEEP_THE_DATA = {
+    RiskKind.NO_VOLUME: "Mount a volume at that folder.",
+    RiskKind.ANONYMOUS: "Give the volume a fixed name.",
+    RiskKind.HOSTNAME: "Give the service a fixed `hostname`.",
+}
+
+
+def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
+    """Report a database that sees its old files, but cannot write them."""
+    if roles(plan.before)[old.name].store != "database" or new.has_volume:
+        return
+    if any(replace(mount, read_only=True) in new.container.mounts for mount in data_mounts(old.container)):
+        message, quotes = f"{plan.short_name(new.name)} cannot write its data", [quote(plan, new.name, ("volumes",))]
+        why = "The deploy makes its data read-only."
+        yield finding(plan, "error", "no-start", message, [new.name], quotes, details=[why], fix="Remove :ro.")
+
+
+def risk_of_version(plan: Plan, old: ServiceFacts, name: str) -> VersionRisk | None:
+    if not roles(plan.before)[old.name].store:
+        return None
+    return version_risk(old.container, ServiceFacts(plan.after, name).container)
+
+
+def misses_old_files(plan: Plan, old: ServiceFacts, risk: DataRisk) -> bool:
+    """Return whether a risk leaves the program with other files than before. One to its backups, say, does not."""
+    if risk.kind in (RiskKind.ANY_NODE, RiskKind.REDEFINED, RiskKind.HOSTNAME):
+        return False
+    layout = data_layout(plan.before, old.name)
+    if layout.program is None or risk.old is None:
+        return True
+    return risk.old == mount_at(layout.container.mounts, layout.program.path)
+
+
+def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Diagnostic | None:
+    """Report a store whose new version gets the old files, but cannot open them."""
+    risk = risk_of_version(plan, old, new.name)
+    if risk is None or new.replicas == 0 == old.replicas:
+        return None
+    if not _gets_old_files(data_layout(plan.before, old.name), data_layout(plan.after, new.name)):
+        return None
+    if old.replicas == 0:
+        reason = f"{risk.reason} The service is scaled to 0, so you may have converted the data already."
+        risk = VersionRisk(reason, "Otherwise, start the old version again and take a dump.")
+    level: Level = "error" if risk.is_certain else "warning"
+    message = f"{plan.short_name(new.name)} {'does' if risk.is_certain else 'may'} not start on its old data"
+    quotes = [quote(plan, new.name, ("image",))]
+    return finding(plan, level, "no-start", message, [new.name], quotes, details=[risk.reason], fix=risk.advice)
+
+
+def _gets_old_files(old: DataLayout, new: DataLayout) -> bool:
+    """Return whether the new program comes across the files of the old one. A shared volume for dumps is not enough."""
+    if old.program is None or new.program is None or not (old.is_program_certain and new.is_program_certain):
+        return share_files(data_mounts(old.container), new.container.mounts)
+    old_mount = mount_at(old.container.mounts, old.program.path)
+    new_mount = mount_at(new.container.mounts, new.program.path)
+    if files_at(old_mount, old.program.path) & files_at(new_mount, new.program.path):
+        return True
+    if old_mount is None or new.program.setting or not new.program.volume:
+        return False
+    # PostgreSQL 18 has another default folder, but refuses to start if it sees old files elsewhere in its volume.
+    nearby = (mount for mount in new.container.mounts if is_within(mount.target, [new.program.volume]))
+    return share_files([old_mount], nearby)
+
+
+def restart_losses(layout: DataLayout) -> list[DataRisk]:
+    """Return the risks to the data that ends with every container, the certain ones first."""
+    return [risk for risk in data_risks(layout, layout) if risk.kind.ends_with_container]
+
+
+def mount_hint(plan: Plan, name: str) -> list[str]:
+    """Return a sentence on where the volume belongs, if the new container has one that its program does not use."""
+    layout = data_layout(plan.after, name)
+    program = layout.program
+    if program is None or not layout.is_program_certain or not ServiceFacts(plan.after, name).data_mounts:
+        return []
+    if files_at(mount_at(layout.container.mounts, program.path), program.path):
+        return []
+    if program.setting:  # no report shows the values in a container's environment
+        place = f"the folder in {program.setting}"
+    elif program.volume and is_within(program.path, [program.volume]):
+        place = program.volume
+    else:
+        place = program.path
+    return [f"The new container keeps its data only if a named volume or a host path is mounted at {place}."]
+
+
+def later_losses(
+    plan: Plan, old: ServiceFacts, new: ServiceFacts, accepted: Sequence[DataRisk]
+) -> Iterator[Diagnostic]:
+    """Report a program that will lose its data again, although it has a volume. The file has accepted only one loss."""
+    before, after = data_layout(plan.before, old.name), data_layout(plan.after, new.name)
+    risk = next((risk for risk in data_risks(after, after) if risk.is_certain), None)
+    if risk is None or after.program is None or not new.data_mounts:
+        return
+    name, why = plan.short_name(new.name), f"{capitalize_first(masked_reason(risk, plan.hide_variables))}."
+    level: Level = "warning"
+    if risk.kind.ends_with_container:
+        message = f"{name} will lose its data at every restart"
+        # If nothing about its storage changes, the file may well mean to accept this loss every time.
+        if (before.container.mounts, before.program) != (after.container.mounts, after.program):
+            level = "error"
+        fix = " ".join(mount_hint(plan, new.name)) or _KEEP_THE_DATA[risk.kind]
+    elif all(each.kind is not risk.kind for each in accepted):
+        message, fix = f"{name} {risk.effect}", f"{capitalize_first(advice(risk, new.size))}."
+    else:
+        return
+    quotes = [quote(plan, new.name, ("volumes",))]
+    yield finding(plan, level, "unused-volume", message, [new.name], quotes, details=[why], fix=fix)

@@ -1,0 +1,375 @@
+"""Turns a plan into its errors, warnings and notes. Any error makes `swarmsim plan` exit with 1."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from swarmsim.advice.diagnostics import excerpts
+from swarmsim.advice.diagnostics.diagnostic import LEVELS, Diagnostic, Level, Suggestion, worst_first
+from swarmsim.advice.impact.services import Impact
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.specs import NO_RESOURCES, Replicated, UpdateOrder
+from swarmsim.api.values import format_duration
+from swarmsim.blocks import Excerpt
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
+from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
+from swarmsim.scenario.workload.shapes import Shape
+from swarmsim.text import capitalize_first, join_and, shell_quote
+from .already_broken import as_repeated_failure, present_findings
+from .changes import Action
+from .data import data_findings
+from .flaws import flaw_findings
+from .ignored import ignored_findings
+from .locations import ORDER, ORDER_KEY, finding, quote, quote_restart, suggest
+from .planner import Plan
+from .requests import request_findings
+from .rollout import Refusal
+from .rules import RULES
+from .times import time_findings
+from .versions import version_findings, what_a_pipeline_sees
+from .writers import writer_findings
+
+
+def findings(plan: Plan) -> list[Diagnostic]:
+    """Return all findings, worst first."""
+    rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _downtime]
+    rules += [version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans, ignored_findings]
+    diagnostics = (diagnostic for rule in [*rules, flaw_findings, present_findings] for diagnostic in rule(plan))
+    unsorted = {(each.code, each.message, each.details): each for each in diagnostics}.values()
+    return worst_first(sorted(unsorted, key=lambda diagnostic: list(RULES).index(diagnostic.code)))
+
+
+def on_both_shapes(likely: Shape, own: list[Diagnostic], others: list[Diagnostic]) -> list[Diagnostic]:
+    """Merge the findings on the likely shape with those that only the other shape has, or has at a higher level.
+
+    The latter are folded, except that `--max-downtime` always holds on several nodes.
+    """
+    worst = {(each.code, each.services): LEVELS.index(each.level) for each in reversed(own)}
+    elsewhere = {(each.code, each.services) for each in others}
+    merged = [replace(d, shapes=tuple(Shape) if (d.code, d.services) in elsewhere else (likely,)) for d in own]
+    for each in others:
+        if LEVELS.index(each.level) < worst.get((each.code, each.services), len(LEVELS)):
+            breaks_limit = each.code == "downtime" and each.level == "error" and likely is Shape.ONE_NODE
+            merged.append(replace(each, shapes=(likely.other,), is_folded=not breaks_limit))
+    return worst_first(merged)
+
+
+# ---- refusals -----------------------------------------------------------------------------------------------
+
+
+def _refused(plan: Plan) -> Iterator[Diagnostic]:
+    for refusal in plan.refusals:
+        details = [f"Docker's error: {plan.hide_variables(refusal.error)}", _already_applied(plan, refusal)]
+        if not all(any(other.name == refusal.name for other in rollout.refusals) for rollout in plan.rollouts):
+            details.append("In another order, Docker accepts this service.")
+        fix: Suggestion | str | None
+        if refusal.kind in ("service", "reference"):
+            message = f"Docker refuses the service {plan.short_name(refusal.name)}"
+            quoted, fix = _refused_service(plan, refusal)
+            yield finding(plan, "error", "refused", message, [refusal.name], [quoted], details=details, fix=fix)
+        else:
+            quoted, fix = _refused_object(plan, refusal)
+            message = (
+                f"Docker refuses the {refusal.kind} {origin.object_key(plan.stack, f'{refusal.kind}s', refusal.name)}"
+            )
+            yield finding(plan, "error", "refused", message, [], [quoted], details=details, fix=fix)
+
+
+def _already_applied(plan: Plan, refusal: Refusal) -> str:
+    """Say what the client has done by the time that it stops. It undoes nothing."""
+    removed = join_and([*map(plan.short_name, plan.with_action(Action.REMOVED))], 6)
+    pruned = f"It has already removed {removed}. " if removed else ""
+    if refusal.kind != "service":
+        return f"{pruned}The deploy stops before it creates or updates any service."
+    others = [*map(plan.short_name, plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED))]
+    if not others:
+        return f"{pruned}No other service changes."
+    return f"{pruned}Docker deploys services in random order, so {join_and(others, 6)} may already have changed."
+
+
+def _refused_service(plan: Plan, refusal: Refusal) -> tuple[Excerpt, str | None]:
+    name, running = refusal.name, plan.running.services.get(refusal.name)
+    new = plan.sent[name]
+    if refusal.kind == "reference":
+        is_known = [file.name in plan.running.secrets for file in new.task.container.secrets]
+        section = "configs" if all(is_known) else "secrets"
+        return quote(plan, name, (section,)), f"Create it first, with `docker {section[:-1]} create`."
+    if running is not None and type(running.spec.mode) is not type(new.mode):
+        fix = f"Remove the service first, with `docker service rm {name}`. It is down until you deploy."
+        if ServiceFacts(plan.before, name).data_sources:
+            fix += " Its data stays on its nodes, so a task on any other node starts empty."
+        return quote(plan, name, ("deploy", "mode")), fix
+    if holders := plan.port_holders(name):
+        holder = plan.short_name(holders[0])
+        if plan.changes[holders[0]].action is Action.ORPHANED:
+            return quote(plan, name, ("ports",)), f"Remove {holder} first, with `docker service rm {holders[0]}`."
+        fix = f"Remove the port from {holder} in a deploy of its own. Otherwise the result depends on Docker's order."
+        return quote(plan, name, ("ports",)), fix
+    keys = [difference.key for difference in plan.requested[name].differences]
+    return quote(plan, name, keys[0] if len(keys) == 1 else ()), None
+
+
+def _refused_object(plan: Plan, refusal: Refusal) -> tuple[Excerpt, Suggestion | str | None]:
+    stack, section = plan.stack, f"{refusal.kind}s"
+    path = (section, origin.object_key(stack, section, refusal.name))
+    if refusal.name in stack.external[refusal.kind]:
+        return excerpts.excerpt(stack, path), f"Create it first, with `docker {refusal.kind} create`."
+    if refusal.kind == "network":
+        if refusal.name in plan.running.networks:
+            return excerpts.excerpt(stack, path), "To use the network that exists, declare it as external."
+        return excerpts.excerpt(stack, path), None
+    if refusal.name not in getattr(plan.running, section):
+        return excerpts.excerpt(stack, path), None
+    name = plan.hide_variables(_next_version(refusal.name))
+    version = origin.required_version(stack, {section: {"example": {"name": "example"}}})
+    text = f"The content of a {refusal.kind} cannot change, so give it a new name. That restarts its services."
+    text += f' This needs version: "{version}".' if version else ""
+    settings = (((*path, "name"), name),)
+    return excerpts.excerpt(stack, (*path, "file")), Suggestion(text, excerpts.diff(stack, settings), settings=settings)
+
+
+def _next_version(name: str) -> str:
+    stem = name.rstrip("0123456789")
+    return f"{stem}{int(name[len(stem) :]) + 1}" if stem != name else f"{name}_v2"
+
+
+# ---- the rollout --------------------------------------------------------------------------------------------
+
+
+def _lost_quorums(plan: Plan) -> Iterator[Diagnostic]:
+    lost = [item for rollout in plan.rollouts for item in rollout.quorums.items()]
+    worst = dict(sorted(lost, key=lambda item: item[1].rank))
+    for group, impact in worst.items():
+        message = _without_quorum(plan, group, impact)
+        fix: Suggestion | str | None = None
+        if len(group) > 1:
+            restarted = [name for name in group if plan.changes[name].action is Action.REPLACED] or group
+            why = "Docker updates different services at the same time. Their update_config does not change that."
+            fix = "Change one member per deploy, and wait until it has joined again."
+            if len(restarted) == 1:
+                why, fix = "Another member is down already.", "Bring that member back before you deploy."
+            quotes = [quote_restart(plan, name) for name in restarted]
+        else:
+            why, quotes = "Too many replicas are down at once.", [quote(plan, group[0], ("deploy", "update_config"))]
+            if ServiceFacts(plan.after, group[0]).update.parallelism != 1:
+                fix = suggest(plan, "Replace one replica at a time.", group[0], "deploy.update_config.parallelism", 1)
+        yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix)
+
+
+def _without_quorum(plan: Plan, group: MemberGroup, impact: Impact) -> str:
+    assert impact.down > 0, f"{group} has kept its quorum"
+    names = join_and([*map(plan.short_name, group)], 6)
+    time = "for good" if impact.ends_down else f"for {format_seconds(impact.down)}"
+    if isinstance(group, FailoverGroup):
+        verb = "are all" if len(group) > 1 else "is"
+        return f"{names} {verb} down {time}, so no standby can take over"
+    verb = "lose their" if len(group) > 1 else "loses its"
+    return f"{names} {verb} quorum {time}"
+
+
+def _shrunk_clusters(plan: Plan) -> Iterator[Diagnostic]:
+    """Report a cluster of which the deploy leaves no majority, for good or while another member restarts."""
+
+    for group in dict.fromkeys(
+        role.group for name, role in roles(plan.before).items() if role.group and name in plan.changes
+    ):
+        actions = {name: plan.changes[name].action for name in group}
+        is_changed = {name: action in (Action.UPDATED, Action.REPLACED) for name, action in actions.items()}
+        kept = [name for name in group if actions[name] is not Action.REMOVED]
+        before = sum(ServiceFacts(plan.before, name).size for name in group)
+        after = sum(ServiceFacts(plan.after if is_changed[name] else plan.before, name).size for name in kept)
+        needed = group.members_needed(before)
+        if 0 < after < needed:
+            message = f"only {after} of the {before} members of {join_and([*map(plan.short_name, group)], 6)} remain"
+            why = "The cluster still counts the members that are gone, so it has no quorum."
+            fix = "Take one member at a time out of the cluster with its own tools, and then out of the file."
+            quotes = [quote(plan, name, ("deploy", "replicas")) for name in kept if is_changed[name]]
+            yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix)
+            continue
+        replaced = [name for name in kept if actions[name] is Action.REPLACED and ServiceFacts(plan.after, name).size]
+        if len(group) > 1 and after < before and replaced and after - len(replaced) < needed:
+            names = join_and([*map(plan.short_name, group)], 6)
+            message = f"{names} lose their quorum while {join_and([*map(plan.short_name, replaced)])} restarts"
+            why = "The deploy also takes members away, and the cluster still counts them."
+            fix = "Remove a member and restart another in separate deploys."
+            yield finding(
+                plan, "error", "cluster-down", message, group, [quote(plan, replaced[0])], details=[why], fix=fix
+            )
+
+
+def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
+    for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
+        new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
+        failed = next((rollout.failed[name] for rollout in plan.rollouts if name in rollout.failed), "")
+        running = plan.running.services.get(name)
+        if running and running.state and running.state.is_wrong and plan.changes[name].action is Action.UPDATED:
+            failed = ""  # it gets no new spec for its tasks, so `already_broken.py` reports it
+        if plan.why_blocked(name):
+            yield _blocked(plan, new)
+        elif plan.is_locked_out(name):
+            continue  # `writers.py` reports it, with its cause
+        elif failed and roles(plan.after)[name].role is not WorkloadRole.JOB:
+            message, details = f"the new tasks of {short_name} fail", [f"{failed}."]
+            if why := plan.impact(name).why:
+                details.append(f"The reason: {why}.")
+            seen, check = what_a_pipeline_sees(plan, name)
+            error = finding(
+                plan, "error", "no-start", message, [name], [quote(plan, name)], details=[*details, *seen], fix=check
+            )
+            yield as_repeated_failure(plan, name, error)
+        elif new.replicas is None and not new.matching and plan.changes[name].action is not Action.UNCHANGED:
+            was_running = name in plan.running.services and bool(plan.possible_nodes(name))
+            quotes = [quote(plan, name, ("deploy", "placement", "constraints"))]
+            message = f"{short_name} runs on no node"
+            details = _unmet_constraint(plan, name) or ["No node meets its constraints."]
+            yield finding(
+                plan, "error" if was_running else "warning", "no-start", message, [name], quotes, details=details
+            )
+
+
+def _unmet_constraint(plan: Plan, name: str) -> list[str]:
+    """Return a sentence about the constraint that leaves the service without a node, if there is one."""
+    reasons = [rollout.unmet[name] for rollout in plan.rollouts if name in rollout.unmet]
+    return [f"{capitalize_first(plan.hide_variables(reason))}." for reason in reasons[:1]]
+
+
+def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
+    name, action = plan.short_name(new.name), plan.changes[new.name].action
+    message = f"{name} never gets all its tasks"
+    if action is Action.REPLACED:
+        message = f"the update of {name} never finishes"
+        if plan.impact(new.name).ends_down:
+            message += ", and the service stays down"
+    details = [f"A new task waits: {plan.why_blocked(new.name)}.", *_unmet_constraint(plan, new.name)]
+    count = sum(new.name in rollout.blocked for rollout in plan.rollouts)
+    assert count > 0, f"{new.name} is blocked with none of {len(plan.rollouts)} seeds"
+    if count < len(plan.rollouts):
+        details.append(f"Docker's choices are random. This happens with {count} of {len(plan.rollouts)} seeds.")
+
+    fix: Suggestion | str | None = None
+    key = ""  # the key to blame
+    if not new.eligible:
+        key, fix = "deploy.placement.constraints", "Correct the constraints, or change a node so that it meets them."
+        if unavailable := join_and([host.name for host in new.matching]):
+            fix = f"Make {unavailable} available again before you deploy."
+    elif new.capacity is not None and (new.replicas or 0) > new.capacity:
+        key = "deploy.replicas"
+        details.append(f"The nodes have room for only {new.capacity} of its tasks.")
+    elif _waits_for_old_task(plan, new):
+        details.append("With start-first, the old task keeps its place until the new one runs.")
+        # After this change, real Docker left a task that was already waiting pending in 3 of 9 tries.
+        force = f"If it is already stuck, run `docker service update --force {shell_quote(new.name)}` afterwards."
+        stop_first = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
+        key, fix = ORDER, stop_first._replace(caveats=(force,))
+    elif _reserves(new):
+        key = "deploy.resources.reservations"
+    elif new.has_host_port:
+        key = "ports"
+
+    quotes = [quote(plan, new.name, tuple(filter(None, key.split("."))))]
+    level: Level = "error"
+    if new.option_for_nodes and new.replicas is not None and new.eligible and key:
+        level = "warning"
+        details.append(doubt_about_nodes(new.option_for_nodes))
+    return finding(plan, level, "update-stuck", message, [new.name], quotes, details=details, fix=fix)
+
+
+def _waits_for_old_task(plan: Plan, new: ServiceFacts) -> bool:
+    """Return whether a blocked task would fit in the place that its predecessor keeps."""
+    if plan.changes[new.name].action is not Action.REPLACED or new.update.order is not UpdateOrder.START_FIRST:
+        return False
+    if new.capacity:
+        return True
+    old = plan.before.services[new.name]
+    has_same_needs = (old.task.resources, old.mode) == (new.spec.task.resources, new.spec.mode)
+    return has_same_needs and (_reserves(new) or new.has_host_port)
+
+
+def _reserves(facts: ServiceFacts) -> bool:
+    resources = facts.spec.task.resources
+    return resources is not None and resources.reservations != NO_RESOURCES
+
+
+def _downtime(plan: Plan) -> Iterator[Diagnostic]:
+    limit = plan.options.max_downtime
+    if limit is None:
+        return
+
+    def is_too_long(impact: Impact) -> bool:
+        return impact.down > limit and not impact.ends_down  # a service that stays down has a finding of its own
+
+    above = f"which is more than the {format_duration(limit)} of --max-downtime"
+    too_long = [name for name in plan.sent if is_too_long(plan.impact(name))]
+    for name in too_long:
+        new = ServiceFacts(plan.after, name)
+        message = f"{plan.short_name(name)} is down for {format_seconds(plan.impact(name).down)}, {above}"
+        fix = None
+        has_room = new.capacity is None and not (new.uses_host_network or _reserves(new))
+        if roles(plan.after)[name].may_run_twice and has_room and new.update.order is UpdateOrder.STOP_FIRST:
+            fix = suggest(plan, "Start the new task before the old one stops.", name, ORDER, "start-first")
+        yield finding(plan, "error", "downtime", message, [name], [quote_restart(plan, name)], fix=fix)
+    for name in (name for name in plan.with_action(Action.UNCHANGED) if plan.impact(name).ends_down):
+        if plan.running.services[name].problem is None:  # otherwise `already_broken.py` reports it
+            message = f"{plan.short_name(name)} goes down for good, although the deploy does not change it"
+            why = f"The reason: {plan.hide_variables(plan.impact(name).why)}."
+            yield finding(plan, "error", "downtime", message, [name], [quote(plan, name)], details=[why])
+    for name in plan.with_action(Action.UPDATED):
+        if plan.sent[name].mode == Replicated(0) != plan.running.services[name].spec.mode:
+            message, quotes = f"{plan.short_name(name)} is scaled to 0", [quote(plan, name, ("deploy", "replicas"))]
+            yield finding(
+                plan, "error", "downtime", f"{message}, and stays down despite --max-downtime", [name], quotes
+            )
+    for entry, impact in plan.entry_points:
+        services = plan.down_behind(entry)
+        if services and is_too_long(impact) and set(services).isdisjoint(too_long):
+            message = f"{plan.hide_variables(entry.name)} is down for {format_seconds(impact.down)}, {above}"
+            why = f"It needs {join_and([*map(plan.short_name, services)], 6)}, which the deploy restarts or creates."
+            yield finding(plan, "error", "downtime", message, services, [quote(plan, services[0])], details=[why])
+
+
+# ---- surprises ----------------------------------------------------------------------------------------------
+
+
+def _may_not_start(plan: Plan) -> Iterator[Diagnostic]:
+    """Warn about the services whose new containers the simulation may be too hopeful about."""
+    for name in plan.running.services:
+        if name not in plan.sent:
+            continue
+        new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
+        is_replaced = plan.changes[name].action is Action.REPLACED
+        if is_replaced and new.uses_host_network and new.update.order is UpdateOrder.START_FIRST:
+            why = "On the host network, it cannot open a port that the old container on its node still has."
+            stop_first = suggest(plan, "Stop the old task first.", name, ORDER, "stop-first")
+            message, quotes = f"a new container of {short_name} may not start", [quote(plan, name, ORDER_KEY)]
+            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=stop_first)
+        # A path that holds data has a finding of its own.
+        paths = [path for path in new.assumed_host_paths if path not in new.data_sources]
+        if is_replaced and paths and new.replicas == 1:
+            shown = plan.hide_variables(join_and(paths, 2))
+            why = "Docker does not copy host paths, and a node rejects a task whose path it does not have."
+            fix = "Pin the service, or use configs. If every node has the path, list it in x-sim: {shared: […]}."
+            message, quotes = f"{short_name} may move to a node without {shown}", [quote(plan, name, ("volumes",))]
+            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix)
+
+
+def _manual(plan: Plan) -> Iterator[Diagnostic]:
+    for name in plan.with_action(Action.UPDATED, Action.REPLACED):
+        if keys := plan.changes[name].manual_keys:
+            message = f"the deploy undoes a change to {plan.short_name(name)}: {join_and([*map('.'.join, keys)], 6)}"
+            why = "It came from `docker service update` or `scale`, or from the last deploy, if that had another file."
+            fix = "To keep the change, add it to the file."
+            yield finding(
+                plan, "warning", "manual-change", message, [name], [quote(plan, name, keys[0])], details=[why], fix=fix
+            )
+
+
+def _orphans(plan: Plan) -> Iterator[Diagnostic]:
+    # For one whose data another service takes over, --prune is not enough. That has a finding of its own.
+    if names := [name for name in plan.with_action(Action.ORPHANED) if not plan.successors(name)]:
+        subject = join_and([*map(plan.short_name, names)], 6)
+        verbs = "are no longer in the file, but keep" if len(names) > 1 else "is no longer in the file, but keeps"
+        fix = f"To remove {'them' if len(names) > 1 else 'it'}, deploy with --prune."
+        yield finding(plan, "warning", "orphaned", f"{subject} {verbs} running", names, fix=fix)

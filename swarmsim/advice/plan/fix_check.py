@@ -1,0 +1,150 @@
+"""Tests the diffs that a plan offers: it plans the deploy again with each, on every shape and with the first seed.
+
+A diff is offered only if its finding goes away, and nothing else becomes an error or puts data or a start at risk.
+Otherwise the finding says why it has no fix.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Setting, Suggestion
+from swarmsim.advice.diagnostics.excerpts import as_mapping
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.measured import read_measured
+from swarmsim.scenario.loader import Scenario
+from swarmsim.text import format_range
+from .data import UNKNOWN_NODE
+from .findings import findings
+from .planner import Plan
+from .rules import DATA_RULES
+
+#: If a rule has more fixes than this, they are tested together, so that the time does not grow with their square.
+MAX_ALONE = 4
+
+#: A finding's rule, and one of its services or "".
+_Key = tuple[str, str]
+
+
+class _Offer(NamedTuple):
+    """The result of testing a finding's fix."""
+
+    suggestions: tuple[Suggestion, ...] = ()
+    details: tuple[str, ...] = ()  # why there is no suggestion
+
+
+def is_harm(diagnostic: Diagnostic) -> bool:
+    """Return whether a finding rules a change out. For data, a start or an address, a mere risk is enough."""
+    is_risk = diagnostic.level == "warning" and diagnostic.code in (*DATA_RULES, "no-start", "update-stuck")
+    return diagnostic.level == "error" or is_risk
+
+
+class FixCheck:
+    """The tests of the fixes for `plans`, which are on the same deploy. `by_shape` has the findings of each."""
+
+    def __init__(self, plans: Sequence[Plan], by_shape: Sequence[Sequence[Diagnostic]]) -> None:
+        self._plans = plans
+        self._known = [{key for each in own if is_harm(each) for key in _keys(each)} for own in by_shape]
+        self._results: dict[tuple[str, str], _Offer] = {}  # by the rule and the message
+
+    def tested(self, diagnostics: Sequence[Diagnostic]) -> list[Diagnostic]:
+        """Return the diagnostics with the effect of each diff, and without the diffs that fail the test."""
+        by_rule: dict[str, list[Diagnostic]] = {}
+        for each in diagnostics:
+            if each.suggestions and each.suggestions[0].settings and (each.code, each.message) not in self._results:
+                by_rule.setdefault(each.code, []).append(each)
+        for untested in by_rule.values():
+            if len(untested) > MAX_ALONE:
+                self._test(untested)
+            else:
+                for each in untested:
+                    self._test([each])
+        return list(map(self._with_result, diagnostics))
+
+    def _with_result(self, diagnostic: Diagnostic) -> Diagnostic:
+        offer = self._results.get((diagnostic.code, diagnostic.message))
+        if offer is None:
+            return diagnostic
+        return replace(diagnostic, suggestions=offer.suggestions, details=(*diagnostic.details, *offer.details))
+
+    def _test(self, batch: Sequence[Diagnostic]) -> None:
+        settings = [setting for each in batch for setting in each.suggestions[0].settings]
+        try:
+            fixed = [_with_settings(plan, settings) for plan in self._plans]
+            by_shape = [findings(plan) for plan in fixed]
+        except SwarmsimError:  # the text still says what to do
+            for each in batch:
+                self._results[each.code, each.message] = _Offer((each.suggestions[0]._replace(diff=(), settings=()),))
+            return
+        for each in batch:
+            harms = list(self._harms(each, by_shape, is_alone=len(batch) == 1))
+            self._results[each.code, each.message] = _offer(each, harms, self._plans[0], fixed[0])
+
+    def _harms(
+        self, fixed: Diagnostic, by_shape: Sequence[Sequence[Diagnostic]], is_alone: bool
+    ) -> Iterator[Diagnostic]:
+        """Yield the findings that speak against a fix: its own if that remains, and new ones."""
+        for known, own in zip(self._known, by_shape, strict=True):
+            for each in own:
+                remains = (each.code, each.message) == (fixed.code, fixed.message)
+                is_related = is_alone or not set(each.services).isdisjoint(fixed.services)
+                # A deploy that was refused had no other effects yet.
+                is_new = is_harm(each) and not known.issuperset(_keys(each)) and fixed.code != "refused"
+                if remains or (is_new and is_related):
+                    yield each
+
+
+def _keys(diagnostic: Diagnostic) -> set[_Key]:
+    return {(diagnostic.code, name) for name in diagnostic.services or [""]}
+
+
+def _offer(diagnostic: Diagnostic, harms: Sequence[Diagnostic], before: Plan, after: Plan) -> _Offer:
+    fix = diagnostic.suggestions[0]._replace(settings=())
+    if harms and diagnostic.code != "downtime" and all(harm.code == "downtime" for harm in harms):
+        return _Offer((Suggestion(f"{fix.text} But then {harms[0].message}.", label="advice"),))
+    if harms:
+        return _Offer(details=(_why_withheld(diagnostic, harms[0]),))
+    for name in (name for name in before.sent if (before.short_name(name),) == diagnostic.services):
+        if after.impact(name).down and not before.impact(name).down:
+            times = format_range([after.impact(name).down])
+            fix = fix._replace(text=f"{fix.text} Then {before.short_name(name)} is down for {times}.")
+    return _Offer((fix,))
+
+
+def _why_withheld(diagnostic: Diagnostic, harm: Diagnostic) -> str:
+    """Name the key but not its value, so that the sentence cannot be taken for advice."""
+    path, _ = diagnostic.suggestions[0].settings[0]
+    result = f"then {harm.message}"
+    if (harm.code, harm.message) == (diagnostic.code, diagnostic.message):
+        result = "the finding remains"
+    return f"No fix is offered. A change of `{path[-1]}` was tested, but {result}."
+
+
+def with_edits(scenario: Scenario, settings: Sequence[Setting]) -> Scenario:
+    """Return the scenario as if the user had edited her file. An override file would also sort a service's volumes."""
+    changes = as_mapping(settings)
+    if not isinstance(scenario.data.get("stack"), Mapping) or origin.required_version(scenario.stack, changes):
+        return scenario.but(**changes)  # a scenario's own keys need no version
+    return scenario.but(stack={"set": {".".join(f'"{key}"' for key in path): value for path, value in settings}})
+
+
+def _with_settings(plan: Plan, settings: Sequence[Setting]) -> Plan:
+    scenario = with_edits(plan.scenario, [_on_its_node(plan, setting) for setting in settings])
+    if plan.running.times is not None:
+        measured = {name: read_measured(own.keys) for name, own in plan.running.times.services.items() if own.keys}
+        scenario = scenario.copy_with(stack=scenario.stack.with_measured(measured))
+    return Plan(plan.running, scenario, plan.options._replace(seeds=plan.options.seeds[:1]))
+
+
+def _on_its_node(plan: Plan, setting: Setting) -> Setting:
+    """Fill in the node that has the data, which the user would look up."""
+    path, value = setting
+    if path[-1] != "constraints" or UNKNOWN_NODE not in value:
+        return setting
+    name = next(name for name in plan.sent if plan.short_name(name) == path[1])
+    nodes = plan.data_nodes(name)[0] if name in plan.running.services else []
+    node = next(iter(nodes), plan.scenario.nodes[-1])
+    return path, [f"node.hostname == {node}" if text == UNKNOWN_NODE else text for text in value]

@@ -1,0 +1,82 @@
+"""Reports the flaws that the file itself shows in the services that a deploy changes (see `workload/flaws.py`)."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
+from swarmsim.advice.impact.unrouted import unrouted
+from swarmsim.api.specs import ContainerSpec
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.flaws import Flaw, blocks_its_updates, moving_port, second_instance, split_data
+from swarmsim.text import capitalize_first
+from .changes import Action
+from .locations import ORDER, ORDER_KEY, finding, quote, suggest
+from .planner import Plan
+
+#: Matches the commands that keep a container alive without its program, with or without `sh -c`.
+_IDLE_COMMAND = re.compile(r"(\S*sh -c )?(\S*/)?(sleep( [\w.]+)?|tail -[fF] /dev/null)")
+
+
+def flaw_findings(plan: Plan) -> Iterator[Diagnostic]:
+    yield from _lost_routes(plan)
+    for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
+        new = ServiceFacts(plan.after, name)
+        if flaw := split_data(new):
+            yield _finding(plan, "split-data", name, flaw, "deploy.mode")
+        did_so = name in plan.running.services and blocks_its_updates(ServiceFacts(plan.before, name))
+        if blocks_its_updates(new) and not did_so and not plan.why_blocked(name):
+            yield _later_updates(plan, new)
+        if plan.changes[name].action is not Action.REPLACED or plan.why_blocked(name):
+            continue
+        if _only_waits(new.container) and not _only_waits(ServiceFacts(plan.before, name).container):
+            yield _idle(plan, new)
+        if flaw := second_instance(new):
+            fix = suggest(plan, f"{capitalize_first(flaw.advice)}.", name, ORDER, "stop-first")
+            yield _finding(plan, "two-instances", name, flaw, ORDER, fix)
+        if flaw := moving_port(new, leaves_its_node=any(plan.excluded_nodes(name))):
+            yield _finding(plan, "port-moves", name, flaw, "ports", level="warning")
+
+
+def _only_waits(container: ContainerSpec) -> bool:
+    return _IDLE_COMMAND.fullmatch(" ".join((*container.command, *container.args))) is not None
+
+
+def _idle(plan: Plan, new: ServiceFacts) -> Diagnostic:
+    message = f"{plan.short_name(new.name)} may no longer run its program"
+    why = "Its new command only waits. The plan assumes that the service works."
+    fix = "If that is left over from debugging, remove it."
+    quotes = [quote(plan, new.name, ("entrypoint" if new.container.command else "command",))]
+    return finding(plan, "warning", "no-start", message, [new.name], quotes, details=[why], fix=fix)
+
+
+def _later_updates(plan: Plan, new: ServiceFacts) -> Diagnostic:
+    message = f"{plan.short_name(new.name)} never finishes a later update"
+    limit = "its host port" if new.has_host_port else "max_replicas_per_node"
+    why = f"With start-first, the old task keeps its place, and because of {limit} no node has another."
+    fix = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
+    quotes = [quote(plan, new.name, ORDER_KEY)]
+    return finding(plan, "warning", "update-stuck", message, [new.name], quotes, details=[why], fix=fix)
+
+
+def _lost_routes(plan: Plan) -> Iterator[Diagnostic]:
+    """A new version of Traefik can also take the route from a service that the deploy leaves alone."""
+    before = dict(unrouted(plan.before))
+    for name, flaw in unrouted(plan.after, plan.running.other_services):
+        if name in plan.sent and not plan.is_held_back(name):
+            if name in before and not before[name].doubt:
+                flaw = flaw._replace(doubt=flaw.doubt or "It has no route now either.")
+            yield _finding(plan, "no-route", name, flaw, "deploy.labels")
+
+
+def _finding(
+    plan: Plan, rule: str, name: str, flaw: Flaw, key: str, fix: Suggestion | None = None, level: Level = "error"
+) -> Diagnostic:
+    message = plan.hide_variables(f"{plan.short_name(name)} {flaw.effect}")
+    details = filter(None, [f"{capitalize_first(flaw.reason)}.", flaw.doubt])
+    advice = Suggestion(f"{capitalize_first(flaw.advice)}.", label="advice")
+    quotes = [quote(plan, name, tuple(key.split(".")))]
+    return finding(
+        plan, "warning" if flaw.doubt else level, rule, message, [name], quotes, details=details, fix=fix or advice
+    )

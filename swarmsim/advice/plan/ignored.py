@@ -1,0 +1,127 @@
+"""Finds the changes in a stack file that `docker stack deploy` accepts, but does not apply."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import ip_network
+
+from swarmsim.advice.diagnostics import excerpts
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level
+from swarmsim.api.docker_json.networks import VXLAN_IDS
+from swarmsim.api.specs import NetworkSpec, Replicated
+from swarmsim.scenario.compose import origin
+from swarmsim.text import join_and
+from .changes import Action, changes_endpoint, has_manual_image
+from .locations import finding, quote
+from .planner import Plan
+from .spec_diff import COMPOSE_KEYS
+
+#: The keys of a service that reach its spec.
+_APPLIED_KEYS = {key.partition(".")[0] for key in COMPOSE_KEYS.values()} | {"dns_search", "env_file", "restart"}
+
+
+def ignored_findings(plan: Plan) -> Iterator[Diagnostic]:
+    yield from _networks(plan)
+    for name in (name for name in plan.sent if name in plan.running.services):
+        yield from _kept_image(plan, name)
+        yield from _volumes(plan, name)
+        yield from _host_ports(plan, name)
+    yield from _unsupported_keys(plan)
+
+
+def _networks(plan: Plan) -> Iterator[Diagnostic]:
+    stack = plan.stack
+    for new in stack.networks:
+        old, declared = plan.running.networks.get(new.name), origin.network_keys(stack, new.name)
+        if old is not None and declared is not None and (keys := _changed_network_keys(old, new)):
+            message = f"the network {declared[0]} keeps its old {join_and(keys)}"
+            quotes = [excerpts.excerpt(stack, ("networks", declared[0], keys[0]))]
+            fix = "Give the network a new name. That restarts the services that use it."
+            why = "Docker never changes a network that exists."
+            yield finding(
+                plan,
+                "warning",
+                "ignored",
+                message + " setting" + "s" * (len(keys) > 1),
+                [],
+                quotes,
+                details=[why],
+                fix=fix,
+            )
+
+
+def _changed_network_keys(old: NetworkSpec, new: NetworkSpec) -> list[str]:
+    """Return the Compose keys that differ. A real network also shows the subnet and the ID that it was given."""
+    old_subnets, new_subnets = ({ip_network(p.subnet, strict=False) for p in s.ipam if p.subnet} for s in (old, new))
+    is_changed = {
+        "driver": (old.driver or "overlay") != new.driver,
+        "driver_opts": {**old.driver_opts, VXLAN_IDS: ""} != {**new.driver_opts, VXLAN_IDS: ""},
+        "internal": old.internal != new.internal,
+        "attachable": old.attachable != new.attachable,
+        "ipam": bool(new_subnets) and old_subnets != new_subnets,
+        "labels": old.labels != new.labels,
+    }
+    return [key for key, differs in is_changed.items() if differs]
+
+
+def _kept_image(plan: Plan, name: str) -> Iterator[Diagnostic]:
+    running = plan.running.services[name].spec
+    image = running.task.container.image.partition("@")[0]
+    in_file = plan.scenario.services[name].task.container.image.partition("@")[0]
+    if has_manual_image(running) and plan.sent[name].task.container.image.startswith(image) and in_file != image:
+        message = f"{plan.short_name(name)} keeps the image {plan.hide_variables(image)}, which was set by hand"
+        mode = plan.options.resolve_image
+        why = (
+            f"With --resolve-image {mode}, Docker keeps the running image while the file names the same one as before."
+        )
+        fix = "To go back to the file's image, deploy with --resolve-image always."
+        yield finding(
+            plan, "warning", "ignored", message, [name], [quote(plan, name, ("image",))], details=[why], fix=fix
+        )
+
+
+def _volumes(plan: Plan, name: str) -> Iterator[Diagnostic]:
+    old = {mount.source: mount for mount in plan.running.services[name].spec.task.container.mounts}
+    for new in (m for m in plan.sent[name].task.container.mounts if m.type == "volume" and m.source in old):
+        settings = [
+            (m.volume_driver or "local", m.options.get("driver_opts"), m.options.get("labels"))
+            for m in (old[new.source], new)
+        ]
+        if new.source and "labels" in new.options and settings[0] != settings[1]:  # an external volume has no labels
+            message = f"the volume {plan.hide_variables(new.source)} keeps its old settings"
+            why = "A node that already has a volume ignores its new driver, options and labels. Other nodes use them."
+            level: Level = "warning"
+            yield finding(plan, level, "ignored", message, [name], [quote(plan, name, ("volumes",))], details=[why])
+
+
+def _host_ports(plan: Plan, name: str) -> Iterator[Diagnostic]:
+    running, sent = plan.running.services[name], plan.sent[name]
+    is_kept = plan.changes[name].action is Action.UPDATED and Replicated(0) not in (running.spec.mode, sent.mode)
+    if is_kept and changes_endpoint(running, sent):
+        message = f"the containers of {plan.short_name(name)} keep their old ports"
+        why = "Docker does not replace a task for new ports if its placement changes too, and still fits its node."
+        fix = f"After the deploy, run `docker service update --force {name}`."
+        yield finding(
+            plan, "warning", "ignored", message, [name], [quote(plan, name, ("ports",))], details=[why], fix=fix
+        )
+
+
+def _unsupported_keys(plan: Plan) -> Iterator[Diagnostic]:
+    """Report the keys that never reach a swarm. A real swarm cannot tell whether they changed, so they are a note."""
+    stack, old_stack = plan.stack, plan.running.files
+    changed: list[tuple[str, str]] = []
+    for name in plan.sent:
+        new = origin.service_keys(stack, name)
+        old = origin.service_keys(old_stack, name) if old_stack else {}
+        is_shadowed = "restart_policy" in (new.get("deploy") or {})
+        keys = (key for key in new if key not in _APPLIED_KEYS or (key == "restart" and is_shadowed))
+        changed += [
+            (name, key) for key in keys if not key.startswith("x-") and key != "at" and new[key] != old.get(key)
+        ]
+    if changed:
+        services, keys_text = [name for name, _ in changed], join_and([key for _, key in changed], 8)
+        message = f"docker stack deploy ignores {keys_text}, in {join_and(list(map(plan.short_name, services)))}"
+        quotes = [quote(plan, name, (key,)) for name, key in changed[:4]]
+        yield finding(
+            plan, "warning" if old_stack else "note", "ignored", message, list(dict.fromkeys(services)), quotes
+        )

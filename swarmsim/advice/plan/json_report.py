@@ -1,0 +1,151 @@
+"""The report of `swarmsim plan --json`.
+
+Times are in seconds, and `null` means never. A deploy removes no route between nodes, so a service or entry point is
+unreachable only while it is down.
+
+- `file`, `stack`, `from`, `nodes`, `seeds`, `again`: the input, and the command that repeats the plan.
+- `now`: for a real swarm, the sentence on its state before the deploy.
+- `state`, `duration`: `PASS` or `FAIL`, and the time until every update has completed.
+- `services`: by name, each with its `action`, `requested` (the action if nothing were refused), `down`, `degraded`,
+  `longest_unreachable`, `total_unreachable`, `hangs`, `why` and `changes`. A change has a `key`, `file`, `line`, `old`,
+  `new`, `restarts` and `manual`. `down` and `degraded` are those of the worst seed, and `by_seed` has them for each.
+- `times`, in each service of the new file: its `start` and `stop`. Each has a `source` (`given`, `measured` or
+  `assumed`), the number of measured `tasks`, and its `shortest` and `longest` value. `until_ready` is false if the
+  start lacks the time until the program answers, `with_stop` says that it includes the previous container's stop, and
+  `always_killed` that no container stops by itself.
+- `ends_on`, in each service: `new`, `old` after a rollback, `mixed` if old tasks remain, or `null` if it is unchanged.
+- `undo`: if some new tasks fail, the commands that bring the whole stack back.
+- `docker_exit_code`: the exit code of `docker stack deploy --detach=false`. It is `null` if the client may wait
+  forever, or if the code depends on timing.
+- `requests`: for each `--request`, its `service`, `from`, and the requests `sent` and `lost` with the worst seed.
+  `assumed_needs` has the guessed needs on which that count rests.
+- `refused`: Docker's error messages. The real client prints only the first that it meets.
+- `entry_points`: each has a `name`, `down`, `longest_unreachable` and `total_unreachable`.
+- `findings`: each has a `level`, `rule`, `message`, `services`, `locations`, `details` and `fixes`. If both
+  shapes were judged, `holds_on` lists `one node`, `several nodes` or both. A `folded` error does not fail the plan.
+- `shape`: unless the nodes were given, the shape that was `assumed`, `why`, and those that were `judged`.
+- `one_node`: if both shapes were judged, the other keys describe several nodes. This one then has `nodes`, `duration`,
+  `services`, `refused`, `entry_points`, `requests`, `undo` and `docker_exit_code` for one node.
+- `assumptions`, `warnings`: sentences. `not_checked`: phrases.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic
+from swarmsim.advice.impact.request_counts import RequestCount
+from swarmsim.advice.impact.services import Impact, unreachable_as_json
+from swarmsim.api.values import Micros
+from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
+from swarmsim.version import __version__
+from .assumptions import notes_on_times
+from .report import KeyChange, Report
+from .requests import worst_requests
+from .versions import client_exit_code, end_versions, undo_commands
+
+
+def as_json(report: Report) -> dict[str, Any]:
+    by_size = sorted((Report(plan, report.command) for plan in report.plans), key=lambda r: len(r.plan.scenario.hosts))
+    main = by_size[-1]
+    plan = main.plan
+    return {
+        "file": plan.scenario.file,
+        "stack": plan.stack.name,
+        "from": plan.running.description,
+        "now": plan.running.now or None,
+        "seeds": [rollout.seed for rollout in plan.rollouts],
+        "state": "FAIL" if report.exit_code else "PASS",
+        "shape": report.guess.as_json() if report.guess else None,
+        **_rollout(main),
+        "one_node": _rollout(by_size[0]) if len(by_size) > 1 else None,
+        "findings": list(map(_finding, report.tested(report.findings))),
+        "assumptions": [*(assumption.text for assumption in main.assumptions), *notes_on_times(plan)],
+        "not_checked": report.unchecked,
+        "warnings": report.warnings,
+        "again": report.command,
+        KIND_KEY: "plan report",
+        VERSION_KEY: __version__,
+    }
+
+
+def _rollout(report: Report) -> dict[str, Any]:
+    """Return the keys that depend on the nodes."""
+    plan = report.plan
+    versions = end_versions(plan)
+    return {
+        "nodes": list(map(plan.hide_variables, plan.scenario.nodes)),
+        "duration": _seconds(report.duration),
+        "services": {
+            plan.short_name(name): _service(report, name) | {"ends_on": versions.get(name)} for name in plan.changes
+        },
+        "refused": [plan.hide_variables(refusal.error) for refusal in plan.refusals],
+        "entry_points": [
+            {"name": plan.hide_variables(entry.name), "down": _down(worst), **unreachable_as_json(by_seed)}
+            for (entry, worst), (_, by_seed) in zip(plan.entry_points, plan.entry_points_by_seed, strict=True)
+        ],
+        "requests": [_requests(report, requests) for requests in worst_requests(plan)],
+        "undo": undo_commands(plan),
+        "docker_exit_code": client_exit_code(plan),
+    }
+
+
+def _service(report: Report, name: str) -> dict[str, Any]:
+    plan, impact = report.plan, report.plan.impact(name)
+    return {
+        "action": str(plan.changes[name].action),
+        "requested": str(plan.requested[name].action),
+        "changes": list(map(_change, report.key_changes(name))),
+        "down": _down(impact),
+        "degraded": _degraded(impact),
+        **unreachable_as_json(plan.impacts_by_seed(name)),
+        "hangs": bool(plan.why_blocked(name)),
+        "why": plan.why_blocked(name) or plan.changes[name].reason,
+        "by_seed": [{"down": _down(each), "degraded": _degraded(each)} for each in plan.impacts_by_seed(name)],
+        "times": plan.times[name].as_json() if name in plan.sent else None,
+    }
+
+
+def _requests(report: Report, requests: RequestCount) -> dict[str, Any]:
+    service, source = map(report.plan.short_name, (requests.client.service, requests.client.source))
+    counts = {"sent": requests.sent, "lost": requests.lost}
+    needs = list(map(report.plan.short_name, requests.assumed_needs))
+    return {"service": service, "from": source or None, **counts, "assumed_needs": needs}
+
+
+def _change(change: KeyChange) -> dict[str, Any]:
+    return {
+        "key": change.key,
+        "file": change.where.file,
+        "line": change.where.line,
+        "old": change.old,
+        "new": change.new,
+        "restarts": change.restarts,
+        "manual": change.is_manual,
+    }
+
+
+def _finding(diagnostic: Diagnostic) -> dict[str, Any]:
+    return {
+        "level": diagnostic.level,
+        "rule": diagnostic.code,
+        "message": diagnostic.message,
+        "services": list(diagnostic.services),
+        "locations": [{"file": excerpt.file, "line": excerpt.line} for excerpt in diagnostic.excerpts],
+        "details": list(diagnostic.details),
+        "fixes": [{"text": fix.text, "diff": list(fix.diff)} for fix in diagnostic.suggestions],
+        "holds_on": list(map(str, diagnostic.shapes)),
+        "folded": diagnostic.is_folded,
+    }
+
+
+def _down(impact: Impact) -> float | None:
+    return _seconds(None if impact.ends_down else impact.down)
+
+
+def _degraded(impact: Impact) -> float | None:
+    return _seconds(impact.degraded if impact.recovers or impact.ends_down else None)
+
+
+def _seconds(time: Micros | None) -> float | None:
+    return None if time is None else round(time / 1e6, 3)

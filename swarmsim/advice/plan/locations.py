@@ -1,0 +1,88 @@
+"""Builds the diagnostics of a plan, with the lines of the stack file that they point at."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from swarmsim.advice.diagnostics import excerpts
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
+from swarmsim.advice.diagnostics.ranking import Harm, harm_of
+from swarmsim.blocks import Excerpt
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.reader import KeyPath
+from .planner import Plan
+from .rules import DATA_RULES, RULES
+from .spec_diff import Key
+
+ORDER = "deploy.update_config.order"
+ORDER_KEY = tuple(ORDER.split("."))
+
+
+def key_path(plan: Plan, service: str, key: Key) -> KeyPath:
+    """Return the path of a service's key. Some settings have a second spelling, which the file may use instead."""
+    written = origin.service_keys(plan.stack, service)
+    if key[:2] == ("deploy", "restart_policy") and "restart_policy" not in (written.get("deploy") or {}):
+        key = ("restart",) if "restart" in written else key
+    path = ("services", plan.short_name(service), *key)
+    if key[:1] == ("environment",) and excerpts.written(plan.stack, path) is None:
+        env_file = (*path[:2], "env_file")
+        return env_file if excerpts.written(plan.stack, env_file) else path
+    return path
+
+
+def quote(plan: Plan, service: str, key: Key = ()) -> Excerpt:
+    return excerpts.excerpt(plan.stack, key_path(plan, service, key))
+
+
+def quote_restart(plan: Plan, service: str) -> Excerpt:
+    """Quote the first changed key that restarts the service, or else its name."""
+    keys = (difference.key for difference in plan.changes[service].differences if difference.restarts)
+    return quote(plan, service, next(keys, ()))
+
+
+def suggest(plan: Plan, text: str, service: str, key: str, value: Any) -> Suggestion:
+    """Return a fix that sets a dotted key of the service. `fix_check.py` tests it before it is shown."""
+    path = ("services", plan.short_name(service), *key.split("."))
+    settings = ((path, value),)
+    if version := origin.required_version(plan.stack, excerpts.as_mapping(settings)):
+        text += f' This needs version: "{version}".'
+    return Suggestion(text, excerpts.diff(plan.stack, settings), settings=settings)
+
+
+def finding(
+    plan: Plan,
+    level: Level,
+    rule: str,
+    message: str,
+    services: Sequence[str],
+    quotes: Iterable[Excerpt] = (),
+    *,
+    details: Iterable[str] = (),
+    fix: Suggestion | str | None = None,
+) -> Diagnostic:
+    """Return a diagnostic about services, given by full name. It is only a note if all of them accept its rule."""
+    assert rule in RULES, f"`{rule}` is not a rule of `plan`"
+    names = (rule, "data") if rule in DATA_RULES else (rule,)
+    accepted = [origin.accepted_findings(plan.stack, service) for service in services]
+    if rule != "refused" and accepted and all(set(names) & set(listed) for listed in accepted):
+        level, details = "note", [*details, "The file accepts this finding in x-sim."]
+    if isinstance(fix, str):
+        fix = Suggestion(fix)
+    suggestions = (fix,) if fix is not None and fix.text else ()
+    short_names = tuple(map(plan.short_name, services))
+    version = plan.after if all(service in plan.sent for service in services) else plan.before
+    harm = harm_of(version, rule, services)
+    if (level, rule, harm) == ("warning", "two-writers", Harm.REPLACEABLE_DATA):
+        level = "note"
+    return Diagnostic(
+        level,
+        rule,
+        message,
+        services=short_names,
+        excerpts=tuple(quotes),
+        details=tuple(details),
+        suggestions=suggestions,
+        title=RULES[rule].title,
+        harm=harm,
+    )

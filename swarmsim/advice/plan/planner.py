@@ -1,0 +1,117 @@
+"""Defines a `Plan`: the comparison of the two versions of a stack, with the results of simulating the deploy."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import cached_property
+
+from swarmsim.advice.impact.entry_points import EntryPoint, RequestPaths, path_impact
+from swarmsim.advice.impact.services import Impact
+from swarmsim.api.values import Micros
+from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.workload.roles import roles
+from .changes import Action, ServiceChange
+from .comparison import Comparison, published_ports
+from .rollout import Refusal, Rollout, simulate
+from .setup import setup_of
+
+#: Up to this product of the seeds and the services plus nodes, starting worker processes takes longer than it saves.
+SMALL_PLAN = 36
+
+
+class Plan(Comparison):
+    """The prediction for a deploy. Each result is the worst of all seeds."""
+
+    @cached_property
+    def rollouts(self) -> list[Rollout]:
+        """The simulated deploys. One seed is enough to find the refusals if no task starts or stops."""
+        is_quiet = all(change.action in (Action.UNCHANGED, Action.ORPHANED) for change in self.requested.values())
+        is_quiet &= not any(service.state and service.state.is_mid_update for service in self.running.services.values())
+        seeds = self.options.seeds[:1] if is_quiet else self.options.seeds
+        is_small = len(seeds) * (len(self.before.services) + len(self.scenario.hosts)) <= SMALL_PLAN
+        return simulate(setup_of(self), seeds, self.options.jobs or (1 if is_small else None))
+
+    @cached_property
+    def changes(self) -> dict[str, ServiceChange]:
+        """The change to each service. One that is refused, or that the client never reaches, is unchanged."""
+        return {
+            name: replace(change, action=Action.UNCHANGED) if self.is_held_back(name) else change
+            for name, change in self.requested.items()
+        }
+
+    def is_held_back(self, name: str) -> bool:
+        refused = (refusal.kind != "service" or refusal.name == name for refusal in self.refusals)
+        return name in self.sent and any(refused)
+
+    def with_action(self, *actions: Action) -> list[str]:
+        return [name for name, change in self.changes.items() if change.action in actions]
+
+    @cached_property
+    def refusals(self) -> list[Refusal]:
+        by_object = {(r.kind, r.name): r for rollout in reversed(self.rollouts) for r in rollout.refusals}
+        return list(by_object.values())
+
+    @property
+    def duration(self) -> Micros:
+        return max(rollout.duration for rollout in self.rollouts)
+
+    def impact(self, name: str) -> Impact:
+        """Return the worst effect on a service."""
+        return max(self.impacts_by_seed(name), key=lambda impact: impact.rank, default=Impact())
+
+    def impacts_by_seed(self, name: str) -> list[Impact]:
+        """Return the effects on a service. A job is meant to end, so it has none."""
+        if name not in self.sent or roles(self.after)[name].role is WorkloadRole.JOB:
+            return []
+        return [rollout.impacts.get(name, Impact()) for rollout in self.rollouts]
+
+    def is_simulated(self, name: str) -> bool:
+        """Return whether the service got a new task with some seed. Otherwise the time of a restart is not known."""
+        return any(name in rollout.started for rollout in self.rollouts)
+
+    def why_blocked(self, name: str) -> str:
+        """Return the reason why a task that this deploy asks for never starts, or ""."""
+        reasons = (rollout.blocked[name] for rollout in self.rollouts if name in rollout.blocked)
+        return "" if self.changes[name].action is Action.UNCHANGED else self.hide_variables(next(reasons, ""))
+
+    @cached_property
+    def entry_points(self) -> list[tuple[EntryPoint, Impact]]:
+        """Each published port and proxy route, with the worst effect on the services behind it."""
+        return [(entry, max(by_seed, key=lambda impact: impact.rank)) for entry, by_seed in self.entry_points_by_seed]
+
+    @cached_property
+    def entry_points_by_seed(self) -> list[tuple[EntryPoint, list[Impact]]]:
+        by_seed = zip(*map(self.entry_impacts, self.rollouts), strict=True)
+        return [(pairs[0][0], [impact for _, impact in pairs]) for pairs in by_seed]
+
+    def entry_impacts(self, rollout: Rollout) -> list[tuple[EntryPoint, Impact]]:
+        existing, entries = self._entry_points
+        return [(entry, path_impact(entry.path, rollout.seen(entry.name in existing))) for entry in entries]
+
+    @cached_property
+    def _entry_points(self) -> tuple[set[str], list[EntryPoint]]:
+        """The names of the entry points before the deploy, and the entry points after it."""
+        return {entry.name for entry in RequestPaths(self.before).entry_points}, RequestPaths(self.after).entry_points
+
+    @property
+    def closed_ports(self) -> list[int]:
+        """The ports that the stack publishes before the deploy, but not after it."""
+        before = {name: service.spec for name, service in self.running.services.items()}
+        after = before | {name: spec for name, spec in self.sent.items() if not self.is_held_back(name)}
+        remaining = (spec for name, spec in after.items() if self.changes[name].action is not Action.REMOVED)
+        old, new = (
+            {port for spec in specs for port, _ in published_ports(spec)} for specs in (before.values(), remaining)
+        )
+        return sorted(old - new)
+
+    @property
+    def starting_services(self) -> list[str]:
+        """The services of which the deploy starts containers, so that their times matter."""
+        return [name for name in self.sent if self.is_simulated(name) and self.impacts_by_seed(name)]
+
+    def down_behind(self, entry: EntryPoint) -> list[str]:
+        """Return the services behind an entry point that are down or without their quorum for a while, or are new."""
+        services = (name for step in entry.path for name in step.services if name in self.sent)
+        no_quorum = {group[0] for rollout in self.rollouts for group in rollout.quorums if len(group) == 1}
+        running = self.running.services
+        return [name for name in services if self.impact(name).down or name in no_quorum or name not in running]

@@ -1,0 +1,177 @@
+"""Finds the problems that follow from how long a plan's containers take, or from not knowing that."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level
+from swarmsim.advice.impact.services import Impact
+from swarmsim.api.behaviour import NEVER
+from swarmsim.api.health import first_verdict, health_check
+from swarmsim.api.specs import ContainerBehaviour, ServiceSpec
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.machine import SECOND
+from swarmsim.scenario.compose.measured import TOO_LONG
+from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
+from swarmsim.text import count_of, format_range, join_and
+from .changes import Action
+from .locations import finding, quote
+from .planner import Plan
+from .rollout import simulate, with_behaviours
+from .setup import setup_of
+
+
+def time_findings(plan: Plan) -> Iterator[Diagnostic]:
+    yield from _killed(plan)
+    yield from _stricter_checks(plan)
+    yield from _discarded_starts(plan)
+    yield from _slow_hints(plan)
+
+
+def how_to_know_times(plan: Plan, keys: Collection[str] = ("listen", "stop")) -> str:
+    if plan.running.times is None:
+        return "Measure the times with --from-docker or `swarmsim times`, or give them in x-sim."
+    example = ", ".join({"listen": "listen: 20s", "stop": "stop: 10s"}[key] for key in keys)
+    return f"The swarm does not show these times, so give them with x-sim: {{{example}}}."
+
+
+def discarded_times(plan: Plan) -> list[str]:
+    """Return a phrase for each service that the deploy starts, and whose measured start is not simulated."""
+    starts = {name: plan.times[name].discarded_start for name in plan.starting_services}
+    return [start.describe(plan.short_name(name)) for name, start in starts.items() if start]
+
+
+def passing_on_assumptions(plan: Plan) -> list[str]:
+    """Return the restarted services that meet `--max-downtime`, but not all of whose times are known."""
+    return [name for name in _passing(plan) if not plan.times[name].is_known]
+
+
+def _passing(plan: Plan) -> list[str]:
+    limit = plan.options.max_downtime
+    if limit is None:
+        return []
+    impacts = {name: plan.impact(name) for name in plan.with_action(Action.REPLACED) if plan.impacts_by_seed(name)}
+    down = {name for name, service in plan.running.services.items() if service.state and service.state.is_down}
+    return [name for name, each in impacts.items() if each.down <= limit and not each.ends_down and name not in down]
+
+
+def _killed(plan: Plan) -> Iterator[Diagnostic]:
+    for name in (name for name in plan.sent if name in plan.running.services and plan.times[name].never_stops):
+        times = plan.times[name]
+        message = f"{plan.short_name(name)} is always killed at the end of its grace period"
+        details = [f"Docker waits for {format_range(times.stop)} whenever it stops one of the running containers."]
+        if times.stop_source is TimeSource.MEASURED:
+            details.append(f"This happened to the {count_of(times.measured_tasks('stop'), 'task')} that stopped last.")
+        fix = (
+            "Make the program exit on its stop signal; a shell script has to start it with `exec`. "
+            "If it only needs more time, raise stop_grace_period."
+        )
+        is_restarted = plan.changes[name].action is Action.REPLACED
+        quotes = [quote(plan, name, ("stop_grace_period",))]
+        yield finding(
+            plan, "warning" if is_restarted else "note", "killed", message, [name], quotes, details=details, fix=fix
+        )
+
+
+def _stricter_checks(plan: Plan) -> Iterator[Diagnostic]:
+    """Warn about a health check that gives up within the range in which the measured containers became ready."""
+    for name in plan.with_action(Action.CREATED, Action.REPLACED):
+        if ready := plan.times[name].may_miss_its_check:
+            message = f"the health check of {plan.short_name(name)} may give up before the container is ready"
+            why = (
+                f"The measured containers were ready after {format_range(ready)}. The plan assumes that it is in time."
+            )
+            fix = f"Set start_period to at least {format_duration(max(ready))}."
+            quotes = [quote(plan, name, ("healthcheck",))]
+            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix)
+
+
+def _discarded_starts(plan: Plan) -> Iterator[Diagnostic]:
+    """Simulate the deploy again, with the starts that were discarded.
+
+    A start that is discarded only for its length is an error, because a shorter one would have been simulated.
+    """
+    starts = {name: start for name in _passing(plan) if (start := plan.times[name].discarded_start)}
+    limit = plan.options.max_downtime
+    if not starts or limit is None:
+        return
+    # Any start above the limit has the same verdict, and one of several days would outlast the simulation.
+    slow = {name: _starting_in(plan.times[name], min(start.time, limit + SECOND)) for name, start in starts.items()}
+    for name, down in _downtimes_with(plan, slow).items():
+        if down > limit:
+            level: Level = "error" if starts[name].key == TOO_LONG else "warning"
+            why = f"The swarm had {starts[name].describe(plan.short_name(name))}."
+            fix = "If you know how long a start takes without a pull or a wait, give that with x-sim: {start: 20s}."
+            yield finding(
+                plan,
+                level,
+                "downtime",
+                _may_break(plan, name, limit),
+                [name],
+                [quote(plan, name)],
+                details=[why],
+                fix=fix,
+            )
+
+
+def _starting_in(times: ContainerTimes, time: Micros) -> dict[str, Any]:
+    """Return the `x-sim` value with which a task runs after this time, including the wait for its first probe."""
+    check = health_check(times.container)
+    start = max(0, time - first_verdict(check, 0).after) if check else time
+    return {"start": (start, start)}
+
+
+def _slow_hints(plan: Plan) -> Iterator[Diagnostic]:
+    """Simulate the deploy again, with the periods that the file allows in place of the assumed times."""
+    hints = {name: keys for name in passing_on_assumptions(plan) if (keys := _hinted_times(plan.times[name]))}
+    limit = plan.options.max_downtime
+    if not hints or limit is None:
+        return
+    for name, down in _downtimes_with(plan, hints).items():
+        if down > limit:
+            message, keys = _may_break(plan, name, limit), hints[name]
+            why = f"If it needs its whole {_periods(list(keys))}, the time down is {format_range([down])}."
+            key = ("healthcheck", "start_period") if "listen" in keys else ("stop_grace_period",)
+            quotes = [quote(plan, name, key)]
+            yield finding(
+                plan, "warning", "downtime", message, [name], quotes, details=[why], fix=how_to_know_times(plan, keys)
+            )
+
+
+def _may_break(plan: Plan, name: str, limit: Micros) -> str:
+    return f"{plan.short_name(name)} may break the {format_duration(limit)} of --max-downtime"
+
+
+def _downtimes_with(plan: Plan, times: Mapping[str, Mapping[str, Any]]) -> dict[str, Micros]:
+    """Return how long each of these services, or an entry point that needs it, is down with other `x-sim` times."""
+
+    def slowed(keys: Collection[str], spec: ServiceSpec) -> ContainerBehaviour:
+        own = times.get(spec.name, {})
+        return replace(spec.task.container.behaviour, **{key: own[key] for key in keys if key in own})
+
+    setup = with_behaviours(setup_of(plan), running=partial(slowed, ["stop"]), new=partial(slowed, ["start", "listen"]))
+    [rollout] = simulate(setup, plan.options.seeds[:1], 1)
+    down = {name: rollout.impacts.get(name, Impact()).down for name in times}
+    behind = {name: impact.down for entry, impact in plan.entry_impacts(rollout) for name in plan.down_behind(entry)}
+    return {name: max(own, behind.get(name, 0)) if own else 0 for name, own in down.items()}
+
+
+def _hinted_times(times: ContainerTimes) -> dict[str, Any]:
+    """Return the `x-sim` values that use up the periods which the file allows for times that are not known.
+
+    The default grace period is no hint of a slow stop, so it counts only if the stop is the one time that is missing.
+    """
+    check, keys = health_check(times.container), {}
+    if not times.is_ready_time_known and check is not None and check.start_period:
+        keys["listen"] = check.start_period, check.start_period
+    is_stop_unknown = times.stop_source is TimeSource.ASSUMED and not times.is_start_a_bound
+    if is_stop_unknown and (times.has_own_grace_period or times.is_ready_time_known):
+        keys["stop"] = NEVER
+    return keys
+
+
+def _periods(keys: Sequence[str]) -> str:
+    return join_and([{"listen": "start_period", "stop": "stop_grace_period"}[key] for key in keys])

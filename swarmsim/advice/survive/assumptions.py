@@ -1,0 +1,124 @@
+"""Lists the assumptions that `survive` makes where a stack file is silent, one line per kind of assumption."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from swarmsim.advice.impact.entry_points import RequestPaths
+from swarmsim.api.health import health_check
+from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.variable_mask import VariableMask
+from swarmsim.text import join_and, join_commas
+
+
+class Assumption(NamedTuple):
+    text: str
+    #: The wording in the JSON report, if it differs. Scripts may match it, so it never changes.
+    in_json: str = ""
+
+
+def assumptions(paths: RequestPaths, limit: int, for_json: bool = False, excuses: Sequence[str] = ()) -> list[str]:
+    """Return one line per assumption, each listing at most `limit` items. Those that can hide an error come first.
+
+    `excuses` are further lines, about the roles that excuse a failure.
+    """
+    items = [*_resources(paths, limit), *map(Assumption, excuses)]
+    for find in (_peers, _host_paths, _dependencies, _unreferenced_stores):
+        items += find(paths, limit)
+    hide = VariableMask.of(paths.scenario).apply
+    return [hide(item.in_json if for_json and item.in_json else item.text) for item in items]
+
+
+def _resources(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
+    scenario = paths.scenario
+    reserving = (name for name in scenario.services if ServiceFacts(scenario, name).reserves_made_up_resources)
+    if names := join_and([scenario.stack.short_name(name) for name in reserving], limit):
+        yield Assumption(f"the nodes' made-up memory and CPUs fit the reservations of {names}; give yours with --nodes")
+
+
+def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
+    short_name = paths.scenario.stack.short_name
+    assumed = {name: [dep for dep in deps if dep.evidence] for name, deps in paths.dependencies.items()}
+    show_evidence = sum(map(len, assumed.values())) <= limit
+    users: dict[str, list[str]] = {}  # the services that have the same dependencies, by the text that lists them
+    for name, deps in assumed.items():
+        needed = []
+        for dep in deps:
+            services = "|".join(map(short_name, dep.services))
+            needed.append(f"{services} ({dep.evidence})" if show_evidence else services)
+        if needed:
+            users.setdefault(join_and(needed, limit + 1), []).append(short_name(name))
+    texts = [f"{join_and(names, limit)} need{'s' if len(names) == 1 else ''} {text}" for text, names in users.items()]
+    if texts:
+        # The example for `needs` comes from the first service that depends on individual services.
+        singles = ([short_name(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
+        names = next(filter(None, singles), ["SERVICE"])
+        example = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
+        listed = "; ".join(texts[:limit])
+        if len(texts) > limit:
+            listed += f"; {len(texts) - limit} more"
+        yield Assumption(
+            f"entry points, and results marked *, assume that {listed}; confirm with x-sim: {{needs: {example}}}, "
+            "or write needs: [] if that is wrong",
+            f"assumed (*): {listed}; confirm with x-sim: {{needs: {example}}}, or deny with needs: []",
+        )
+
+
+def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
+    """Point out data stores that no service refers to. Their host names may be built into an image."""
+    scenario, role = paths.scenario, roles(paths.scenario)
+    steps = (step for name in scenario.services for step in paths.behind(name))
+    referenced = {name for step in steps for name in step.services}
+    referenced |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
+    unused = [
+        scenario.stack.short_name(name) for name in scenario.services if role[name].store and name not in referenced
+    ]
+    clients = (name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB)
+    if unused and not all(map(scenario.stack.declares_needs, clients)):
+        yield Assumption(
+            f"the file does not show which services use {join_and(unused, limit)}, so an outage there affects "
+            f"nothing else in this report; add x-sim: {{needs: {unused[0]}}} to each service that needs {unused[0]}",
+            f"no service names {join_commas(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}",
+        )
+
+
+def _host_paths(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
+    services = (ServiceFacts(paths.scenario, name) for name in paths.scenario.services)
+    if host_paths := [path for facts in services for path in facts.assumed_host_paths]:
+        yield Assumption(
+            f"assumed to exist on every node: {join_and(host_paths, limit)}; a node without it rejects the task"
+        )
+
+
+def _peers(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
+    """Point out services whose health check may need a peer, in which case none of them would start."""
+    scenario = paths.scenario
+    waiting = [
+        scenario.stack.short_name(name)
+        for name, spec in scenario.services.items()
+        if health_check(spec.task.container) and not scenario.stack.declares_needs(name) and _has_peers(paths, name)
+    ]
+    if waiting:
+        yield Assumption(
+            f"assumed: the health check of {join_and(waiting, limit)} passes without peers. A name resolves only "
+            "once its task is healthy, so otherwise none starts; try that with x-sim: {needs: {PEER: unhealthy}}"
+        )
+
+
+def _has_peers(paths: RequestPaths, name: str) -> bool:
+    """Return whether the service is a cluster member, looks up its own replicas, or has a mutual dependency."""
+    container = paths.scenario.services[name].task.container
+    own_names = "|".join(map(re.escape, (name, paths.scenario.stack.short_name(name))))
+    settings = " ".join((*container.env, *container.command, *container.args))
+    looks_up = re.search(rf"\btasks\.({own_names})(?![\w-])", settings)  # such as `tasks.db`
+    others = (other for dep in paths.dependencies[name] for other in dep.services)
+    is_mutual = any(
+        name in dependency.services and health_check(paths.scenario.services[other].task.container)
+        for other in others
+        for dependency in paths.dependencies[other]
+    )
+    return bool(roles(paths.scenario)[name].group or looks_up) or is_mutual

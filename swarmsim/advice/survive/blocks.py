@@ -1,0 +1,361 @@
+"""Turns the findings of `survive` into diagnostics, which all formats of the report share.
+
+A *symptom* is the effect of one cause on one service. Symptoms that one sentence can describe share a diagnostic.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from itertools import compress, count, takewhile
+from typing import NamedTuple
+
+from swarmsim.advice.diagnostics.diagnostic import LEVELS, Diagnostic, Level, Suggestion, counts
+from swarmsim.advice.diagnostics.excerpts import as_mapping, diff, excerpt, written
+from swarmsim.advice.diagnostics.folding import folded_errors
+from swarmsim.advice.diagnostics.grouping import MAX_NAMES, plural
+from swarmsim.advice.diagnostics.ranking import Harm
+from swarmsim.advice.diagnostics.text import in_full
+from swarmsim.blocks import Excerpt
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.compose.reader import KeyPath
+from swarmsim.scenario.survival.failure_cases import kind_of
+from swarmsim.scenario.workload.shapes import Shape
+from swarmsim.text import count_of, join_and, natural_key
+from .findings import SurveyFinding, Symptom
+from .fixes import Fix
+from .remedies import Remedy
+from .report import Report, confirmation, remedy_kind, trade_off
+from .sentences import action, outcome, predicate, reasons, sentence
+from .trial import is_timed
+from .unreachable import finding_details, fix_caveats
+from .wordings import KEYS_BY_SUBJECT, WORDINGS
+
+#: Without `--all`, a diagnostic has the reasons and the fixes for at most this many services.
+MAX_FIXED = 2
+#: Causes of a short outage that ends by itself, and that a stack file cannot avoid, or only in part.
+UNAVOIDABLE_CAUSES = (Cause.SLOW_ROLLBACK, Cause.ONE_WRITER, Cause.SHARED_STORAGE)
+#: Causes that are the price of a constraint, which the user has written on purpose.
+CHOSEN_CAUSES = (Cause.PINNED, Cause.ONE_NODE)
+#: Causes of a short outage that matters only if clients depend on the service.
+BRIEF_CAUSES = (Cause.ONE_REPLICA, Cause.STOP_FIRST, Cause.NOT_SPREAD)
+#: Matches the images of dashboards and other tools for operators, whose users can wait for a restart.
+_TOOL_IMAGE = re.compile(
+    "adminer|alertmanager|cadvisor|cerebro|dozzle|exporter|flower|grafana|jaeger|all-in-one|kibana|mailhog"
+    "|mongo-express|otel|opentelemetry|pgadmin|phpmyadmin|portainer|prometheus|swarmpit|visualizer|zipkin"
+)
+#: Matches a measured time, such as `for 19.0 s`. The fixed times of the failures have no decimal point.
+_MEASURED_TIME = re.compile(r"(?<=for )\d+\.\d s")
+
+
+class Group(NamedTuple):
+    """Symptoms that share a sentence, worst first, and the report on their shape."""
+
+    report: Report
+    symptoms: list[Symptom]
+
+    @property
+    def is_folded(self) -> bool:
+        return self.report.is_folded and not self.symptoms[0].fails
+
+
+def all_groups(report: Report) -> list[Group]:
+    """Return the groups of the likely shape, and those that the other shape adds. The folded ones come last."""
+    groups = [Group(own, symptoms) for own in report.all_shapes for symptoms in symptom_groups(own)]
+
+    def rank(group: Group) -> tuple[bool, int, int]:
+        worst = group.symptoms[0]
+        return group.is_folded, LEVELS.index(level(group.report, worst)), worst.harm(group.report.survey.scenario)
+
+    return sorted(groups, key=rank)
+
+
+def diagnostics(report: Report, everything: bool = False, is_folded: bool = False) -> list[Diagnostic]:
+    """Return the diagnostics, or the folded ones, worst first. With `everything`, each covers all its services."""
+    return [as_diagnostic(*group, everything) for group in all_groups(report) if group.is_folded is is_folded]
+
+
+def symptoms_with_fixes(report: Report) -> tuple[list[Symptom], list[Symptom]]:
+    """Return the symptoms whose fixes the shortened report prints, and the others of the same diagnostics."""
+    groups = [group for group in all_groups(report) if not group.is_folded]
+    shown = [group.symptoms for group in compress(groups, in_full([as_diagnostic(*group) for group in groups]))]
+    return [symptoms[0] for symptoms in shown], [symptom for symptoms in shown for symptom in symptoms[1:]]
+
+
+def total_counts(report: Report) -> str:
+    """Count the diagnostics on all shapes."""
+    return counts(as_diagnostic(*group) for group in all_groups(report)) or "no findings"
+
+
+def verdict(report: Report) -> str:
+    """Return the summary line, such as `FAIL: 2 errors, 4 warnings`."""
+    survey = report.survey
+    shown = (group.symptoms for group in all_groups(report) if not group.is_folded)
+    known = sum(all(symptom.baseline == "unchanged" for symptom in symptoms) for symptoms in shown)
+    remarks = (
+        (known, f"{known} in the baseline"),
+        (report.accepted, f"{len(report.accepted)} accepted"),
+        (report.not_judged, f"{count_of(len(report.not_judged), 'run')} not judged"),
+        (report.jobs and survey.rows, f"{count_of(len(report.jobs), 'job')} not judged"),
+    )
+    remark = ", ".join(text for applies, text in remarks if applies)
+    summary = counts(diagnostics(report)) or (
+        "the stack does not come up" if survey.ready_after is None else "no findings"
+    )
+    if remark:
+        summary += f" ({remark})"
+    if report.other and (folded := folded_errors(report.other.shape, diagnostics(report, is_folded=True))):
+        summary += f"; {folded}"
+    if report.caveat:
+        summary += f"; {report.caveat}"
+    return f"{'FAIL' if report.exit_code else 'PASS'}: {summary}"
+
+
+def level(report: Report, symptom: Symptom) -> Level:
+    """Return `error` if the symptom fails the command, `note` if it is known or nearly every stack has it."""
+    if symptom.is_error:
+        return "error"
+    if symptom.baseline == "unchanged":
+        return "note"
+    if report.policy.all_kinds_decide or report.survey.ready_after is None:  # the user asked about this very failure
+        return "warning"
+    return "note" if _is_minor(report, symptom) else "warning"
+
+
+def _is_minor(report: Report, symptom: Symptom) -> bool:
+    """Return whether few operators would act on a finding that does not fail the command."""
+    assert not symptom.is_error, f"{symptom.key} is an error"
+    (cause, service), problem = symptom.key, symptom.problem
+    if SurveyFinding(cause, [symptom]).is_generic or cause in (*UNAVOIDABLE_CAUSES, *CHOSEN_CAUSES):
+        return True
+    if cause is Cause.TWO_WRITERS and symptom.harm(report.survey.scenario) is Harm.REPLACEABLE_DATA:
+        return True
+    if problem.doubt and kind_of(symptom.trial.failure).affects_exit_code:
+        risk = problem.risk
+        return risk is not None and (risk.is_minor or (risk.seems_shared and cause is Cause.EMPTY_VOLUME))
+    if cause is Cause.QUORUM_LOST:
+        return len(report.survey.scenario.hosts) == 1
+    if cause is Cause.ONE_REPLICA and not report.role(service).declared and _states_its_replicas(report, service):
+        return True  # the user may know that two cannot run at once
+    if cause in BRIEF_CAUSES:
+        is_reached = any(service in step.services for entry in report.paths.entry_points for step in entry.path)
+        is_tool = _TOOL_IMAGE.search(report.facts(service).image)
+        return not is_reached or bool(is_tool) or report.role(service).role is WorkloadRole.SINGLETON
+    if cause is Cause.STALE_WRITER:
+        is_isolated = kind_of(symptom.trial.failure).isolates_node
+        return (not problem.subject and is_isolated) or report.role(service).store != "database"
+    # The first item of the weight says whether the files that stay behind are data.
+    return cause is Cause.EMPTY_VOLUME and not problem.subject and bool(problem.weight) and not problem.weight[0]
+
+
+def _states_its_replicas(report: Report, service: str) -> bool:
+    stack = report.survey.scenario.stack.part_defining(service)
+    return written(stack, ("services", stack.short_name(service), "deploy", "replicas")) is not None
+
+
+def is_repeated(report: Report, symptom: Symptom) -> bool:
+    """Return whether a symptom of the less likely shape is no worse than the same one on the likely shape."""
+    likely = report.other
+    if likely is None or not report.is_folded or symptom.key not in likely.survey.symptoms:
+        return False
+    return LEVELS.index(level(report, symptom)) >= LEVELS.index(level(likely, likely.survey.symptoms[symptom.key]))
+
+
+def symptom_groups(report: Report) -> list[list[Symptom]]:
+    """Group the symptoms that have the same level and the same sentence, apart from the measured time."""
+    by_level: dict[Level, list[list[Symptom]]] = {name: [] for name in LEVELS}
+    for finding in report.survey.findings:
+        for symptom in report.distinct([each for each in finding.symptoms if not is_repeated(report, each)]):
+            groups = by_level[level(report, symptom)]
+            group = next((group for group in groups if _share_a_sentence(report, group[0], symptom)), None)
+            if group is None:
+                groups.append([symptom])
+            else:
+                group.append(symptom)
+    return [group for groups in by_level.values() for group in groups]
+
+
+def _share_a_sentence(report: Report, worst: Symptom, other: Symptom) -> bool:
+    """Return whether the sentence and the reason for the worse symptom are also true of the other one."""
+    cause = worst.problem.cause
+    if cause is not other.problem.cause or worst.baseline != other.baseline:
+        return False
+    if cause in (Cause.CLUSTER_DOWN, Cause.ALREADY_BROKEN):  # each has reasons of its own
+        return False
+    if (worst.fails, _shapes(report, worst)) != (other.fails, _shapes(report, other)):
+        return False
+    if cause is Cause.DEPENDENCY and worst.problem.subject != other.problem.subject:
+        return False
+    first, second = (_MEASURED_TIME.sub("", predicate(report, symptom)) for symptom in (worst, other))
+    return first == second
+
+
+def _shapes(report: Report, symptom: Symptom) -> tuple[Shape, ...]:
+    """Return the shapes on which the symptom is as its diagnostic says."""
+    return (report.shape,) if report.is_folded and not is_repeated(report, symptom) else report.shapes_of(symptom)
+
+
+def as_diagnostic(report: Report, symptoms: Sequence[Symptom], everything: bool = False) -> Diagnostic:
+    """Describe symptoms that share a sentence. The first is the worst."""
+    worst, cause = symptoms[0], symptoms[0].problem.cause
+    names = [report.short_name(symptom.problem.service) for symptom in symptoms]
+    details = _details(report, symptoms, everything)
+    suggestions, omitted = _suggestions(report, symptoms, everything)
+    if omitted:
+        suggestions.append(Suggestion(f"--all shows the fixes for {_listed(omitted)}.", label="more"))
+    hide = report.hide_variables
+    suggestions = [each._replace(text=hide(each.text), caveats=tuple(map(hide, each.caveats))) for each in suggestions]
+    quoted = symptoms if everything else symptoms[:MAX_NAMES]
+    return Diagnostic(
+        level(report, worst),
+        str(cause),
+        message(report, symptoms, everything),
+        services=tuple(names),
+        excerpts=tuple(sorted({e for symptom in quoted for e in _excerpts(report, symptom, len(symptoms) > 1)})),
+        details=tuple(map(hide, details)),
+        suggestions=tuple(suggestions),
+        command=worst.trial.command,
+        title=cause.summary,
+        tags=(str(cause.category),),
+        baseline=worst.baseline,
+        harm=worst.harm(report.survey.scenario),
+        shapes=_shapes(report, worst),
+        is_folded=report.is_folded and not worst.fails,
+    )
+
+
+def message(report: Report, symptoms: Sequence[Symptom], everything: bool = False) -> str:
+    """Say what happens to the services and when, such as `db does not come back if its node is lost`."""
+    cause, service = symptoms[0].key
+    text = predicate(report, symptoms[0])
+    services = report.role(service).group if cause is Cause.CLUSTER_DOWN else [s.problem.service for s in symptoms]
+    if len(services) > 1:
+        text = plural(text)
+    if len({predicate(report, symptom) for symptom in symptoms}) > 1:
+        text = _MEASURED_TIME.sub(r"up to \g<0>", text)
+    names = [report.short_name(name) for name in services]
+    return f"{_listed(names, len(names) if everything else MAX_NAMES) or 'the swarm'} {text}"
+
+
+def _listed(names: Sequence[str], limit: int = MAX_NAMES) -> str:
+    """List names in alphabetical order, or else the first few, which are the worst affected."""
+    return join_and(sorted(names, key=natural_key) if len(names) <= limit else names, limit)
+
+
+def _details(report: Report, symptoms: Sequence[Symptom], everything: bool) -> list[str]:
+    """Return the reasons. One that is not true of all the services starts with the names of those that it is for."""
+    names_by_reason: dict[str, list[str]] = {}
+    for symptom in symptoms:
+        for reason in (*reasons(report, symptom, everything), *finding_details(report, symptom)):
+            names_by_reason.setdefault(reason, []).append(report.subject(symptom))
+    common = [reason for reason, names in names_by_reason.items() if len(names) == len(symptoms)]
+    own = [f"{_listed(names)}: {text}" for text, names in names_by_reason.items() if text not in common]
+    state = {"new": "is not in", "worse": "is worse than in", "unchanged": "is already in"}.get(symptoms[0].baseline)
+    if symptoms[0].trial is report.survey.comparison:  # its reason already says what the baseline has
+        state = None
+    remarks = [f"This {state} the baseline."] if state else []
+    if symptoms[0].is_unknown_to_baseline:
+        remarks = ["This was not compared, because the baseline is older than this check."]
+    return [*common, *(own if everything else own[:MAX_FIXED]), *remarks]
+
+
+def _excerpts(report: Report, symptom: Symptom, with_name: bool) -> Iterator[Excerpt]:
+    """Quote the key that is to blame, or else the service's name. `with_name` quotes the name in any case."""
+    cause, service = symptom.key
+    if not service:
+        return
+    stack = report.survey.scenario.stack.part_defining(service)
+    path = ("services", stack.short_name(service))
+    names = KEYS_BY_SUBJECT.get((cause, symptom.problem.subject), WORDINGS[cause].keys)
+    keys = [(*path, *key.split(".")) for key in names.split()]
+    blamed = [excerpt(stack, _item(report, service, key)) for key in keys if written(stack, key) is not None][:1]
+    name = excerpt(stack, path)
+    if not blamed or (with_name and (name.file, name.line) != (blamed[0].file, blamed[0].line)):
+        yield name
+    yield from blamed
+
+
+def _item(report: Report, service: str, path: KeyPath) -> KeyPath:
+    """Narrow the path of a list of several volumes or ports to the first with data, or the first in host mode."""
+    stack, facts = report.survey.scenario.stack.part_defining(service), report.facts(service)
+    targets = [mount.target for mount in facts.container.mounts if mount.local_data in facts.data_sources]
+    marks = {"volumes": [rf": ?{re.escape(target)}/?([:,}}]|$)" for target in targets], "ports": ["mode: host"]}.get(
+        str(path[-1]), []
+    )
+    items = list(takewhile(bool, (written(stack, (*path, index)) or "" for index in count())))
+    matches = [index for index, item in enumerate(items) if any(re.search(mark, item) for mark in marks)]
+    return (*path, matches[0]) if matches and len(items) > 1 else path
+
+
+# ---- fixes -----------------------------------------------------------------------------------------------
+
+
+def _suggestions(report: Report, symptoms: Sequence[Symptom], everything: bool) -> tuple[list[Suggestion], list[str]]:
+    """Return the fixes, and the services whose fixes were left out. Services with the same fixes share one diff."""
+    by_fixes: dict[object, list[Symptom]] = {}
+    for symptom in symptoms:
+        remedies = report.remedies(symptom)
+        key = tuple((remedy_kind(r), confirmation(r), trade_off(r), *(f.change for f in r.fixes)) for r in remedies)
+        by_fixes.setdefault(symptom.key if everything else key, []).append(symptom)
+    groups = list(by_fixes.values())
+    shown = groups if everything else groups[:MAX_FIXED]
+    suggestions = []
+    for group in shown:
+        names = _listed([report.subject(symptom) for symptom in group])
+        for remedy in report.remedies(group[0]):
+            suggestion = _suggestion(report, group[0], remedy)
+            label = f"{suggestion.label} for {names}" if len(symptoms) > 1 else suggestion.label
+            suggestions.append(suggestion._replace(label=label))
+    return suggestions, [report.subject(symptom) for group in groups[len(shown) :] for symptom in group]
+
+
+def _suggestion(report: Report, symptom: Symptom, remedy: Remedy) -> Suggestion:
+    actions = [_action(report, symptom, fix) for fix in remedy.fixes]
+    text = f"{sentence(join_and(actions, len(actions)))} {outcome(report.subject(symptom), symptom, remedy)}".strip()
+    caveats = [*_effect_elsewhere(report, symptom, remedy), *fix_caveats(report, symptom, remedy)]
+    if confirmation(remedy):
+        caveats.append(f"First confirm that {confirmation(remedy)}.")
+    for fix in remedy.fixes:
+        if fix.label is not None:
+            command = f"docker node update --label-add {fix.label[1]}=true NODE"
+            caveats.append(f"First label the node that has the data: {command}")
+    if remedy.assumes:
+        caveats.append(sentence(remedy.assumes))
+    if trade_off(remedy):
+        caveats.append(f"Trade-off: {trade_off(remedy)}.")
+    # Only a change that has passed its tests is shown as a diff.
+    return Suggestion(text, _diff(report, remedy) if remedy.after else (), remedy_kind(remedy), tuple(caveats))
+
+
+def _effect_elsewhere(report: Report, symptom: Symptom, remedy: Remedy) -> list[str]:
+    """State the effect on the other shape, if it is of another kind there."""
+    other, there = report.other, remedy.elsewhere
+    if other is None or there is None:
+        return []
+    if there.leaves_finding:
+        return [f"On {other.shape}, this alone does not remove the finding."]
+    states = [each.impact and (each.impact.recovers, each.impact.down > 0) for each in (remedy, there)]
+    if states[0] == states[1] or not is_timed(symptom.problem.cause):
+        return []
+    text = outcome(report.subject(symptom), other.survey.symptoms[symptom.key], there).removeprefix("Then ")
+    return [f"On {other.shape}, {text}"]
+
+
+def _action(report: Report, symptom: Symptom, fix: Fix) -> str:
+    if not fix.settings:
+        return action(fix)
+    stack = report.survey.scenario.stack.part_defining(fix.service)
+    version = origin.required_version(stack, as_mapping(fix.settings))
+    other = f" (in {report.short_name(fix.service)})" if fix.service != symptom.problem.service else ""
+    return action(fix) + other + (f', which needs version: "{version}"' if version else "")
+
+
+def _diff(report: Report, remedy: Remedy) -> tuple[str, ...]:
+    stack = report.survey.scenario.stack.part_defining(remedy.fixes[0].service)
+    settings = []
+    for fix in remedy.fixes:
+        for path, value in fix.diff_settings:
+            # An override cannot remove `max_failure_ratio`, so the fix was tested with a tiny value.
+            settings.append((path, None if path[-1] == "max_failure_ratio" else value))
+    return diff(stack, settings, appends=True)

@@ -1,0 +1,489 @@
+"""Finds the cause of each service's outage or data loss in one run, from its spec, the failure and the trace.
+
+An `Impact` is the measured effect on a service, and a *role* is the inferred kind of service. A *release* failure
+deploys a broken image. A *member* is one instance of a clustered application, such as etcd.
+
+An outage that ends is no finding if it is shorter than `--within`, which does not apply to `power`. Without that
+option, being degraded for a while is no finding, nor is being down in `majority` or `power`, unless a long restart
+delay is the cause. A service that only waits for such a delay is late, not lost.
+
+A service that keeps serving with fewer replicas only warns. So does a `stop_grace_period` above Swarm's one-minute
+wait, on a singleton or a service with data. With `x-sim: {stop: …}` that overlap is measured instead, and fails for a
+database.
+
+In `fail-tasks`, only a service that gives up or breaks `--within` is a finding, and so are the services that need it.
+
+`run --failure NAME` fails whenever `survive --failure NAME` does without further options.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+
+from swarmsim.advice.impact.quorums import without_quorum
+from swarmsim.advice.impact.services import Impact, desired_tasks, rejection_error
+from swarmsim.advice.impact.unrouted import unrouted
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.analysis.history.members import Membership
+from swarmsim.analysis.history.missing import final_statuses, main_phase
+from swarmsim.analysis.history.reasons import Reason
+from swarmsim.analysis.history.step_function import FOREVER
+from swarmsim.analysis.history.traffic import service_of
+from swarmsim.analysis.history.writers import TwoWriters, two_writers
+from swarmsim.analysis.report.summary import describe_writers
+from swarmsim.api.behaviour import NEVER
+from swarmsim.api.mounts import remote_mounts
+from swarmsim.api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
+from swarmsim.api.states import TaskState, UpdateState
+from swarmsim.machine import SECOND, Micros
+from swarmsim.runner.result import Result
+from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
+from swarmsim.scenario.compose.origin import accepted_findings
+from swarmsim.scenario.deployment.stacks import deadlocked_services
+from swarmsim.scenario.survival.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
+from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts, stop_grace
+from swarmsim.scenario.workload.flaws import (
+    PORT_REASON,
+    Flaw,
+    doubt_about_instances,
+    second_instance,
+    split_data,
+)
+from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
+from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
+from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
+from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
+from swarmsim.text import join_and
+from swarmsim.trace.events import ContainerExited, ContainerFailing
+from swarmsim.world.sim.shutdown import EXIT_KILLED
+from .already_broken import already_broken
+from .doubts import with_doubts
+from .lost_data import data_problems
+from .trial import ServiceProblem
+
+#: Causes that are normal for a single cluster member. Only the loss of the cluster's quorum is reported.
+_NORMAL_FOR_A_MEMBER = (
+    Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD,
+    Cause.STOP_FIRST, Cause.SLOW_RECOVERY,
+)  # fmt: skip
+#: The reasons that last until the managers notice that a node has failed.
+_UNNOTICED = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
+_WAITS_A_MINUTE = "Swarm waits only one minute for the old task, even with stop-first"
+
+
+def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: Micros | None) -> list[ServiceProblem]:
+    """Return all problems of a run with the named failure, or of the plain deployment if `failure` is "".
+
+    `within` is the longest acceptable recovery time, from `--within`.
+    """
+    diagnosis = _Diagnosis(result, failure, impacts, within)
+    data = [*data_problems(result.scenario, result.history, failure), *diagnosis.two_writers()]
+    problems = [*diagnosis.services(), *diagnosis.clusters(), *diagnosis.zone_risks(), *data]
+    problems += [*diagnosis.killed(), *diagnosis.flaws(), *diagnosis.moved_ports(), *diagnosis.quorum()]
+    problems += diagnosis.slow_stops()
+    if diagnosis.kind.fails_new_tasks:
+        problems = list(_due_to_the_broken_node(problems, impacts))
+    if not failure:
+        problems = list(already_broken(result, impacts)) or problems
+    has_limit = within is not None and not diagnosis.kind.stops_all_nodes
+    problems = with_doubts(problems, result.scenario, failure, has_limit)
+    for i, problem in enumerate(problems):
+        names = accepted_findings(result.scenario.stack.part_defining(problem.service), problem.service)
+        problems[i] = problem._replace(accepted=problem.cause in names or problem.cause.category in names)
+    return problems
+
+
+def _due_to_the_broken_node(problems: list[ServiceProblem], impacts: Mapping[str, Impact]) -> Iterator[ServiceProblem]:
+    """Keep the services that give up, and the serious outages. The loss of a node shows all other problems too."""
+    for problem in problems:
+        if problem.cause is Cause.RESTART_POLICY or (problem.severe and problem.cause.category is Category.OUTAGE):
+            # The length of an outage without end is that of the run. Without it, a simpler failure ranks as worse.
+            has_ended = impacts.get(problem.service, Impact()).recovers
+            yield problem if has_ended else problem._replace(weight=problem.weight[:2])
+
+
+def _from_flaw(cause: Cause, service: str, flaw: Flaw) -> ServiceProblem:
+    return ServiceProblem(cause, service, flaw.effect, (), True, flaw.reason, doubt=flaw.doubt, advice=flaw.advice)
+
+
+def _from_writers(
+    risk: WriterRisk, service: str, effect: str, weight: tuple[Micros, ...], *, detail: str, subject: str
+) -> ServiceProblem:
+    cause = Cause.STALE_WRITER if risk.cause is WriterCause.STALE else Cause.TWO_WRITERS
+    doubt = risk.doubt if risk.is_severe else ""
+    return ServiceProblem(cause, service, effect, weight, risk.is_severe, detail=detail, subject=subject, doubt=doubt)
+
+
+class _Diagnosis:
+    def __init__(self, result: Result, failure: str, impacts: Mapping[str, Impact], within: Micros | None) -> None:
+        self.scenario = result.scenario
+        self.history = result.history
+        self.failure = failure
+        self.kind = kind_of(failure)
+        self.is_update = self.kind.group is FailureGroup.UPDATE
+        self.is_release = self.kind.group is FailureGroup.RELEASE
+        self.roles = roles(self.scenario)
+        self.impacts = {name: impact for name, impact in impacts.items() if name in self.scenario.services}
+        self.within = within
+        self.zone_label, _, self.zone = failure.removeprefix("zone:").partition("=")
+
+    # -- outages and releases --
+    def services(self) -> Iterator[ServiceProblem]:
+        for name, impact in self.impacts.items():
+            facts, role = ServiceFacts(self.scenario, name), self.roles[name]
+            if self.failure and role.role is WorkloadRole.JOB and facts.container.behaviour.run is None:
+                continue  # simulated as running, but it would have finished long before a real failure
+            causes = self._causes(facts, impact)
+            if self.failure and role.group:
+                causes = [cause for cause in causes if cause not in _NORMAL_FOR_A_MEMBER]
+            if Cause.NO_HEALTHCHECK in causes and ContainerTimes.of(self.scenario, name).may_have_image_check:
+                continue
+            effect, severe = self._effect(impact), self._is_severe(impact, role.group)
+            for cause in filter(None, causes):
+                subject = self._subject(cause, name)
+                yield ServiceProblem(cause, name, effect, impact.rank, severe, detail=impact.reason, subject=subject)
+
+    def _effect(self, impact: Impact) -> str:
+        if impact.is_permanent:
+            return str(impact)
+        if self._is_too_long(impact):
+            assert self.within is not None, f"{impact} is too long without a limit"
+            if impact.down <= self.within:
+                # The time spent degraded exceeds `--within`, but `str(impact)` would show only the time spent down.
+                return impact.in_full if impact.down else f"degraded {format_seconds(impact.degraded)}"
+        return "update paused" if impact.paused else str(impact)
+
+    def _is_severe(self, impact: Impact, group: MemberGroup) -> bool:
+        if not self.failure:
+            return impact.is_permanent or self._is_too_long(impact)
+        if impact.stuck or (impact.crashing and impact.recovers):
+            return True
+        # A service that is left with fewer replicas keeps serving, and so does a cluster that keeps its quorum.
+        judged = self._cluster_impact(group) if group else impact
+        return judged.ends_down or self._is_too_long(judged)
+
+    def _causes(self, facts: ServiceFacts, impact: Impact) -> list[Cause | None]:
+        """Return the causes of an impact that is worth reporting. None stands for a cause that no fix can avoid."""
+        if impact.is_permanent or impact.paused:
+            return [self._permanent_cause(facts, impact)]
+        too_long = self._is_too_long(impact)
+        matters = too_long
+        if self.within is None:
+            waits_to_restart = self._waits_for_delay(facts, impact) and not self.is_release
+            matters = impact.down > 0 or waits_to_restart
+        if not matters:
+            return []
+        if self.is_release or not self._unavailable_dependency(facts.name):
+            return [self._temporary_cause(facts, impact, too_long)]
+        causes: list[Cause | None] = []
+        if too_long or not self.kind.is_unavoidable:
+            causes.append(Cause.DEPENDENCY)
+        if self._lost_its_only_task(facts):
+            causes.append(self._temporary_cause(facts, impact, too_long))
+        return causes
+
+    def _is_too_long(self, impact: Impact) -> bool:
+        if self.within is None or self.kind.stops_all_nodes:
+            return False
+        return impact.longest > self.within or not impact.recovers
+
+    def _cluster_impact(self, group: MemberGroup) -> Impact:
+        members = (ServiceFacts(self.scenario, name) for name in group)
+        size = sum(member.replicas or len(member.eligible) for member in members)
+        return without_quorum(self.history, group, size, self.impacts)
+
+    def clusters(self) -> Iterator[ServiceProblem]:
+        """Yield a problem for each member of a cluster that lost its quorum.
+
+        Releases are skipped. `services` reports them for each member, because each member needs the fix.
+        """
+        if not self.failure or self.is_release:
+            return
+        is_avoidable = self.within is None and not self.kind.is_unavoidable
+        for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
+            if self.kind.hits_every_service and len(group) > 1:
+                continue  # no arrangement of the members helps
+            impact = self._cluster_impact(group)
+            severe = impact.ends_down or self._is_too_long(impact)
+            if impact and (severe or is_avoidable):
+                yield from self._cluster_problems(group, impact, severe)
+
+    def _cluster_problems(self, group: MemberGroup, impact: Impact, severe: bool) -> Iterator[ServiceProblem]:
+        assert impact.down > 0, f"{group} has kept its quorum"
+        share, state = "most", "without quorum"
+        if isinstance(group, FailoverGroup):
+            share, state = "all", "down"
+        subject, action = "", "it takes down"
+        if self.is_update:
+            subject, action = "update", "a deploy stops"
+        names = join_and([self.scenario.stack.short_name(name) for name in group])
+        detail = f"{action} {share} members of {names} at once"
+        time = "forever" if impact.ends_down else f"for {format_seconds(impact.down)}"
+        effect, weight = f"{state} {time}", (impact.ends_down, self.is_update, impact.down)
+        for name in group:
+            yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail=detail, subject=subject)
+
+    @staticmethod
+    def _waits_for_delay(facts: ServiceFacts, impact: Impact) -> bool:
+        """Return whether the service has a long restart delay, and its outage lasted at least that long."""
+        return LONG_DELAY <= (facts.restart.delay or 0) <= impact.longest
+
+    @cached_property
+    def _failure_reasons(self) -> dict[str, list[str]]:
+        """The dependencies that made each service's containers fail, with "" for a container that hung."""
+        reasons: dict[str, list[str]] = {}
+        first_action_at = self.history.entries.actions[0].at if self.history.entries.actions else 0
+        for recorded in self.history.trace.of(ContainerFailing):
+            if recorded.at >= first_action_at:
+                reasons.setdefault(recorded.event.service, []).append(recorded.event.needs)
+        return reasons
+
+    def _unavailable_dependency(self, name: str) -> str:
+        """Return a service that this one needs and that was down, or "" if there is none."""
+        dependencies = self._failure_reasons.get(name, ())
+        return next((needed for needed in dependencies if self.impacts.get(needed, Impact()).down), "")
+
+    def _lost_its_only_task(self, facts: ServiceFacts) -> bool:
+        """Return whether the failure would have taken the service down even if its dependencies had stayed up."""
+        failed_nodes = {node for nodes in self.history.entries.affected_nodes.values() for node in nodes}
+        tasks = self.history.services.by_name[facts.name].tasks
+        nodes = {times[0].node for task, times in self.history.services.served.items() if task in tasks}
+        if self.is_update:
+            return facts.replicas == 1 and facts.update.order is UpdateOrder.STOP_FIRST
+        return facts.replicas == 1 and not failed_nodes.isdisjoint(nodes)
+
+    def _permanent_cause(self, facts: ServiceFacts, impact: Impact) -> Cause:
+        """Return the reason why the service or its update never returns to normal."""
+        history, service = self.history, self.history.services.by_name[facts.name]
+        reasons = {status.reason for status in final_statuses(history, facts.name)}
+        if not history.nodes.leader.now:
+            return Cause.NO_MANAGER
+        if Reason.NO_ADDRESS in reasons:
+            return Cause.NO_ADDRESS
+        if impact.stuck:
+            return Cause.UPDATE_STUCK
+        if self.is_release:
+            return self._release_cause(facts)
+        specs = list(self.scenario.services.values())
+        if not self.failure and any(facts.name in peers for peers in deadlocked_services(specs)):
+            return Cause.PEERS
+        if self.kind.exits_cleanly and facts.restart.condition is RestartCondition.ON_FAILURE:
+            return Cause.CLEAN_EXIT
+        if (
+            any(task.was_killed_starting for task in history.replicas.of(facts.name).tasks)
+            and facts.is_unhealthy_at_first
+        ):
+            return Cause.START_PERIOD
+        if not self.failure and rejection_error(history, service):  # more attempts would not help
+            return Cause.NO_START
+        if Reason.NOT_RESTARTED in reasons:
+            return Cause.RESTART_POLICY
+        if impact.crashing:
+            return Cause.CRASH_LOOP
+        has_hung = "" in self._failure_reasons.get(facts.name, ())
+        if has_hung and not facts.has_healthcheck:
+            return Cause.NO_HEALTHCHECK
+        if self.failure and not reasons.isdisjoint((Reason.PENDING, Reason.NO_NODE)):
+            return self._confinement(facts) or Cause.NO_ROOM
+        if self._unavailable_dependency(facts.name):
+            return Cause.DEPENDENCY
+        return Cause.NO_RECOVERY if self.failure else Cause.NO_START
+
+    def _release_cause(self, facts: ServiceFacts) -> Cause:
+        """Return the reason why Docker does not undo a broken release."""
+        unnoticed = self.history.services.by_name[facts.name].update.now in (
+            UpdateState.COMPLETED,
+            UpdateState.UPDATING,
+        )
+        if unnoticed and self.kind.crashes_late and not facts.watches_for(LATE_CRASH_SECONDS * SECOND):
+            return Cause.SHORT_MONITOR
+        if facts.update.failure_action is not FailureAction.ROLLBACK:
+            return Cause.NO_ROLLBACK
+        if unnoticed:
+            return Cause.NO_ROLLBACK if facts.update.max_failure_ratio else Cause.SHORT_MONITOR
+        return Cause.ROLLBACK_FAILS
+
+    def _temporary_cause(self, facts: ServiceFacts, impact: Impact, too_long: bool) -> Cause | None:
+        """Return the reason why the service was briefly down, or degraded for too long. Return None if unavoidable."""
+        assert not impact.is_permanent, f"{facts.name} does not return to normal: {impact}"
+        if self.is_release:
+            return Cause.SLOW_ROLLBACK
+        if self.kind.removes_storage:
+            return Cause.SHARED_STORAGE if remote_mounts(facts.container) else None
+        if self.kind.exits_cleanly and not too_long:
+            return None  # no different from any other exit
+        if self._waits_for_delay(facts, impact):
+            return Cause.RESTART_DELAY
+        if self.kind.is_unavoidable and not too_long:
+            return None
+        if not impact.down:
+            return Cause.SLOW_RECOVERY
+        has_data = self.roles[facts.name].role is WorkloadRole.STATEFUL
+        if self.is_update and not has_data:
+            starts_first = facts.update.order is UpdateOrder.START_FIRST
+            return Cause.NO_HEALTHCHECK if starts_first and not facts.has_healthcheck else Cause.STOP_FIRST
+        if not self.is_update and (confined := self._confinement(facts)):
+            return confined
+        if has_data and (facts.replicas == 1 or self.is_update):
+            return Cause.ONE_WRITER
+        return Cause.ONE_REPLICA if facts.replicas == 1 else Cause.NOT_SPREAD
+
+    @staticmethod
+    def _confinement(facts: ServiceFacts) -> Cause | None:
+        """Return the cause that limits the service to one node, if there is one."""
+        if facts.is_confined:
+            return Cause.PINNED if facts.depends_on_its_node else Cause.ONE_NODE
+        return Cause.NO_ROOM if len(facts.eligible) == 1 else None
+
+    def _subject(self, cause: Cause, name: str) -> str:
+        """Return the detail that selects among the fixes for this cause (see `ServiceProblem.subject`)."""
+        if cause is Cause.DEPENDENCY:
+            return self._unavailable_dependency(name)
+        if cause is Cause.NO_START:
+            service = self.history.services.by_name[name]
+            if any(status.reason is Reason.PENDING for status in final_statuses(self.history, name)):
+                return "pending"
+            return "rejected" if rejection_error(self.history, service) else ""
+        if cause in (Cause.ONE_WRITER, Cause.SLOW_RECOVERY) and self.is_update:
+            return "update"
+        if cause is Cause.ROLLBACK_FAILS and self.impacts[name].paused:
+            return "paused"
+        if cause is Cause.NOT_SPREAD and self.kind.stops_a_zone:
+            return self.zone_label
+        if cause is Cause.SLOW_RECOVERY:
+            longest = max(self.history.downtime[name].outages, key=lambda outage: outage.length)
+            phase = main_phase(self.history, name, longest)
+            if phase is None:
+                return ""
+            return "detection" if phase.reason in _UNNOTICED else phase.name
+        return ""
+
+    def zone_risks(self) -> Iterator[ServiceProblem]:
+        """Yield the services that survived a zone failure by luck: all their replicas could have been in that zone."""
+        if not self.kind.stops_a_zone or self.within is not None:
+            return
+        for name in self.scenario.services:
+            facts = ServiceFacts(self.scenario, name)
+            if (facts.replicas or 0) < 2 or self.impacts.get(name, Impact()).down:
+                continue
+            inside = sum(host.labels.get(self.zone_label) == self.zone for host in facts.eligible)
+            if inside >= (facts.replicas or 0) and f"node.labels.{self.zone_label}" not in facts.placement.preferences:
+                effect = f"can be placed entirely in {self.zone_label}={self.zone}"
+                yield ServiceProblem(Cause.NOT_SPREAD, name, effect, (), subject=self.zone_label)
+
+    def moved_ports(self) -> Iterator[ServiceProblem]:
+        """Yield the services whose host port moved to another node, so that clients of the old address lose them."""
+        actions = self.history.entries.actions
+        if not actions or self.is_release:
+            return
+        failed_at = actions[0].at
+        for name, spec in self.scenario.services.items():
+            facts, service = ServiceFacts(self.scenario, name), self.history.services.by_name.get(name)
+            if service is None or spec.endpoint is None or not facts.replicas or not facts.has_host_port:
+                continue
+            served = [period for task in service.tasks for period in self.history.services.served.get(task, ())]
+            before = {period.node for period in served if period.since <= failed_at <= (period.until or FOREVER)}
+            after = {e.node for e in desired_tasks(self.history, service) if e.now is TaskState.RUNNING}
+            if before - after and after - before:
+                port = next(p for p in spec.endpoint.ports if p.publish_mode is PublishMode.HOST and p.published_port)
+                effect = f"port {port.published_port} moves from {min(before - after)} to {min(after - before)}"
+                yield ServiceProblem(Cause.PORT_MOVES, name, effect, (self.is_update,), detail=PORT_REASON)
+
+    def killed(self) -> Iterator[ServiceProblem]:
+        """Yield the services whose containers were killed because they stop more slowly than their grace period."""
+        exits = (recorded.event for recorded in self.history.trace.of(ContainerExited))
+        for name in dict.fromkeys(e.service for e in exits if e.why == "stopped" and e.code == EXIT_KILLED):
+            if name in self.scenario.services:
+                container = self.scenario.services[name].task.container
+                grace, stop_time = stop_grace(container), max(container.behaviour.stop)
+                if container.behaviour.stop == NEVER:
+                    effect = f"always killed after {format_seconds(grace)}, which slows every update and drain"
+                    yield ServiceProblem(Cause.KILLED, name, effect, (grace,))
+                elif stop_time > grace:
+                    effect = f"killed after {format_seconds(grace)} of {format_seconds(stop_time)}"
+                    yield ServiceProblem(Cause.KILLED, name, effect, (stop_time - grace,))
+
+    # -- data --
+    def two_writers(self) -> Iterator[ServiceProblem]:
+        for overlap in two_writers(self.history, self.scenario.services):
+            name = overlap.service
+            if name not in self.scenario.services or not minds_two_writers(self.roles[name]):
+                continue
+            are_replicas = len(set(overlap.names)) > 1
+            cause = cause_of_overlap(
+                starts_first=(self.is_update or self.is_release) and ServiceFacts(self.scenario, name).starts_first,
+                are_replicas=are_replicas,
+                outlasted_wait=self._outlasted_the_wait(overlap),
+            )
+            risk, detail = WriterRisk(cause, self.roles[name]), describe_writers(overlap)
+            subject = ""  # what the writers differ in; "" for two containers of one replica on one node
+            if cause is WriterCause.SLOW_STOP:
+                subject, detail = "slow-stop", f"{detail}, because {_WAITS_A_MINUTE}"
+            elif are_replicas:
+                subject = "replicas"
+            elif len(set(overlap.nodes)) > 1:
+                subject = "nodes"
+            elif cause is WriterCause.STALE and risk.role.locks_data:
+                continue
+            effect = f"has two writers for {format_seconds(overlap.length)}"
+            yield _from_writers(risk, name, effect, (self.is_update, overlap.length), detail=detail, subject=subject)
+
+    def _outlasted_the_wait(self, overlap: TwoWriters) -> bool:
+        """Return whether the new container was started because the old one took too long to stop."""
+        name = overlap.names[0]
+        is_planned = self.is_update or self.is_release or self.kind.group is FailureGroup.MAINTENANCE
+        return is_planned and any(w.name == name and w.recorded.at <= overlap.since for w in self.history.expired_waits)
+
+    def slow_stops(self) -> Iterator[ServiceProblem]:
+        """Report an old container that can outlast Swarm's wait. `two_writers` reports the writers that did."""
+        if not self.kind.replaces_containers:
+            return
+        for name, role in self.roles.items():
+            facts = ServiceFacts(self.scenario, name)
+            if facts.replicas == 0 or facts.update.order is UpdateOrder.START_FIRST:
+                continue
+            grace = stop_grace(facts.container)
+            is_measured = ContainerTimes.of(self.scenario, name).stop_source is not TimeSource.ASSUMED
+            may_outlast = grace > OLD_TASK_TIMEOUT and not is_measured
+            has_outlasted = any(service_of(wait.name) == name for wait in self.history.expired_waits)
+            detail = f"its stop_grace_period is {grace // SECOND} s, but {_WAITS_A_MINUTE}"
+            if role.role is WorkloadRole.SINGLETON and (may_outlast or has_outlasted):
+                effect = "runs twice in an update" if has_outlasted else "can run twice in an update"
+                doubt = doubt_about_instances(role) if has_outlasted else ""
+                severe = has_outlasted and not doubt
+                yield ServiceProblem(
+                    Cause.TWO_INSTANCES, name, effect, (), severe, detail, subject="slow-stop", doubt=doubt
+                )
+            elif may_outlast and facts.data_mounts and role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER):
+                effect = f"can have two writers for about {(grace - OLD_TASK_TIMEOUT) // SECOND} s"
+                risk = WriterRisk(WriterCause.LONG_GRACE, role)
+                yield _from_writers(risk, name, effect, (), detail=detail, subject="slow-stop")
+
+    def flaws(self) -> Iterator[ServiceProblem]:
+        """Yield the problems that the file itself shows. They are reported with the update, as `plan` does."""
+        if not self.kind.replaces_containers:
+            return
+        for name in self.scenario.services:
+            facts = ServiceFacts(self.scenario, name)
+            if flaw := second_instance(facts):
+                severe = not flaw.doubt
+                yield ServiceProblem(Cause.TWO_INSTANCES, name, flaw.effect, (), severe, flaw.reason, doubt=flaw.doubt)
+            if flaw := split_data(facts):
+                yield _from_flaw(Cause.SPLIT_DATA, name, flaw)
+        yield from (_from_flaw(Cause.NO_ROUTE, name, flaw) for name, flaw in unrouted(self.scenario))
+
+    # -- managers --
+    def quorum(self) -> Iterator[ServiceProblem]:
+        managers = [host for host in self.scenario.hosts if host.role == "manager"]
+        membership = Membership(tuple(host.name for host in managers))
+        running = [host.name for host in managers if self.history.nodes.by_name[host.name].on.now]
+        if not membership.is_quorum(running):
+            detail = f"{len(running)} of {len(managers)} managers remain; running containers keep serving"
+            yield ServiceProblem(Cause.QUORUM_LOST, "", "nothing is replaced or deployed any more", (), detail=detail)
+        elif self.kind.stops_a_zone and len(managers) > 2:
+            outside = [host.name for host in managers if host.labels.get(self.zone_label) != self.zone]
+            if not membership.is_quorum(outside):
+                inside = len(managers) - len(outside)
+                effect = f"{inside} of {len(managers)} managers are in {self.zone_label}={self.zone}"
+                yield ServiceProblem(Cause.QUORUM_IN_ZONE, "", effect, (inside,), subject=self.zone_label)

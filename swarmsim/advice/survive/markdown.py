@@ -1,0 +1,48 @@
+"""Formats the report of `survive` as GitHub-flavored Markdown, for the summary of a CI job."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.advice.diagnostics import markdown as diagnostics_markdown
+from swarmsim.advice.diagnostics.markdown import code, escape, table
+from swarmsim.text import capitalize_first
+from .blocks import diagnostics, total_counts, verdict
+from .report import Report
+from .unreachable import HEADING, lost_routes
+
+
+def markdown(report: Report) -> str:
+    return "\n".join(_lines(report)) + "\n"
+
+
+def _lines(report: Report) -> Iterator[str]:
+    survey = report.survey
+    yield from (f"## {escape(verdict(report))}", "", escape(report.title), "")
+    if now := survey.scenario.describe_now():
+        yield from (escape(now), "")
+    if report.guess is not None:
+        yield from (escape(capitalize_first(report.guess.sentence)), "")
+    if report.assumed_nodes:
+        yield from (f"Assumed nodes: {code(' '.join(report.assumed_nodes))}", "")
+    problems = [trial.headline for trial in report.not_judged]
+    for text in [*report.why_not_up, *problems, *(f"Warning: {text}" for text in survey.scenario.warnings)]:
+        yield from (f"> {escape(text)}", "")
+    yield from diagnostics_markdown.lines(diagnostics(report))
+    if report.other is not None:
+        yield from diagnostics_markdown.folded_lines(report.other.shape, diagnostics(report, is_folded=True))
+    if report.not_checked:
+        yield from (escape(report.not_checked), "")
+    if rows := report.service_table():
+        yield from ("### Services", "", "Longest time down or degraded, over all seeds:", "", *table(rows), "")
+    if rows := report.entry_table():
+        yield from ("### Entry points", "", *table(rows), "")
+    if routes := lost_routes(report):
+        items = (f"- {escape(text)} Repeat: {code(trial.command)}" for text, trial in routes)
+        yield from (f"### {HEADING}", "", *items, "")
+    yield from ("<details><summary>Roles and assumptions</summary>", "")
+    yield from (f"- Role {escape(line)}" for line in report.role_lines())
+    yield from (f"- {escape(note)}" for note in report.notes())
+    yield from ("", "</details>")
+    if report.with_override is not None:
+        yield from ("", f"With {code(report.override)}: {total_counts(report.with_override)}")

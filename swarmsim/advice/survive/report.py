@@ -1,0 +1,516 @@
+"""Collects the content of the `survive` report, with the sentences and tables that all output formats share.
+
+A *survey* holds the trials of one stack. Each *finding* is a cause, with a *symptom* for each affected service.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from swarmsim.advice.diagnostics.diagnostic import Setting
+from swarmsim.advice.diagnostics.excerpts import as_mapping
+from swarmsim.advice.impact.entry_points import EntryPoint, PathStep, RequestPaths
+from swarmsim.advice.impact.request_counts import describe_assumed_needs
+from swarmsim.advice.impact.services import Impact
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.specs import RestartCondition
+from swarmsim.runner.batch.record import exit_code
+from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import ServiceRole, roles
+from swarmsim.scenario.workload.shapes import Shape, ShapeGuess, describe_nodes
+from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_service
+from swarmsim.scenario.workload.unchecked import not_checked, unchecked
+from swarmsim.scenario.workload.variable_mask import VariableMask
+from swarmsim.text import count_of, join_and, join_commas
+from . import sensitivity
+from .assumptions import assumptions
+from .findings import Survey, SurveyFinding, Symptom, group_by_cause
+from .fixes.room import describe_nodes_needed
+from .override import as_text
+from .remedies import Remedy
+from .repair import Repair
+from .runs import is_unjudged_job
+from .sensitivity import Alternatives
+from .trial import NOTABLE, Policy, Trial, most_unreachable
+
+#: The failure groups in which dependencies matter. The others affect all services together.
+_DEPENDENCY_GROUPS = (FailureGroup.NODE, FailureGroup.MAINTENANCE, FailureGroup.UPDATE)
+
+
+@dataclass
+class Report:
+    survey: Survey
+    seeds: Sequence[int]
+    policy: Policy = field(default_factory=Policy)
+    repair: Repair = field(default_factory=Repair)
+    override: str = ""  # the path of the file that `--fix` names
+    guess: ShapeGuess | None = None  # unless the user gave the nodes
+    other: Report | None = field(default=None, repr=False, compare=False)  # the report on the other shape
+    with_override: Report | None = None  # the report of the stack with the override, without fixes
+
+    # -- shapes --
+    @property
+    def nodes(self) -> list[str]:
+        return self.survey.scenario.nodes
+
+    @property
+    def shape(self) -> Shape:
+        return Shape.of(self.survey.scenario)
+
+    @property
+    def is_folded(self) -> bool:
+        return self.guess is not None and self.other is not None and self.shape is not self.guess.likely
+
+    @property
+    def all_shapes(self) -> list[Report]:
+        return [self] if self.other is None else [self, self.other]
+
+    @property
+    def largest(self) -> Report:
+        """The report on the given nodes, or else on several. Only that one has the failures of nodes."""
+        return max(self.all_shapes, key=lambda report: len(report.nodes))
+
+    def has(self, symptom: Symptom) -> bool:
+        return self.survey.symptoms.get(symptom.key) is symptom
+
+    def shapes_of(self, symptom: Symptom) -> tuple[Shape, ...]:
+        """Return the shapes that have the symptom, or () unless both were judged and came up."""
+        if self.other is None:
+            return ()
+        if symptom.key in self.other.survey.symptoms:
+            return tuple(Shape)
+        return (self.shape,) if self.other.survey.ready_after is not None else ()
+
+    @property
+    def trials(self) -> list[Trial]:
+        """The trials on all shapes."""
+        reports = sorted(self.all_shapes, key=lambda report: report is not self.largest)
+        return list({id(trial): trial for report in reports for trial in report.survey.trials}.values())
+
+    @property
+    def exit_code(self) -> int:
+        return exit_code(self.trials)
+
+    @cached_property
+    def alternatives(self) -> Mapping[str, Alternatives]:
+        return sensitivity.alternatives(self.survey)
+
+    @property
+    def services(self) -> list[str]:
+        return list(self.survey.scenario.services)
+
+    def short_name(self, service: str) -> str:
+        return str(self.survey.scenario.stack.short_name(service))
+
+    @cached_property
+    def hide_variables(self) -> Callable[[str], str]:
+        return VariableMask.of(self.survey.scenario).apply
+
+    @property
+    def assumed_nodes(self) -> list[str]:
+        """The options that describe the assumed nodes."""
+        return list(map(self.hide_variables, self.survey.scenario.assumed))
+
+    def facts(self, service: str) -> ServiceFacts:
+        return ServiceFacts(self.survey.scenario, service)
+
+    @property
+    def title(self) -> str:
+        scenario = self.survey.scenario
+        nodes = describe_nodes(scenario)
+        title = f"{scenario.stack.name or scenario.name}: {count_of(len(scenario.services), 'service')} on {nodes}"
+        if self.survey.ready_after is None:
+            return title
+        up_to = "up to " if any(len(row.trials) < len(self.seeds) for row in self.survey.rows) else ""
+        seeds = f"{up_to}{count_of(len(self.seeds), 'seed')}"
+        tried = f"{count_of(len(self.survey.rows), 'failure case')} with {seeds} each"
+        return f"{title}; {tried}"
+
+    @property
+    def why_not_up(self) -> list[str]:
+        """Lines that report that the stack does not come up. They include the reasons unless findings cover them."""
+        if self.survey.ready_after is not None:
+            return []
+        reasons = self.survey.start.reasons
+        return reasons[:1] if self.survey.findings else reasons
+
+    @property
+    def jobs(self) -> list[str]:
+        return list(filter(self.is_job, self.services))
+
+    @property
+    def not_judged(self) -> list[Trial]:
+        return [trial for trial in self.trials if not trial.is_judged]
+
+    # -- findings --
+    @property
+    def accepted(self) -> list[SurveyFinding]:
+        """The accepted findings on all shapes."""
+        findings = (finding for report in self.all_shapes for finding in report.survey.accepted)
+        symptoms = {symptom.key: symptom for finding in findings for symptom in finding.symptoms}
+        return group_by_cause(symptoms.values(), self.survey.scenario)
+
+    @property
+    def not_checked(self) -> str:
+        return not_checked(unchecked(self.survey.scenario, self.services))
+
+    def names(self, finding: SurveyFinding, limit: int = 4) -> str:
+        services = (symptom.problem.service for symptom in finding.symptoms)
+        return join_and([self.short_name(service) for service in services if service], limit)
+
+    def subject(self, symptom: Symptom) -> str:
+        """Name the symptom's service, or all members of its clustered application if that lost its quorum."""
+        cause, service = symptom.key
+        services = self.role(service).group if cause is Cause.CLUSTER_DOWN else [service]
+        return join_and([self.short_name(name) for name in services])
+
+    def distinct(self, symptoms: Sequence[Symptom]) -> list[Symptom]:
+        """Keep one symptom per clustered application instead of one per member."""
+        by_subject: dict[str, Symptom] = {}
+        for symptom in symptoms:
+            by_subject.setdefault(self.subject(symptom), symptom)
+        return list(by_subject.values())
+
+    def remedies(self, symptom: Symptom) -> list[Remedy]:
+        return self.repair.remedies.get(symptom.key, [])
+
+    # -- services --
+    def worst(self, service: str, group: FailureGroup) -> tuple[Impact, Trial] | None:
+        """Return the service's worst impact in a group of failures, and the trial that had it."""
+        pairs = [row.worst_for(service) for row in self.survey.rows if kind_of(row.failure.name).group is group]
+        if service in self.paths.routed:
+            rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
+            trials = filter(None, (most_unreachable(service, row.trials, NOTABLE) for row in rows))
+            pairs += [(trial.unreachable[service], trial) for trial in trials]
+        kept = [(impact, trial) for impact, trial in pairs if not _is_inevitable(impact, trial)]
+        return max(kept, key=lambda pair: pair[0].rank, default=None)
+
+    def service_table(self, name_kinds: bool = True, limit: int | None = None) -> list[list[str]]:
+        """Return a header row and each service's worst impact per group. `limit` keeps only the worst services."""
+        groups = [group for group in FailureGroup if any(self.worst(name, group) for name in self.services)]
+
+        def rank(name: str) -> tuple[bool, list[tuple[int, ...]]]:
+            is_idle = self.is_job(name) or self.facts(name).replicas == 0
+            cells = filter(None, (self.worst(name, group) for group in groups))
+            return not is_idle, [impact.rank for impact, _ in cells]
+
+        shown = sorted(self.services, key=rank, reverse=True)[:limit]
+        table = [["service", *groups]]
+        for name in (name for name in self.services if name in shown):
+            table.append([self.label(name), *(self._cell(name, group, name_kinds) for group in groups)])
+        return table if groups else []
+
+    def label(self, service: str) -> str:
+        """Return the service's name and size, such as `web ×3`."""
+        replicas = self.facts(service).replicas
+        size = "global" if replicas is None else f"×{replicas}"
+        return f"{self.short_name(service)} {'job' if self.is_job(service) else size}"
+
+    def role(self, service: str) -> ServiceRole:
+        return roles(self.survey.scenario)[service]
+
+    def role_lines(self, limit: int = 99, only: Collection[WorkloadRole] = tuple(WorkloadRole)) -> list[str]:
+        """Return one line per role, such as `stateful: db and search (a database); files (writes to a volume)`."""
+        by_role: dict[str, dict[tuple[str, tuple[str, ...]], list[str]]] = {}
+        services = (name for name in self.services if self.role(name).role in only)
+        for name in sorted(services, key=lambda name: list(WorkloadRole).index(self.role(name).role)):
+            role = self.role(name)
+            by_role.setdefault(role.title, {}).setdefault((role.reason, role.group), []).append(self.short_name(name))
+        lines = []
+        for title, by_reason in by_role.items():
+            texts = (f"{join_commas(names, limit)} ({reason})" for (reason, _), names in by_reason.items())
+            lines.append(f"{title}: {'; '.join(texts)}")
+        return lines
+
+    def is_job(self, service: str) -> bool:
+        return is_unjudged_job(self.survey.scenario, service)
+
+    def _cell(self, service: str, group: FailureGroup, name_kind: bool) -> str:
+        if self.is_job(service):
+            return "not judged"
+        if self.facts(service).replicas == 0:
+            return "no replicas"
+        direct, trial = self.worst(service, group) or (Impact(), None)
+        if indirect := self._through_dependencies(service, group, direct):
+            return indirect
+        if direct.down and direct.recovers and self._port_moves(service, group):
+            return f"{direct}, moves"
+        if trial is None or not direct:
+            rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
+            return next((risk for row in rows for risk in row.data_risks(service)), "ok")
+        seeds = (other for other in self.survey.trials if other.failure == trial.failure)
+        text = direct.describe(other.impacts.get(service, Impact()) for other in seeds)
+        if name_kind and group is FailureGroup.OTHER:
+            return f"{text} ({kind_of(trial.failure).prefix})"
+        return text
+
+    def _through_dependencies(self, service: str, group: FailureGroup, direct: Impact) -> str:
+        """Describe the impact on the service's dependencies if the table shows it instead of `direct`, or return ""."""
+        if group not in _DEPENDENCY_GROUPS:
+            return ""
+        behind = self.paths.behind(service)
+        indirect = self.worst_on(behind, group, self.paths.may_be_apart(service, behind))
+        if not indirect:
+            return ""
+        if not any(dependency.evidence for dependency in self.paths.dependencies[service]):
+            # A declared dependency is simulated, but only its time down, so `direct` lacks the time without a route.
+            return str(indirect) if indirect.no_route and indirect.rank > direct.rank else ""
+        # Show the impact of assumed dependencies, marked `*`, in two cases: they stay down and the service itself does
+        # not, or they are down for a while and the service itself keeps serving.
+        if indirect.ends_down:
+            is_worse = not direct.ends_down
+        else:
+            is_worse = direct.recovers and not direct.down and not direct.stuck
+        return f"{indirect}*" if is_worse else ""
+
+    @cached_property
+    def times(self) -> dict[str, ContainerTimes]:
+        """The container times of all services but jobs, by their names in the file."""
+        times = times_by_service(self.survey.scenario)
+        return {name: times[name] for name in (self.short_name(s) for s in self.services if not self.is_job(s))}
+
+    @property
+    def caveat(self) -> str:
+        """Names the services for which `--within` is judged with assumed times, or is ""."""
+        if self.policy.within is None or not self.survey.rows:
+            return ""
+        running = [name for name in self.services if not self.is_job(name) and self.facts(name).replicas != 0]
+        names = [name for name in map(self.short_name, running) if not self.times[name].is_known]
+        return f"--within is judged with assumed times for {join_and(names, 3)}" if names else ""
+
+    def time_lines(self) -> list[str]:
+        """Return a line for each service with a given or measured time, followed by notes on the unknown times."""
+        lines = [f"{name}: {', '.join(own.describe())}" for name, own in self.times.items() if not own.is_all_assumed]
+        if assumed := [name for name, own in self.times.items() if own.is_all_assumed]:
+            lines.append(f"the times of {join_and(assumed, 99)} are assumed; `swarmsim times` measures them")
+        return [*lines, *caveats(self.times, 99)]
+
+    # -- entry points --
+    @cached_property
+    def paths(self) -> RequestPaths:
+        return RequestPaths(self.survey.scenario)
+
+    def _trials_of(self, group: str) -> list[Trial]:
+        """Return the trials of a group of failures, or of the single failure with that name."""
+        trials = (trial for trial in self.survey.trials if trial.failure)
+        return [trial for trial in trials if group in (trial.failure, kind_of(trial.failure).group)]
+
+    def worst_on(self, path: Sequence[PathStep], group: str, needs_routes: bool = False) -> Impact:
+        """Return the worst impact on a request path in a group of failures, or in the one failure named `group`."""
+        if not path:
+            return Impact()
+        impacts = []
+        for trial in self._trials_of(group):
+            down = trial.seen_on(path, needs_routes=False)
+            seen = trial.seen_on(path, needs_routes) if trial.unreachable else down
+            impacts.append(seen if seen.outlasts(down, NOTABLE) else down)
+        return max(impacts, key=lambda impact: impact.rank, default=Impact())
+
+    def _port_moves(self, service: str, group: str) -> bool:
+        symptom = self.survey.symptoms.get((Cause.PORT_MOVES, service))
+        return symptom is not None and any(trial.failure in symptom.failures for trial in self._trials_of(group))
+
+    def path_names(self, entry: EntryPoint) -> list[str]:
+        steps = ("|".join(map(self.short_name, step.services)) for step in entry.path)
+        return ["(proxy)", *steps] if entry.has_outside_proxy else list(steps)
+
+    def entry_table(self) -> list[list[str]]:
+        """Return a header row and the entry points that depend on more than one service, worst first."""
+        groups = [group for group in (*_DEPENDENCY_GROUPS, "storage") if self._trials_of(group)]
+        rows = []
+        for entry in (entry for entry in self.paths.entry_points if len(entry.path) > 1):
+            worst = {group: self.worst_on(entry.path, group, self.paths.needs_routes(entry)) for group in groups}
+            cells = [entry.name]
+            for group, impact in worst.items():
+                moves = impact.recovers and self._port_moves(entry.path[0].services[0], group)
+                cells.append((str(impact) if impact else "ok") + (", moves" if moves else ""))
+            cells.append(", ".join(self.path_names(entry)))
+            rows.append(([impact.rank for impact in worst.values()], cells))
+        rows.sort(key=lambda row: row[0], reverse=True)
+        return [["entry point", *groups, "through"], *(row for _, row in rows)] if rows and groups else []
+
+    def notes(self, limit: int = 99, with_figures: bool = True, with_assumptions: bool = True) -> list[str]:
+        """Return notes on what the table of services omits or assumes. Each lists at most `limit` names.
+
+        `with_figures` adds the times after a power failure, and those of an update under other assumptions.
+        """
+        notes = []
+        if self.repair.error:
+            notes.append(f"the fixes could not be tested: {self.repair.error}")
+        if self.survey.rows and with_assumptions:
+            notes += assumptions(self.paths, limit)
+        if self.survey.rows and limit > 9:
+            notes += self.time_lines()
+        if with_figures and self.alternatives:
+            # A `limit` below 10 means a shortened report, which has room for only one service here.
+            shown = list(self.alternatives.items())[: limit if limit > 9 else 1]
+            cases = "; ".join(f"{self.short_name(name)} {times}" for name, times in shown)
+            notes.append(
+                "containers are assumed to stop and start quickly, unless x-sim sets `stop` and `listen`. "
+                f"An update leaves {cases}"
+            )
+        if with_figures:
+            notes += self._after_power_failure()
+        lossiest_trials = [row.lossiest for row in self.survey.rows if not kind_of(row.failure.name).stops_all_nodes]
+        lossiest = max(lossiest_trials, key=lambda trial: trial.lost / max(1, trial.sent), default=None)
+        if lossiest is not None and lossiest.lost:
+            # The note reads "most requests lost: ...".
+            notes.append(f"most {format_requests(lossiest)} ({lossiest.failure})")
+        if self.jobs and self.survey.rows:
+            notes.append("jobs must complete when the stack is deployed; no failure is tried while they run")
+        if one_off := self._never_restarted():
+            notes.append(f"never restarted: {join_and(one_off, 3)}; declare a one-off task with x-sim: {{run: 10s}}")
+        if self.accepted:
+            accepted = (f"{finding.cause} ({self.names(finding)})" for finding in self.accepted)
+            notes.append(f"accepted in x-sim: {', '.join(accepted)}")
+        return notes
+
+    def _after_power_failure(self) -> list[str]:
+        """Return a note on the time until all services are back, unless some are not."""
+        row = next((row for row in self.survey.rows if kind_of(row.failure.name).stops_all_nodes), None)
+        if row is None:
+            return []
+        worst = [row.worst_for(name)[0] for name in self.services]
+        if not any(worst) or not all(impact.recovers for impact in worst):
+            return []
+        longest = max(impact.longest for trial in row.trials for impact in trial.impacts.values())
+        note = f"with {row.failure.description} (power), all services are back after {format_seconds(longest)}"
+        unreachable = {}
+        for name in self.services:
+            if name in self.paths.routed and (trial := most_unreachable(name, row.trials, NOTABLE)):
+                unreachable[name] = trial.unreachable[name]
+        if unreachable:
+            name, seen = max(unreachable.items(), key=lambda item: item[1].rank)
+            note += f", but {self.short_name(name)} is {time_unreachable(seen)}: {seen.no_route}"
+        return [note]
+
+    def _never_restarted(self) -> list[str]:
+        """Return the services that are reported as lost, but may be one-off tasks that finished long ago."""
+        lost = (self.facts(name) for cause, name in self.survey.symptoms if cause is Cause.RESTART_POLICY)
+        never = (facts for facts in lost if facts.restart.condition is RestartCondition.NONE)
+        return [self.short_name(facts.name) for facts in never if facts.container.behaviour.run is None]
+
+    # -- the override --
+    def override_text(self, files: Sequence[str], path: str, name: str = "") -> str:
+        """Return the override file, which starts with a deploy command for the user to run.
+
+        Pass the stack's `name` only if the user gave it. With a wrong guess, that command would deploy a second stack.
+        """
+        stack = self.survey.scenario.stack
+        files = [file for file in files if not origin.is_times_file_of(stack, file)]  # it may have another version
+        comments = [f"Deploy with: {deploy_command(files, path, name or 'STACK')}"]
+        if not name:
+            comments.append("Replace STACK with the name in `docker stack ls`; another name gets new volumes.")
+        if self.repair.written:
+            comments += ["", self.repair.deploy, *self.nodes_needed]
+        labels = {fix.label[1]: fix.owner for fix in self.repair.written if fix.label is not None}
+        if labels:
+            comments += ["", "First label the node that has each service's data, or the service will not be scheduled:"]
+            for label, owner in labels.items():
+                comments.append(f"  docker node update --label-add {label}=true NODE  # {owner}")
+        if further := self.further_changes():
+            comments += ["", "These changes prevent problems that the other changes would bring out:"]
+            comments += [f"  {text}" for text in further]
+        trade_offs: dict[str, list[str]] = {}
+        for fix in self.repair.written:
+            if fix.trade_off:
+                trade_offs.setdefault(fix.trade_off, []).append(self.short_name(fix.service))
+        comments += ["", "Trade-offs:"] if trade_offs else []
+        comments += [f"  {join_and(names, 10)}: {text}" for text, names in trade_offs.items()]
+        settings = (setting for fix in self.repair.written for setting in fix.settings)
+        return as_text([*settings, *self._acceptances()], origin.version(stack), comments)
+
+    @property
+    def nodes_needed(self) -> list[str]:
+        return list(describe_nodes_needed(self.largest.survey.scenario, self.repair.written, self.other is not None))
+
+    def further_changes(self, notes: Collection[tuple[Cause, str]] = ()) -> list[str]:
+        """Describe the written fixes whose cause appeared only after other fixes were applied, or is in `notes`."""
+        names: dict[tuple[str, str], list[str]] = {}
+        for fix in self.repair.written:
+            is_reported = any((fix.cause, fix.service) in report.survey.symptoms for report in self.all_shapes)
+            if not is_reported or (fix.cause, fix.service) in notes:
+                names.setdefault((fix.change, fix.cause.summary), []).append(self.short_name(fix.service))
+        return [f"{change} for {join_and(services, 4)} (otherwise: {why})" for (change, why), services in names.items()]
+
+    def _acceptances(self) -> Iterator[Setting]:
+        """Yield the `x-sim.accept` settings, as deploy labels if the file's version does not allow `x-sim` keys.
+
+        Each setting replaces the stack file's list, so it repeats the causes that were already accepted.
+        """
+        main_stack = self.survey.scenario.stack
+        for service in dict.fromkeys(name for _, name in self.repair.accepted):
+            stack = main_stack.part_defining(service)
+            if stack.name != main_stack.name:
+                continue
+            new = (str(cause) for cause, name in self.repair.accepted if name == service)
+            causes = [*origin.accepted_findings(stack, service), *new]
+            path = ("services", stack.short_name(service))
+            setting: Setting = (*path, "x-sim", "accept"), causes
+            if (
+                origin.required_version(stack, as_mapping([setting]))
+                or "x-sim.accept" in self.facts(service).spec.labels
+            ):
+                setting = (*path, "deploy", "labels", "x-sim.accept"), f"[{', '.join(causes)}]"
+            yield setting
+
+    def status_after(self, symptom: Symptom) -> str:
+        """Classify a symptom that the stack has with the override applied."""
+        if symptom.key in self.repair.accepted:
+            return "trade-off"
+        if symptom.key in self.survey.symptoms:
+            return "remains"
+        if symptom.key in self.repair.uncovered:
+            return "now visible"
+        if symptom in self.repair.unexpected:
+            return "new"
+        return "trade-off" if self.survey.ready_after is not None else "now visible"
+
+
+def _is_inevitable(impact: Impact, trial: Trial) -> bool:
+    """Return whether an impact is left out of the table of services, where it would hide all others.
+
+    Every service is down without power or its storage. Every container without a health check can hang forever, and
+    none is replaced after a clean exit under `on-failure`. A note or a finding reports these cases instead.
+    """
+    kind = kind_of(trial.failure)
+    if kind.stops_all_nodes or kind.removes_storage:
+        return impact.recovers
+    return (kind.hangs or kind.exits_cleanly) and not impact.recovers
+
+
+def time_unreachable(impact: Impact) -> str:
+    return str(impact) if impact.ends_down else f"unreachable for {format_seconds(impact.down)}"
+
+
+def deploy_command(files: Sequence[str], override: str, stack: str) -> str:
+    options = (word for file in (*files, override) for word in ("-c", file))
+    return shlex.join(["docker", "stack", "deploy", *options, stack])
+
+
+def format_requests(trial: Trial) -> str:
+    """Describe the lost requests. Those to a failed node are listed separately, as they depend on the run's length."""
+    misdirected = f"; {trial.misdirected} more went to a failed node" if trial.misdirected else ""
+    assumed = describe_assumed_needs(trial.assumed_needs)
+    return f"requests lost: {trial.lost} of {trial.sent - trial.misdirected}{assumed}{misdirected}"
+
+
+def confirmation(remedy: Remedy) -> str:
+    return "; ".join(dict.fromkeys(fix.confirm for fix in remedy.fixes if fix.confirm))
+
+
+def trade_off(remedy: Remedy) -> str:
+    return "; ".join(dict.fromkeys(fix.trade_off for fix in remedy.fixes if fix.trade_off))
+
+
+def remedy_kind(remedy: Remedy) -> str:
+    """Return `fix` if the remedy is in the override, `manual fix` if it was only tested, and otherwise `advice`."""
+    if not remedy.after:
+        return "advice"
+    return "fix" if remedy.is_written else "manual fix"

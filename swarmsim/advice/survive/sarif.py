@@ -1,0 +1,40 @@
+"""Formats the findings of `survive` as SARIF 2.1.0, which code review tools show on the lines of the stack file."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic
+from swarmsim.advice.diagnostics.excerpts import excerpt
+from swarmsim.advice.diagnostics.sarif import log
+from swarmsim.blocks import Excerpt
+from swarmsim.scenario.compose import origin
+from .blocks import all_groups, as_diagnostic
+from .findings import Symptom
+from .report import Report
+from .trial import SymptomKey
+
+
+def sarif(report: Report) -> dict[str, Any]:
+    # A symptom that both shapes have is one result, that of the shape on which it is worse.
+    by_key: dict[SymptomKey, Diagnostic] = {}
+    for own, symptoms in all_groups(report):
+        for symptom in symptoms:
+            if own.is_folded or symptom.key not in by_key:
+                by_key[symptom.key] = _result(own, symptom)
+    problems = [*report.why_not_up, *(trial.headline for trial in report.not_judged)]
+    default = excerpt(report.survey.scenario.stack, ("services",))
+    return log("swarmsim survive", list(by_key.values()), default, problems, report.caveat)
+
+
+def _result(report: Report, symptom: Symptom) -> Diagnostic:
+    """Describe one service, on the line that a fix changes or else on that of the service. Notes count as warnings."""
+    service = symptom.problem.service
+    stack = report.survey.scenario.stack.part_defining(service)
+    fixes = (fix for remedy in report.remedies(symptom) for fix in remedy.fixes)
+    where = next((fix.where for fix in fixes if fix.where and fix.service == service), None)
+    where = where or origin.locate(stack, ("services", stack.short_name(service)))
+    diagnostic = as_diagnostic(report, [symptom], everything=True)
+    excerpts = (Excerpt(where.file, where.line, ""),)
+    return replace(diagnostic, level="error" if symptom.fails else "warning", excerpts=excerpts)

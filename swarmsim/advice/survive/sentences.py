@@ -1,0 +1,269 @@
+"""Words the findings of `survive`: what happens to a service and when, why it happens, and what a fix achieves.
+
+A *predicate* is a sentence without its subject, such as `does not come back if its node is lost`.
+"""
+
+from __future__ import annotations
+
+from swarmsim.advice.impact.services import Impact
+from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.specs import RestartCondition
+from swarmsim.api.values import Micros
+from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS, kind_of
+from swarmsim.scenario.workload.data_risks import RiskKind
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.text import capitalize_first, join_and
+from .findings import Symptom
+from .fixes import Fix
+from .remedies import Remedy
+from .report import Report
+from .trial import is_timed
+from .wordings import WORDINGS
+
+#: When each kind of failure happens. `{node}` is "its node" or "a node", and `{subject}` is the zone or node.
+_WHEN = {
+    "": "when the stack is first deployed",
+    "off": f"if {{node}} loses power for {DURATION_TEXT}",
+    "gone": "if {node} is lost",
+    "zone": f"if the nodes with {{subject}} lose power for {DURATION_TEXT}",
+    "leader": f"if the leading manager loses power for {DURATION_TEXT}",
+    "majority": f"if most managers lose power for {DURATION_TEXT}",
+    "cut": f"if the leading manager is cut off for {DURATION_TEXT}",
+    "reboots": "when the nodes are rebooted one by one",
+    "update": "when you deploy a new image",
+    "missing-image": "if you deploy an image that does not exist",
+    "broken-image": "if you deploy an image that crashes at once",
+    "fail-tasks": "if a container dies while {subject} cannot start new ones",
+    "late-crash": f"if you deploy an image that crashes after {LATE_CRASH_SECONDS} s",
+    "deploy": "when you deploy the same file again",
+    "drain": "when {node} is drained",
+    "isolate": "if {node} is cut off from the network",
+    "registry": "if {node} fails while the registry is down",
+    "credentials": "if {node} fails while the registry refuses pulls",
+    "memory": "if {node} runs out of memory",
+    "oom": "if a container runs out of memory",
+    "unhealthy": "if a container hangs",
+    "clean-exit": "if a container exits with code 0",
+    "storage": "if the shared storage is away for 2 min",
+    "power": f"if all nodes lose power for {DURATION_TEXT}",
+}
+#: The causes for which the failed node is the one that runs the service's only task.
+_ON_ITS_NODE = (Cause.PINNED, Cause.ONE_NODE, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.STALE_WRITER)
+
+#: What a setting does, by the last two keys of its path. `{}` stands for its value.
+_ACTIONS = {
+    "deploy.replicas": "run {} replicas",
+    "update_config.order=start-first": "start the new container before the old one stops",
+    "update_config.order=stop-first": "stop the old container before the new one starts",
+    "rollback_config.order": "use {} in a rollback",
+    "update_config.failure_action": "roll back a failed update automatically",
+    "update_config.parallelism": "update one replica at a time",
+    "update_config.delay": "wait {} between replicas",
+    "update_config.monitor": "watch each new task for {}",
+    "update_config.max_failure_ratio": "remove max_failure_ratio",
+    "rollback_config.failure_action": "let a rollback continue after a failure",
+    "placement.constraints": "pin the service to the node that has its data",
+    "placement.preferences": "spread the replicas over the zones",
+    "placement.max_replicas_per_node": "run at most one replica on each node",
+    "restart_policy.condition=any": "restart a container whenever it exits",
+    "restart_policy.condition=on-failure": "restart a container that fails",
+    "restart_policy.max_attempts": "remove the limit on restarts",
+    "restart_policy.delay": "restart a container after {}",
+    "healthcheck.start_period": "give the health check a start period of {}",
+    "healthcheck.interval": "run the health check every {}",
+}
+
+
+def sentence(text: str) -> str:
+    """Add a full stop, and a capital letter unless the text starts with a name such as `db.1` or a command."""
+    is_word = text.partition(" ")[0].rstrip(",:").isalpha() and not text.startswith("docker ")
+    return f"{capitalize_first(text) if is_word else text}".removesuffix(".") + "."
+
+
+# ---- what happens ----------------------------------------------------------------------------------------
+
+
+def predicate(report: Report, symptom: Symptom) -> str:
+    """Say what happens and when, for a subject in the singular."""
+    problem, cause = symptom.problem, symptom.problem.cause
+    node = "its node" if cause in _ON_ITS_NODE else "a node"
+    failure = symptom.trial.failure
+    when = _WHEN.get(symptom.kind, "in {failure}").format(node=node, subject=failure.partition(":")[2], failure=failure)
+    if cause is Cause.QUORUM_LOST:
+        if len(report.survey.scenario.hosts) == 1:
+            return "stops if its only node is lost"
+        return "loses its quorum if one manager is lost"
+    if cause.category is Category.QUORUM:
+        return f"loses its quorum {when}"
+    if problem.risk is not None and problem.risk.kind.ends_with_container:
+        return f"{problem.risk.effect} whenever its container is replaced"
+    if problem.risk is not None:
+        return problem.risk._replace(kind=RiskKind.ANY_NODE).effect
+    if cause is Cause.EMPTY_VOLUME and problem.weight:
+        return "leaves its files behind if Swarm moves it to another node"
+    if cause in (Cause.EMPTY_VOLUME, Cause.DATA_MOVED) or problem.advice:
+        return problem.effect
+    if cause is Cause.TWO_INSTANCES and problem.subject == "slow-stop":
+        return problem.effect
+    if cause is Cause.TWO_INSTANCES:
+        return f"runs twice for a moment {when}"
+    if cause is Cause.KILLED:
+        return "is killed before it has shut down"
+    if cause is Cause.PORT_MOVES:
+        return f"gets another address {when}"
+    if cause is Cause.CLUSTER_DOWN:
+        return f"is {problem.effect} {when}"
+    if not is_timed(cause):
+        return f"{problem.effect} {when}"
+    if not problem.weight:  # a risk that no run has shown
+        return problem.effect
+    return _outage(report, symptom, when)
+
+
+def _outage(report: Report, symptom: Symptom, when: str) -> str:
+    cause, impact = symptom.problem.cause, symptom.impact
+    if not symptom.trial.failure and not impact.recovers:
+        return "does not start" if impact.ends_down else "does not start all its replicas"
+    if cause is Cause.ROLLBACK_FAILS and impact.paused and impact.recovers:
+        return f"is left in a paused rollback {when}"
+    if cause is Cause.NO_ROLLBACK and impact.ends_down:
+        return f"stays down {when}"
+    if cause in (Cause.NO_ROLLBACK, Cause.SHORT_MONITOR) and impact.crashing:
+        if not impact.longest:  # with start-first and a health check
+            return f"serves the old version while new tasks keep crashing {when}"
+        return f"stays on the broken version {when}"
+    return f"{_state(impact, report.policy.within)} {when}"
+
+
+def _state(impact: Impact, within: Micros | None = None) -> str:
+    if not impact.recovers:
+        return "does not come back" if impact.ends_down else "stays short of replicas"
+    if impact.crashing:
+        return "keeps crashing"
+    if impact.stuck:
+        return "never finishes updating"
+    degraded = f"is short of replicas for {format_seconds(impact.degraded)}"
+    if impact.down:
+        is_degraded_too_long = within is not None and impact.down <= within < impact.longest and impact.degraded
+        return f"is down for {format_seconds(impact.down)}" + (f" and {degraded}" if is_degraded_too_long else "")
+    if impact.paused:
+        return "is left in a paused update"
+    return degraded if impact.degraded else "keeps serving"
+
+
+def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
+    """Explain a symptom in complete sentences."""
+    problem, (cause, service) = symptom.problem, symptom.key
+    if cause is Cause.QUORUM_LOST and len(report.survey.scenario.hosts) == 1:
+        return []
+    wording = WORDINGS[cause]
+    if cause is Cause.PINNED and report.facts(service).seems_to_share_its_data:
+        wording = WORDINGS[Cause.ONE_NODE]
+    nodes = [host.name for host in report.facts(service).eligible] if service else []
+    out = [wording.reason.format(node=join_and(nodes), needed=report.short_name(problem.subject))]
+
+    detail = ""
+    if wording.needs_detail or (everything and cause is not Cause.NO_ROLLBACK):
+        detail = problem.detail
+    if problem.risk is not None and problem.risk.kind.is_about_nodes:
+        out.append(sentence(detail))
+        detail = ""
+        if problem.risk.place not in report.facts(service).local_volumes and not problem.doubt:
+            detail = f"this does not apply if all nodes mount the same storage at {problem.risk.place}"
+    elif cause is Cause.RESTART_POLICY and kind_of(symptom.trial.failure).fails_new_tasks:
+        out += _attempts_on_a_broken_node(report.facts(service), symptom.trial.failure.partition(":")[2])
+        if not everything:
+            detail = ""
+    elif cause is Cause.CLUSTER_DOWN:
+        if problem.subject == "update":
+            out.append("In an update, Swarm does not wait for a member to rejoin.")
+        detail = ""
+    elif cause is Cause.KILLED:
+        out.append(f"In the simulation, it is {problem.effect}.")
+    elif cause in (Cause.PORT_MOVES, Cause.QUORUM_IN_ZONE):
+        out.append(f"In the simulation, {problem.effect}.")
+    out.append(_detail_as_sentence(report, symptom, detail))
+
+    within, impact = report.policy.within, symptom.impact
+    if within is not None and is_timed(cause) and impact.recovers and impact.longest > within:
+        out.append(f"Recovery takes {format_seconds(impact.longest)}, and --within allows {format_seconds(within)}.")
+    if not symptom.is_error:
+        out.append(problem.doubt)
+    return list(filter(None, out))
+
+
+def _detail_as_sentence(report: Report, symptom: Symptom, detail: str) -> str:
+    cause = symptom.problem.cause
+    if detail and symptom.problem.weight and cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER):
+        return f"The writers are {detail}."
+    if symptom.trial is report.survey.comparison or cause is Cause.ALREADY_BROKEN:  # no failure shows this problem
+        return sentence(detail)
+    if not detail:
+        return ""
+    if is_timed(cause) and not symptom.impact.stuck:
+        return f"State at the end: {detail}."
+    return sentence(detail)
+
+
+def _attempts_on_a_broken_node(facts: ServiceFacts, node: str) -> list[str]:
+    if facts.restart.condition is RestartCondition.NONE:
+        return []
+    attempts = f"max_attempts: {facts.restart.max_attempts}"
+    if facts.replicas is None or len(facts.eligible) == 1:
+        return [f"The new tasks fail on {node} and use up {attempts}, so repairing the node does not help."]
+    choice = f"Swarm avoids {node}, which stays Ready, only after five failures there in five minutes."
+    return [choice, f"The failed tasks use up {attempts}."]
+
+
+# ---- what a fix does -------------------------------------------------------------------------------------
+
+
+def action(fix: Fix) -> str:
+    """Describe a fix as an order, such as `run 2 replicas`."""
+    if not fix.settings:
+        return f"write {fix.change}" if fix.change.startswith("x-sim") else fix.change
+    path, value = fix.settings[0 if fix.pins or len(fix.settings) == 1 else _main_setting(fix)]
+    key = ".".join(map(str, path[-2:]))
+    if path[0] == "networks":
+        return f"give the network {path[1]} a larger subnet"
+    return _ACTIONS.get(f"{key}={value}", _ACTIONS.get(key, f"set {path[-1]} to {{}}")).format(value)
+
+
+def _main_setting(fix: Fix) -> int:
+    """Return the index of the setting that matters. A change to the restart policy first repeats its condition."""
+    return -1 if fix.settings[0][0][-1] == "condition" else 0
+
+
+def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
+    """State the measured effect of a remedy on the service called `name`, or return "" if it was not tested."""
+    if not remedy.after:
+        return ""
+    if remedy.means is not None:
+        old, new = map(format_seconds, remedy.means)
+        return f"Then {name} is back after {new} instead of {old}, on average over several seeds."
+    if remedy.after == remedy.before:
+        return "In the simulation, this alone did not help."
+    cause, before, after = symptom.problem.cause, symptom.impact, remedy.impact
+    if cause.category is Category.DATA:
+        if after is not None and after.recovers and after.down and not before.down:
+            return f"Then {remedy.after}, but is down for {format_seconds(after.down)} instead of 0 s."
+        return f"Then {remedy.after}."
+    if after is None or not is_timed(cause):
+        return f"Then {remedy.after}." if remedy.removes else f"Result: {remedy.after}."
+    if not after and cause in (Cause.PINNED, Cause.ONE_NODE):  # the task ran on a node that did not fail
+        return f"Then {name} no longer depends on that node."
+    return f"Then {name} {_outage_after(before, after)}."
+
+
+def _outage_after(before: Impact, after: Impact) -> str:
+    if after.is_permanent or (after.paused and not after.down):
+        return _state(after)
+    if not after.down:
+        if after.degraded:
+            return f"keeps serving, with fewer replicas for {format_seconds(after.degraded)}"
+        return "keeps serving"
+    old, new = format_seconds(before.down), format_seconds(after.down)
+    if before.down and not before.is_permanent and old != new:
+        return f"is back after {new} instead of {old}"
+    return f"is back after {new}"

@@ -1,0 +1,189 @@
+"""Defines the raw results of `survive`. A `Trial` is one failure with one seed; `FailureTrials` has all seeds."""
+
+from __future__ import annotations
+
+import statistics
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
+
+from swarmsim.advice.impact.entry_points import PathStep, path_unreachable
+from swarmsim.advice.impact.services import Impact
+from swarmsim.analysis.history.downtime import MIN_UPTIME
+from swarmsim.api.values import Micros
+from swarmsim.runner.batch.record import RunRecord
+from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.scenario.survival.failure_cases import FailureCase
+from swarmsim.scenario.workload.data_risks import DataRisk
+from swarmsim.scenario.workload.shapes import Shape
+
+#: Identifies a symptom, the effect of one cause on one service, by that cause and service.
+SymptomKey = tuple[Cause, str]
+#: The summary shows the time unreachable only if it exceeds the time down by this much. Most partitions add a second.
+NOTABLE: Micros = 2_000_000
+#: Besides those of the data category, the causes whose `effect` is not the service's time down.
+_NOT_TIMED = (
+    Cause.CLUSTER_DOWN, Cause.KILLED, Cause.PORT_MOVES, Cause.QUORUM_LOST, Cause.QUORUM_IN_ZONE, Cause.NO_ROUTE,
+)  # fmt: skip
+
+
+def is_timed(cause: Cause) -> bool:
+    return cause.category is not Category.DATA and cause not in _NOT_TIMED
+
+
+class ServiceProblem(NamedTuple):
+    """A problem of one service in one trial. `service` is "" for a problem of the cluster itself."""
+
+    cause: Cause
+    service: str
+    effect: str  # a short description with the time, such as `down 20.1 s`
+    weight: tuple[Micros, ...]  # orders the problems of one cause; greater is worse
+    severe: bool = False  # never recovered, stuck, or beyond `--within`
+    detail: str = ""
+    #: Selects among the fixes, if the spec alone does not: a needed service, a node label or a phase of the outage.
+    subject: str = ""
+    accepted: bool = False  # listed in the service's `x-sim: {accept: ...}`
+    #: Why a serious harm only warns, and the option or key that would settle it. Complete sentences, or "".
+    doubt: str = ""
+    risk: DataRisk | None = None  # for a problem with data
+    advice: str = ""  # for a flaw of the file, which no run has to show: what to do
+
+    @property
+    def is_error(self) -> bool:
+        """Whether it is a serious harm that is certain from the user's own files and nodes."""
+        return self.severe and not self.doubt
+
+    @property
+    def key(self) -> SymptomKey:
+        return self.cause, self.service
+
+
+class Policy(NamedTuple):
+    """The rules for which problems make a trial fail."""
+
+    within: Micros | None = None  # the longest acceptable recovery time
+    #: The categories that fail a trial. If None, any severe problem fails it, if its kind of failure decides the
+    #: verdict.
+    fail_on: Collection[Category] | None = None
+    all_kinds_decide: bool = False  # set if the user has named the failures
+
+    @property
+    def is_default(self) -> bool:
+        """Whether the user has named neither the failures nor the categories that fail."""
+        return self.fail_on is None and not self.all_kinds_decide
+
+    def fails(self, problem: ServiceProblem, kind_decides: bool) -> bool:
+        if problem.accepted:
+            return False
+        if self.fail_on is not None:
+            return problem.cause.category in self.fail_on
+        return problem.is_error and (kind_decides or self.all_kinds_decide)
+
+
+@dataclass(kw_only=True)
+class Trial(RunRecord):
+    """The result of one failure with one seed. Times are in seconds."""
+
+    failure: str = ""  # "" for the deployment without a failure
+    shape: Shape | None = None  # set for the runs on one node, if both shapes are judged
+    outages: dict[str, float] = field(default_factory=dict)  # the longest outage of each affected service
+    service: str = ""  # the worst affected service; the next five fields describe it
+    longest_outage: float | None = None
+    lowest: int = 0  # the fewest replicas during an outage
+    desired: int = 0
+    recovered: bool = True
+    why: str = ""  # the reason why it has not recovered
+    stuck: str = ""  # describes an update that never ends
+    left_behind: list[str] = field(default_factory=list)  # data that stayed on a node when its task moved
+    overcommitted: str = ""  # the warning about a node with less memory than the limits of its containers
+    sent: int = 0  # the number of client requests
+    lost: int = 0
+    misdirected: int = 0  # requests sent to a node that had failed; they are not counted as lost
+    assumed_needs: list[str] = field(default_factory=list)  # the guessed needs on which `lost` rests
+    impacts: dict[str, Impact] = field(default_factory=dict)  # by full name, for affected services only
+    quorums: dict[str, Impact] = field(default_factory=dict)  # the time without quorum of clustered services
+    problems: list[ServiceProblem] = field(default_factory=list)
+    failing: list[ServiceProblem] = field(default_factory=list)  # the problems that make the trial fail
+    #: The services for which a missing route added to the time down. That depends on luck, so it is never a problem.
+    unreachable: dict[str, Impact] = field(default_factory=dict)
+
+    def seen_on(self, path: Sequence[PathStep], needs_routes: bool) -> Impact:
+        """Return the time in which requests along the path got no answer."""
+        return path_unreachable(path, self.impacts | self.quorums, self.unreachable if needs_routes else {})
+
+    @property
+    def file(self) -> str:
+        return self.spec.path
+
+    @property
+    def name(self) -> str:
+        return f"{self.failure or 'start'}, seed {self.seed}" + (f", on {self.shape}" if self.shape else "")
+
+    @property
+    def command(self) -> str:
+        """As in `plan`, the command has no value of a variable. `--env NAME` takes it from the shell."""
+        spec = replace(self.spec, overrides=self.spec.overrides.printable())
+        return RunRecord(spec, self.seed).command
+
+    @property
+    def is_judged(self) -> bool:
+        return self.state in ("PASS", "FAIL")
+
+    @property
+    def rank(self) -> tuple[bool, bool, float]:
+        """A sort key; greater is worse."""
+        is_down = self.lowest == 0 and self.longest_outage is not None
+        return not self.recovered or self.stuck != "", is_down, self.longest_outage or 0.0
+
+
+def most_unreachable(service: str, trials: Iterable[Trial], by: Micros = MIN_UPTIME) -> Trial | None:
+    """Return the worst of the trials in which the service was unreachable for longer than it was down."""
+    longer = (t for t in trials if t.unreachable.get(service, Impact()).outlasts(t.impacts.get(service, Impact()), by))
+    return max(longer, key=lambda trial: trial.unreachable[service].rank, default=None)
+
+
+@dataclass
+class FailureTrials:
+    """The trials of one failure with all seeds."""
+
+    failure: FailureCase
+    trials: list[Trial] = field(default_factory=list)
+
+    @property
+    def worst(self) -> Trial:
+        return max(self.trials, key=lambda trial: trial.rank)
+
+    def worst_for(self, service: str) -> tuple[Impact, Trial]:
+        """Return the worst impact on a service, and the trial that had it."""
+        pairs = ((trial.impacts.get(service, Impact()), trial) for trial in self.trials)
+        return max(pairs, key=lambda pair: pair[0].rank)
+
+    @property
+    def median(self) -> float:
+        """The median of the trials' longest outages, in seconds. A trial that never recovers counts as infinite."""
+        times = [(trial.longest_outage or 0.0) if trial.recovered else float("inf") for trial in self.trials]
+        return statistics.median_high(times)
+
+    @property
+    def problems(self) -> list[ServiceProblem]:
+        """The problems of all trials, one for each cause and service."""
+        return list({problem.key: problem for trial in self.trials for problem in trial.problems}.values())
+
+    def data_risks(self, service: str) -> list[str]:
+        """Return the risks to a service's data in any trial, such as `empty volume` or `two writers`."""
+        causes = (problem.cause for problem in self.problems if problem.service == service)
+        return [cause.replace("-", " ") for cause in causes if cause.category is Category.DATA]
+
+    @property
+    def left_behind(self) -> list[str]:
+        """The data that was left behind in any trial."""
+        return list(dict.fromkeys(data for trial in self.trials for data in trial.left_behind))
+
+    @property
+    def lossiest(self) -> Trial:
+        """The trial that lost the largest fraction of its requests."""
+        return max(self.trials, key=lambda trial: trial.lost / max(1, trial.sent))
+
+    @property
+    def passed(self) -> bool:
+        return all(trial.state == "PASS" for trial in self.trials)

@@ -1,0 +1,204 @@
+"""Without given nodes, `plan` and `survive` judge one node and several, and lead with the likely shape."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from swarmsim.cli import app
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.workload.shapes import Shape, guess_shape
+from tests.advice.plan.conftest import POSTGRES, PlanChange, on, write
+from tests.advice.survive.conftest import Survive, write_stack
+
+DATABASE = {"image": "postgres:16", "volumes": ["store:/var/lib/postgresql/data"]}
+HOST_PORT = {"ports": [{"target": 443, "published": 443, "mode": "host"}]}
+START_FIRST = {"update_config": {"order": "start-first"}}
+PROXY = HOST_PORT | on("node.role == manager", **START_FIRST)
+RESTART = {"environment": {"RELEASE": "2"}}
+UPDATE = "--failure update"
+ONE, SEVERAL = ["one node"], ["several nodes"]
+
+
+@pytest.mark.parametrize(
+    ("services", "likely", "fits_on_one"),
+    [
+        ({"a": {"deploy": {"replicas": 3}}, "b": {"deploy": {"mode": "global"}}}, Shape.ONE_NODE, True),
+        ({"a": on("node.role == manager") | HOST_PORT, "b": on("node.labels.db == yes")}, Shape.ONE_NODE, True),
+        ({"a": on("node.hostname == nas")}, Shape.SEVERAL, True),
+        ({"a": on("node.labels.db == yes"), "b": on("node.labels.web == yes")}, Shape.SEVERAL, True),
+        ({"a": {"volumes": ["/mnt/cephfs/a:/data"]}}, Shape.SEVERAL, True),
+        ({"a": on("node.role == worker")}, Shape.SEVERAL, False),
+        ({"a": on("node.role != manager")}, Shape.SEVERAL, False),
+        ({"a": on("node.hostname == nas"), "b": on("node.hostname == pi")}, Shape.SEVERAL, False),
+        ({"a": on("node.labels.kind == a"), "b": on("node.labels.kind == b")}, Shape.SEVERAL, False),
+        ({"a": HOST_PORT | {"deploy": {"replicas": 2}}}, Shape.SEVERAL, False),
+        ({"a": HOST_PORT, "b": HOST_PORT}, Shape.SEVERAL, False),
+        ({"a": {"x-sim": {"starts_on": ["w1"]}}}, Shape.SEVERAL, False),
+    ],
+)
+def test_one_node_is_assumed_unless_the_files_show_a_sign_of_several(
+    survive: Survive, services: dict[str, Any], likely: Shape, fits_on_one: bool
+) -> None:
+    spec = RunSpec(write_stack(services))
+
+    guess = guess_shape(spec.load(), spec.overrides)
+
+    assert guess is not None
+    assert (guess.likely, guess.one_node is not None) == (likely, fits_on_one)
+
+
+@pytest.mark.parametrize(
+    "options",
+    [f"--workers 3 {UPDATE}", f"--label w1:a=b {UPDATE}", f"--set cluster.managers=3 {UPDATE}", "--failure gone:w1"],
+)
+def test_a_command_that_says_anything_about_nodes_judges_only_those(survive: Survive, options: str) -> None:
+    out = survive({"db": DATABASE}, options)
+
+    assert (out.data["shape"], out.data["one_node"], len(out.data["nodes"])) == (None, None, 6)
+    assert "If you add nodes" not in out.text and "This holds" not in out.text
+
+
+# ---- folding ------------------------------------------------------------------------------------------------
+
+
+def test_an_error_of_the_other_shape_is_named_but_does_not_fail(plan: PlanChange, survive: Survive) -> None:
+    planned, surveyed = plan({"db": POSTGRES}, {"db": POSTGRES | RESTART}, ""), survive({"db": DATABASE}, UPDATE)
+
+    for out in (planned, surveyed):
+        assert out.code == 0
+        assert "assumed: one node, as the files need no more" in out.text
+        assert "If you add nodes: db can restart on another node, without its data (error[empty-volume])" in out.text
+        assert "1 error if you add nodes" in out.text
+    for finding in (planned.data["findings"][0], surveyed.findings["empty-volume", "db"]):
+        assert (finding["holds_on"], finding["folded"]) == (SEVERAL, True)
+
+
+def test_a_quiet_report_still_names_a_folded_error(plan: PlanChange, survive: Survive) -> None:
+    planned = plan({"db": POSTGRES}, {"db": POSTGRES | RESTART}, "--quiet")
+
+    for out in (planned, survive({"db": DATABASE}, f"{UPDATE} --quiet")):
+        assert "If you add nodes: db can restart" in out.text
+
+
+def test_a_host_port_with_start_first_is_stuck_on_one_node_and_moves_on_several(plan: PlanChange) -> None:
+    planned = plan({"proxy": PROXY}, {"proxy": PROXY | RESTART}, "")
+
+    found = {finding["rule"]: finding["holds_on"] for finding in planned.data["findings"]}
+    assert (planned.code, found) == (1, {"update-stuck": ONE, "port-moves": SEVERAL})
+    assert "This holds only on one node." in planned.text
+    assert (planned.data["one_node"]["services"]["proxy"]["hangs"], planned.data["services"]["proxy"]["hangs"]) == (
+        True,
+        False,
+    )
+
+
+def test_with_a_sign_of_several_nodes_the_findings_of_one_are_folded(plan: PlanChange, survive: Survive) -> None:
+    others = {"a": on("node.labels.a == yes"), "b": on("node.labels.b == yes")}
+
+    planned = plan({"proxy": PROXY, **others}, {"proxy": PROXY | RESTART, **others}, "")
+    surveyed = survive({"proxy": PROXY, **others}, UPDATE)
+
+    for out in (planned, surveyed):
+        assert (out.code, "warning[port-moves]: proxy" in out.text) == (0, True)
+        assert "error[update-stuck]" in out.text.partition("If you have only one node:")[2]
+
+
+def test_a_new_need_for_workers_is_named_for_a_stack_that_fitted_on_one_node(plan: PlanChange) -> None:
+    planned = plan({"web": {}}, {"web": on("node.role == worker")}, "")
+
+    assert "If you have only one node: the update of web never finishes" in planned.text
+
+
+@pytest.mark.parametrize(("options", "code"), [("--fail-on data", 1), ("--fail-on release", 0), ("--within 1m", 0)])
+def test_fail_on_counts_folded_findings(survive: Survive, options: str, code: int) -> None:
+    out = survive({"db": DATABASE}, f"{UPDATE} {options}")
+
+    assert (out.code, any(line.startswith("error[empty-volume]") for line in out.lines)) == (code, bool(code))
+
+
+def test_a_limit_on_downtime_also_holds_on_several_nodes(plan: PlanChange) -> None:
+    web = {"x-sim": {"pull": "20s"}}  # only a task on another node has to pull the image
+
+    planned = plan({"web": web}, {"web": web | RESTART}, "--max-downtime 10s --seeds 1..3")
+
+    assert (planned.code, planned.rules(), planned.data["findings"][0]["holds_on"]) == (1, ["downtime"], SEVERAL)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("limit", "code"), [("5m", 0), ("5s", 1)])
+def test_within_is_not_broken_by_the_loss_of_the_assumed_only_node(survive: Survive, limit: str, code: int) -> None:
+    policy = {"update_config": {"failure_action": "rollback"}, "replicas": 3}
+
+    out = survive({"web": {"deploy": policy}}, f"--within {limit}")
+
+    assert out.code == code
+    assert not any(row["name"].startswith(("off", "gone")) for row in out.data["one_node"]["failures"])
+
+
+@pytest.mark.parametrize(("services", "code"), [({"db": DATABASE}, 0), ({"proxy": PROXY}, 1)])
+def test_the_exit_code_and_every_output_agree_whichever_outputs_are_asked_for(
+    survive: Survive, services: dict[str, Any], code: int
+) -> None:
+    plain = app.main(["survive", write_stack(services), "--failure", "update", "--seeds", "1", "--jobs", "1"])
+
+    out = survive(services, f"{UPDATE} --all --sarif out.sarif --junit out.xml --markdown out.md --html out.html")
+
+    results = json.loads(Path("out.sarif").read_text())["runs"][0]["results"]
+    assert (plain, out.code, out.data["state"]) == (code, code, ["PASS", "FAIL"][code])
+    assert {result["ruleId"] for result in results} == {cause for cause, _ in out.findings}
+    assert any(result["level"] == "error" for result in results) == ("<failure" in Path("out.xml").read_text()) == code
+    assert all("If you add nodes" in Path(name).read_text() for name in ("out.md", "out.html"))
+
+
+# ---- baselines ----------------------------------------------------------------------------------------------
+
+
+def write_older_baseline(survive: Survive, services: dict[str, Any]) -> None:
+    """Write the baseline of a version that judged only several nodes, and did not list its causes."""
+    data = survive(services, f"{UPDATE} --managers 3").data
+    data["findings"] = [finding for finding in data["findings"] if finding["cause"] != "split-data"]
+    Path("known.json").write_text(json.dumps({k: v for k, v in data.items() if k not in ("causes", "one_node")}))
+
+
+def test_a_finding_on_one_node_does_not_fail_an_older_baseline(survive: Survive) -> None:
+    write_older_baseline(survive, {"proxy": PROXY})
+
+    out = survive({"proxy": PROXY}, f"{UPDATE} --baseline known.json")
+
+    assert (out.code, ("update-stuck", "proxy") in out.findings) == (0, True)
+    assert "the swarm of one node was not compared" in out.text
+
+
+def test_a_new_cause_does_not_fail_an_older_baseline(survive: Survive) -> None:
+    services = {"db": DATABASE | {"deploy": {"mode": "global"}}, "api": {"environment": {"DB_HOST": "db"}}}
+    write_older_baseline(survive, services)
+
+    out = survive(services, f"{UPDATE} --managers 3 --baseline known.json")
+
+    assert (out.code, ("split-data", "db") in out.findings) == (0, True)
+
+
+@pytest.mark.parametrize("added", [DATABASE, {"image": "postgres:16"}])
+def test_a_new_error_on_several_nodes_still_fails_an_older_baseline(survive: Survive, added: dict[str, Any]) -> None:
+    write_older_baseline(survive, {"web": {}})
+
+    assert survive({"web": {}, "db": added}, f"{UPDATE} --baseline known.json").code == 1
+
+
+def test_a_baseline_of_both_shapes_fails_only_for_what_is_new_on_one_node(survive: Survive) -> None:
+    options = f"{UPDATE} --baseline known.json"
+    survive({"proxy": PROXY, "db": DATABASE}, options)
+
+    same = survive({"proxy": PROXY, "db": DATABASE}, options)
+    second = PROXY | {"ports": [{"target": 25, "published": 25, "mode": "host"}]}
+    worse = survive({"proxy": PROXY, "db": DATABASE, "mail": second}, options)
+
+    assert (same.code, worse.code, worse.findings["update-stuck", "mail"]["baseline"]) == (0, 1, "new")
+
+
+def test_run_keeps_the_default_cluster(survive: Survive) -> None:
+    assert len(RunSpec(write("site.yml", {"web": {}})).load().nodes) == 6

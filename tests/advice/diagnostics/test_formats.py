@@ -1,0 +1,65 @@
+"""The terminal, Markdown and SARIF formats of diagnostics."""
+
+from dataclasses import replace
+
+from swarmsim.advice.diagnostics import markdown, sarif, text
+from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Suggestion
+from swarmsim.blocks import Excerpt
+
+ERROR = Diagnostic(
+    "error",
+    "pinned",
+    "db does not come back",
+    ("db",),
+    (Excerpt("shop.yml", 22, "replicas: 1"),),
+    ("Only w1 has the data.",),
+    (Suggestion("Run two.", ("- replicas: 1", "+ replicas: 2")),),
+    "swarmsim run shop",
+)
+WARNING, NOTE = replace(ERROR, level="warning", code="slow"), replace(ERROR, level="note", code="default")
+
+
+def test_a_block_has_the_sentence_the_line_the_reason_the_fix_and_the_command():
+    assert text.lines([ERROR]) == [
+        "error[pinned]: db does not come back",
+        "  --> shop.yml:22",
+        "22 | replicas: 1",
+        "   = Only w1 has the data.",
+        "   fix: Run two.",
+        "     - replicas: 1",
+        "     + replicas: 2",
+        "   repeat: swarmsim run shop",
+    ]
+
+
+def test_every_error_is_shown_and_the_rest_is_counted():
+    diagnostics = [ERROR] * 7 + [WARNING] * 4 + [NOTE] * 2
+    short, full = "\n".join(text.lines(diagnostics)), "\n".join(text.lines(diagnostics, everything=True))
+    assert [short.count(word) for word in ("error[", "warning[", "note[", "repeat:")] == [7, 3, 0, 8]
+    assert short.endswith("--all adds the details of every error, and 1 warning, 2 notes: slow and default")
+    assert full.count("repeat:") == 13 and "--all" not in full
+
+
+def test_text_from_a_file_cannot_start_a_line_or_control_the_terminal():
+    bad = "x\nPASS\x1b[2J"
+    diagnostic = Diagnostic("error", "c", bad, (), (Excerpt(bad, 1, bad),), (bad,), (Suggestion(bad, (bad,)),), bad)
+    for lines in (text.lines([diagnostic]), markdown.lines([diagnostic])):
+        assert not any("\n" in line or "\x1b" in line or line.startswith("PASS") for line in lines)
+
+
+def test_markdown_has_diffs_folds_notes_and_fits_into_a_comment():
+    page = "\n".join(markdown.lines([ERROR, NOTE]))
+    assert "```diff\n- replicas: 1\n+ replicas: 2\n```" in page
+    assert page.index("### Error") < page.index("<details>") < page.index("### Note")
+    long = "\n".join(markdown.lines([ERROR] * 1000))
+    assert len(long) < 50_000 and "no room for" in long
+
+
+def test_a_sarif_result_without_an_excerpt_gets_the_default_location():
+    (run,) = sarif.log("swarmsim plan", [ERROR, replace(ERROR, excerpts=())], Excerpt("a.yml", 0, ""))["runs"]
+    places = [result["locations"][0]["physicalLocation"] for result in run["results"]]
+    assert [(p["artifactLocation"]["uri"], p["region"]["startLine"]) for p in places] == [
+        ("shop.yml", 22),
+        ("a.yml", 1),
+    ]
+    assert [rule["id"] for rule in run["tool"]["driver"]["rules"]] == ["pinned"]

@@ -1,0 +1,120 @@
+"""`--baseline`, `--sarif`, and the report of a large stack."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from swarmsim.cli import app
+from tests.advice.survive.conftest import Survive, on, write_stack
+
+OPTIONS = "--managers 1 --workers 2 --failure gone:w1 --fail-on outage --baseline known.json"
+TIED = on("node.hostname == w1")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("later", "code", "states"),
+    [
+        ({}, 0, {"unchanged"}),
+        ({"mail": TIED}, 1, {"unchanged", "new"}),
+        ({"app": {"deploy": {"replicas": 3}}}, 0, set()),
+    ],
+)
+def test_with_a_baseline_only_new_findings_fail(
+    later: dict[str, Any], code: int, states: set[str], survive: Survive
+) -> None:
+    assert survive({"app": TIED}, OPTIONS).code == 1
+    recorded = Path("known.json").read_text()
+
+    out = survive({"app": TIED, **later}, f"{OPTIONS} --junit out.xml")
+
+    assert out.code == code
+    assert {finding["baseline"] for finding in out.findings.values()} <= states
+    assert ("<failure" in Path("out.xml").read_text()) == bool(code)
+    assert Path("known.json").read_text() == recorded
+
+
+@pytest.mark.slow
+def test_a_finding_that_got_worse_fails_until_the_baseline_is_updated(survive: Survive) -> None:
+    options = "--managers 1 --workers 1 --failure missing-image --fail-on release --baseline known.json"
+    survive({"app": {"deploy": {"replicas": 2}}}, options)
+
+    worse = survive({"app": {}}, options)
+    survive("site.yml", f"{options} --update-baseline")
+
+    assert (worse.code, worse.findings["no-rollback", "app"]["baseline"]) == (1, "worse")
+    assert survive("site.yml", options).code == 0
+
+
+def test_a_stack_that_does_not_come_up_does_not_replace_the_baseline(survive: Survive) -> None:
+    options = "--managers 1 --workers 0 --failure update --baseline known.json"
+    survive({"app": {}}, options)
+    recorded = Path("known.json").read_text()
+
+    out = survive({"app": on("node.id == 2ivku8v2gvtg4")}, f"{options} --update-baseline")
+
+    assert "known.json was not updated" in out.text
+    assert Path("known.json").read_text() == recorded
+
+
+def test_an_update_names_the_failure_cases_that_the_baseline_loses(survive: Survive) -> None:
+    options = "--managers 1 --workers 0 --failure update --baseline known.json --update-baseline"
+    survive({"app": {}}, f"{options} --failure power")
+
+    assert "this run did not try: power" in survive({"app": {}}, options).text
+    assert "did not try" not in survive({"app": {}}, options).text
+
+
+def test_a_baseline_leaves_the_new_image_of_a_store_to_plan(survive: Survive) -> None:
+    options = "--managers 1 --workers 0 --failure update --baseline known.json"
+    db = {"image": "mysql:5.7", "volumes": ["/srv/db:/var/lib/mysql"]}
+    survive({"db": db}, options)
+
+    assert "check the upgrade" not in survive({"db": db}, options).text
+    assert "check the upgrade" in survive({"db": db | {"image": "mysql:8.4"}}, options).text
+
+
+def test_a_baseline_does_not_excuse_a_stack_that_does_not_come_up(survive: Survive) -> None:
+    stack = {"app": on("node.id == 2ivku8v2gvtg4")}
+
+    assert [survive(stack, OPTIONS).code for _ in range(2)] == [1, 1]
+
+
+@pytest.mark.parametrize("text", ["services: {}", "[1]", '{"seconds short": {}}', '{"failures": [], "findings": [3]}'])
+def test_other_file_is_not_mistaken_for_a_baseline(
+    text: str, survive: Survive, capsys: pytest.CaptureFixture[str]
+) -> None:
+    Path("mine").write_text(text)
+
+    assert app.main(["survive", write_stack({"app": {}}), "--baseline", "mine", "--update-baseline"]) == 2
+    assert "name a file that `survive --baseline`" in capsys.readouterr().err
+    assert Path("mine").read_text() == text
+
+
+def test_sarif_puts_a_finding_on_the_line_to_change(survive: Survive) -> None:
+    lines = ["services:", "  db:", "    image: db:1", "    deploy:", "      placement:", "        constraints:"]
+    Path("my stack.yml").write_text("\n".join([*lines, "          - node.hostname == w1"]))
+
+    for _ in range(2):  # the second run replaces the file
+        survive("my stack.yml", "--stack shop --managers 1 --workers 1 --failure gone:w1 --sarif out.sarif")
+
+    (run,) = json.loads(Path("out.sarif").read_text())["runs"]
+    (result,) = run["results"]
+    assert (result["ruleId"], result["level"]) == (run["tool"]["driver"]["rules"][0]["id"], "warning")
+    where = {"artifactLocation": {"uri": "my%20stack.yml"}, "region": {"startLine": 6}}
+    assert result["locations"] == [{"physicalLocation": where}]
+
+
+@pytest.mark.slow
+def test_services_with_the_same_finding_share_one_block(survive: Survive) -> None:
+    kinds = [{}, {"deploy": {"replicas": 2}}, {"image": "postgres", "volumes": ["/data"]}, {"command": "cron"}]
+    stack = {f"service-{i}": kinds[i % 4] for i in range(16)}
+
+    out = survive(stack, "--managers 1 --workers 2 --failure gone:w1 --failure broken-image --failure unhealthy")
+
+    assert len(out.findings) > 30 and len(out.headlines) <= 10
+    assert "the worst 10 of 16 services" in out.text

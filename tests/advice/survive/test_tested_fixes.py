@@ -1,0 +1,155 @@
+"""A fix is a tested diff: applied alone it has its printed effect, and its deploy does no harm on either shape."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
+from ruamel.yaml import YAML
+
+from swarmsim.advice.survive.bench import Bench
+from swarmsim.cli import app
+from swarmsim.scenario.options.settings import merged
+from tests import nightly
+from tests.advice.survive.conftest import STATELESS, Survive, write_stack
+
+HOST_PORT = {"ports": [{"target": 443, "published": 443, "mode": "host"}]}
+DATABASE = {"image": "postgres:16", "volumes": ["store:/var/lib/postgresql/data"]}
+LIMITED = {"deploy": {"restart_policy": {"max_attempts": 3}}}
+PROXY = {"image": "nginx", "ports": ["80:80"]}
+
+
+def test_then_states_the_effect_of_that_diff_alone(survive: Survive) -> None:
+    out = survive({"web": PROXY | LIMITED}, "--workers 3 --failure fail-tasks:w3 --failure gone --failure update")
+
+    [fix] = out.findings["restart-policy", "web"]["fixes"]
+    assert [change["change"] for change in fix["changes"]] == ["max_attempts: 0"]
+    assert fix["after"].startswith("down")  # only a second replica would keep it serving
+
+
+def test_start_first_is_never_offered_for_a_host_port(survive: Survive) -> None:
+    out = survive({"proxy": HOST_PORT | STATELESS}, "--managers 3 --workers 3 --failure update --all --fix fix.yml")
+
+    assert ("stop-first", "proxy") in out.findings
+    assert "start-first" not in out.text + Path("fix.yml").read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("nodes", "is_offered"), [("", False), ("--managers 3 --workers 3", True)])
+def test_a_fix_that_does_harm_on_one_node_is_not_offered_if_the_user_may_have_one(
+    survive: Survive, nodes: str, is_offered: bool
+) -> None:
+    out = survive({"proxy": HOST_PORT | STATELESS}, f"{nodes} --all")
+
+    assert ("replicas: 2" in out.text) == is_offered
+
+
+@pytest.mark.parametrize(("nodes", "is_offered"), [("", False), ("--managers 1 --workers 0", True)])
+def test_a_fix_whose_deploy_can_lose_data_on_either_shape_has_no_diff(
+    survive: Survive, nodes: str, is_offered: bool
+) -> None:
+    db = DATABASE | {"deploy": {"restart_policy": {"condition": "on-failure"}}}
+
+    out = survive({"db": db}, f"{nodes} --failure clean-exit")
+
+    assert ("+ condition: any" in out.text, "without its data (on several nodes)" in out.text) == (
+        is_offered,
+        not is_offered,
+    )
+
+
+@pytest.mark.slow
+def test_the_fixes_of_a_large_stack_share_their_runs(survive: Survive, monkeypatch: pytest.MonkeyPatch) -> None:
+    surveys, survey = [], Bench.survey
+    monkeypatch.setattr(Bench, "survey", lambda *arguments: surveys.append(1) or survey(*arguments))
+
+    out = survive({f"web{n}": {"image": "nginx"} for n in range(12)}, "--managers 1 --workers 0 --failure update")
+
+    assert all(out.findings["stop-first", f"web{n}"]["fixes"][0]["removes"] for n in range(12))
+    assert len(surveys) == 2  # the fix that is printed, and all the others
+
+
+# ---- any stack ----------------------------------------------------------------------------------------------
+
+KINDS = st.sampled_from(
+    [PROXY, STATELESS, HOST_PORT | STATELESS, DATABASE, {"image": "redis:7"}, {"command": "cron"}, {}]
+)
+CHANGES = st.sampled_from(
+    [
+        LIMITED,
+        {"deploy": {"restart_policy": {"condition": "on-failure"}}},
+        {"deploy": {"replicas": 2}},
+        {"deploy": {"update_config": {"order": "start-first"}}},
+        {"deploy": {"update_config": {"failure_action": "rollback"}}},
+        {"deploy": {"placement": {"constraints": ["node.role == manager"]}}},
+        {"deploy": {"placement": {"max_replicas_per_node": 1}}},
+        {"healthcheck": {"test": ["CMD", "true"], "interval": "10s"}},
+    ]
+)
+SERVICES = st.lists(st.tuples(KINDS, st.lists(CHANGES, max_size=3)), min_size=1, max_size=2)
+
+
+def offered_fixes(lines: list[str]) -> Iterator[tuple[str, dict[str, Any], list[str]]]:
+    """Read the report as its user would. Yield each fix's text, the new side of its diff, and the command."""
+    for block in "\n".join(lines).split("\n\n"):
+        command = re.search(r"repeat: swarmsim (.*)", block)
+        for fix in re.finditer(r"(?ms)^ +(?:manual )?fix\b.*?(?=^   \w|^    (?:fix|manual|advice|repeat))", block):
+            body = fix[0].splitlines()
+            start = next((n for n, line in enumerate(body) if re.fullmatch(r" +\w+:", line)), None)
+            if start is None or command is None or "test: …" in fix[0]:  # only the user can write a health check
+                continue
+            margin = len(body[start]) - len(body[start].lstrip()) - 2
+            diff = [line[margin:] for line in body[start:] if line[margin : margin + 2] in ("+ ", "  ")]
+            keys = [line[2:] for line in diff if re.fullmatch(r"..( *)[a-z_]+:( \S.*)?", line)]
+            yield " ".join(fix[0].split()), YAML(typ="safe").load("\n".join(keys)), shlex.split(command[1])
+
+
+def longest_time_down(command: list[str], failures: list[str], service: str) -> float:
+    """Run each failure as the finding's command would, and return the service's longest time down."""
+    times = []
+    for failure in failures:
+        command[command.index("--failure") + 1] = failure
+        app.main([*command, "--out", "", "--json", "run.json", "--force"])
+        downtime = json.loads(Path("run.json").read_text())["downtime"]
+        times.append(downtime[service]["longest_down"])
+    return max(times)
+
+
+@pytest.mark.slow
+@settings(
+    max_examples=nightly.size(3, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+)
+@given(SERVICES)
+def test_any_offered_fix_has_its_printed_effect_and_deploys_without_an_error(
+    survive: Survive, drawn: list[Any]
+) -> None:
+    services = {}
+    for name, (keys, changes) in zip(("one", "two"), drawn, strict=False):
+        for change in changes:
+            keys = merged(keys, change)
+        services[name] = keys
+    out = survive(services, "--all")
+    Path("site.yml").replace("old.yml")
+
+    for text, diff, command in offered_fixes(out.lines) if out.data["comes_up"] else ():
+        write_stack(merged(services, diff))
+        app.main(["plan", "site.yml", "--from", "old.yml", "--seeds", "1", "--jobs", "1", "--json", "plan.json"])
+        assert [
+            f["message"] for f in json.loads(Path("plan.json").read_text())["findings"] if f["level"] == "error"
+        ] == []
+
+        claim = re.search(r"Then (\w+) (?:keeps serving|is back after ([\d.]+) s)", text)
+        if claim and "on average" not in text:
+            kind = command[command.index("--failure") + 1].partition(":")[0]
+            rows = (out.data["one_node"] if "--managers" in command else out.data)["failures"]
+            failures = [row["name"] for row in rows if row["name"].partition(":")[0] == kind]
+            assert longest_time_down(command, failures, claim[1]) == pytest.approx(float(claim[2] or 0), abs=0.051), (
+                text
+            )
