@@ -54,7 +54,7 @@ ALIASES = {
     "swarmsim.store": "swarmsim.swarm.store",
     "swarmsim.suite": "swarmsim.tools.suite",
     "swarmsim.survive": "swarmsim.advice.survive",
-    "swarmsim.tools.diagnostics": "swarmsim.advice.diagnostics",
+    "swarmsim.tools.diagnostics": "swarmsim.advice.findings",
     "swarmsim.tools.impact": "swarmsim.advice.impact",
     "swarmsim.tools.plan": "swarmsim.advice.plan",
     "swarmsim.tools.survive": "swarmsim.advice.survive",

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
-from swarmsim.advice.why.diagnosis import Problem
+from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.why.diagnosis import LiveFinding
 from swarmsim.api.present import CURRENT, Activity, ServiceNow
 from swarmsim.api.specs import Global, Replicated, RestartCondition
 from swarmsim.api.values import format_duration
@@ -29,7 +29,7 @@ _PASSING = ("starting", "restarting", "updating", "rolled-back")
 _REPAIR_FIRST = "Repair it in a deploy of its own, and plan that one without --max-downtime."
 
 
-def present_findings(plan: Plan) -> Iterator[Diagnostic]:
+def present_findings(plan: Plan) -> Iterator[Finding]:
     names = [name for name in plan.sent if name in plan.running.services and plan.running.services[name].state]
     uncured: list[Rollout] = []
     if any(assumes_cure(plan, name) for name in names):
@@ -43,7 +43,7 @@ def present_findings(plan: Plan) -> Iterator[Diagnostic]:
         yield from _kept_on_paused_nodes(plan, name)
 
 
-def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Diagnostic]:
+def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Finding]:
     if plan.changes[name].action is not Action.REPLACED or not isinstance(plan.sent[name].mode, Global):
         return
     paused = (host.name for host in plan.before.hosts if host.availability == "pause")
@@ -53,7 +53,7 @@ def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Diagnostic]:
         yield finding(plan, "warning", "update-stuck", message, [name], [quote(plan, name)], details=[why])
 
 
-def _not_in_dump(plan: Plan, name: str) -> Iterator[Diagnostic]:
+def _not_in_dump(plan: Plan, name: str) -> Iterator[Finding]:
     """Report what the plan cannot judge, because the dump lacks a task or the node of the data."""
     running, short_name, quotes = plan.running.services[name], plan.short_name(name), [quote(plan, name)]
     if running.may_hide_a_fault:
@@ -70,7 +70,7 @@ def _not_in_dump(plan: Plan, name: str) -> Iterator[Diagnostic]:
         yield finding(plan, "warning", "empty-volume", message, [name], quotes, details=[why], fix=fix)
 
 
-def _findings_of(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rollout]) -> Iterator[Diagnostic]:
+def _findings_of(plan: Plan, name: str, problem: LiveFinding, uncured: Sequence[Rollout]) -> Iterator[Finding]:
     is_reported = problem.code in _PASSING or _is_reported(plan, name)
     end = _worst_end(plan, name)
     if _state(plan, name).is_down and plan.options.max_downtime is not None:
@@ -87,8 +87,8 @@ def _findings_of(plan: Plan, name: str, problem: Problem, uncured: Sequence[Roll
 
 
 def _finding(
-    plan: Plan, level: Level, rule: str, message: str, name: str, problem: Problem, *, details: Sequence[str] = ()
-) -> Diagnostic:
+    plan: Plan, level: Level, rule: str, message: str, name: str, problem: LiveFinding, *, details: Sequence[str] = ()
+) -> Finding:
     """Return a finding with the problem's cause. No message begins with the name, because those are grouped."""
     cause = plan.hide_variables(problem.cause)
     return finding(
@@ -128,11 +128,11 @@ def _worst_end(plan: Plan, name: str) -> tuple[int, int] | None:
     return min(ends, default=None)
 
 
-def _ask(plan: Plan, name: str) -> Suggestion:
-    return Suggestion(f"For the next step, run `{plan.running.why_command} {shell_quote(name)}`.", label="advice")
+def _ask(plan: Plan, name: str) -> Fix:
+    return Fix(f"For the next step, run `{plan.running.why_command} {shell_quote(name)}`.", label="advice")
 
 
-def _stays_broken(plan: Plan, name: str, problem: Problem, available: int, desired: int) -> Diagnostic:
+def _stays_broken(plan: Plan, name: str, problem: LiveFinding, available: int, desired: int) -> Finding:
     state, short_name = _state(plan, name), plan.short_name(name)
     level: Level = "warning"
     if available >= desired:
@@ -150,7 +150,7 @@ def _stays_broken(plan: Plan, name: str, problem: Problem, available: int, desir
     )
 
 
-def _limit_is_broken(plan: Plan, name: str, problem: Problem) -> Diagnostic:
+def _limit_is_broken(plan: Plan, name: str, problem: LiveFinding) -> Finding:
     assert plan.options.max_downtime is not None
     limit, short_name = format_duration(plan.options.max_downtime), plan.short_name(name)
     message = f"the {limit} of --max-downtime cannot be met, because {short_name} is down already"
@@ -167,7 +167,7 @@ def _limit_is_broken(plan: Plan, name: str, problem: Problem) -> Diagnostic:
     return _finding(plan, "error", "downtime", message, name, problem, details=details)
 
 
-def _assumed_cure(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rollout]) -> Diagnostic:
+def _assumed_cure(plan: Plan, name: str, problem: LiveFinding, uncured: Sequence[Rollout]) -> Finding:
     """Say what happens if the cure fails. No limit is passed on the hope that the failing image works this time."""
     state, short_name, limit = _state(plan, name), plan.short_name(name), plan.options.max_downtime
     assert uncured, f"the deploy was not simulated without the cure of {name}"
@@ -183,7 +183,7 @@ def _assumed_cure(plan: Plan, name: str, problem: Problem, uncured: Sequence[Rol
     return _finding(plan, "warning", "no-start", message, name, problem, details=[otherwise])
 
 
-def _may_stay_pending(plan: Plan, name: str, problem: Problem) -> Diagnostic:
+def _may_stay_pending(plan: Plan, name: str, problem: LiveFinding) -> Finding:
     """Report a deploy that frees the place of a waiting task. Real Docker left the task pending in 3 of 9 tries.
 
     The scheduler drops a task with an older spec version if any other event makes it run before the old task stops.
@@ -194,11 +194,11 @@ def _may_stay_pending(plan: Plan, name: str, problem: Problem) -> Diagnostic:
     return _finding(plan, level, "update-stuck", message, name, problem, details=[why])
 
 
-def as_repeated_failure(plan: Plan, name: str, diagnostic: Diagnostic) -> Diagnostic:
+def as_repeated_failure(plan: Plan, name: str, finding: Finding) -> Finding:
     """Say in the finding about a service's failing new tasks that their spec has failed on this swarm before."""
     failed = failed_before(plan, name)
     if not failed:
-        return diagnostic
+        return finding
     state, image = _state(plan, name), plan.hide_variables(plan.sent[name].task.container.image.partition("@")[0])
     message = f"{plan.short_name(name)} gets a spec with {image} that has already failed here"
     details = [plan.hide_variables(plan.running.services[name].causes[failed])]
@@ -212,4 +212,4 @@ def as_repeated_failure(plan: Plan, name: str, diagnostic: Diagnostic) -> Diagno
     fix = (
         "Deploy a spec that has worked. If the cause was outside the spec and is gone, write x-sim: {accept: no-start}."
     )
-    return replace(diagnostic, message=message, details=tuple(details), suggestions=(Suggestion(fix), _ask(plan, name)))
+    return replace(finding, message=message, details=tuple(details), fixes=(Fix(fix), _ask(plan, name)))

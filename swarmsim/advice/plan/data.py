@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from swarmsim.advice.diagnostics import excerpts
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
+from swarmsim.advice.findings import excerpts
+from swarmsim.advice.findings.finding import Finding, Fix, Level
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.convert import STAND_IN
@@ -56,7 +56,7 @@ _KEPT_FROM_NOW_ON = (
 )
 
 
-def data_findings(plan: Plan) -> Iterator[Diagnostic]:
+def data_findings(plan: Plan) -> Iterator[Finding]:
     predecessors = {name: _predecessor(plan, name) for name in plan.changes}
     risks = {name: _risks(plan, old, name) for name, old in predecessors.items() if old}
     affected = {
@@ -80,7 +80,7 @@ def data_findings(plan: Plan) -> Iterator[Diagnostic]:
             yield from _emptied_cache(plan, old)
 
 
-def _with_old_data(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Diagnostic]:
+def _with_old_data(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Finding]:
     """Yield the findings on a service that is meant to go on with the data of `old`.
 
     A new version that cannot open the old files may also look in another folder, as PostgreSQL 18 does. That is one
@@ -151,7 +151,7 @@ def _risks(plan: Plan, old_name: str, name: str) -> list[DataRisk]:
     return risks
 
 
-def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRisk]) -> Iterator[Diagnostic]:
+def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRisk]) -> Iterator[Finding]:
     """Yield one finding for each kind of risk. The first risk of a kind is its most certain one."""
     for kind in dict.fromkeys(risk.kind for risk in risks):
         first = next(risk for risk in risks if risk.kind is kind)
@@ -210,7 +210,7 @@ def _volume_name_path(plan: Plan, risk: DataRisk) -> tuple[str, str, str] | None
     return ("volumes", key, "name") if is_declared else None
 
 
-def _fix(plan: Plan, old: ServiceFacts, name: str, risk: DataRisk) -> Suggestion | str:
+def _fix(plan: Plan, old: ServiceFacts, name: str, risk: DataRisk) -> Fix | str:
     path = _volume_name_path(plan, risk)
     if risk.is_due_to_image:
         return RESTORE_A_DUMP
@@ -240,17 +240,17 @@ def _fix_for_other_version(version: VersionRisk, kind: RiskKind) -> str:
     return RESTORE_A_DUMP
 
 
-def _keep_volume_name(plan: Plan, old_name: str, path: tuple[str, str, str]) -> Suggestion:
+def _keep_volume_name(plan: Plan, old_name: str, path: tuple[str, str, str]) -> Fix:
     """Return the fix for a volume that was only renamed: `name` lets the new key refer to the old volume."""
     is_guessed = plan.scenario.is_name_assumed and old_name.startswith(f"{plan.stack.name}_")
     if is_guessed or plan.hide_variables(old_name) != old_name:
-        return Suggestion("Undo the rename, or set `name` to the old volume's name in `docker volume ls`.")
+        return Fix("Undo the rename, or set `name` to the old volume's name in `docker volume ls`.")
     version = origin.required_version(plan.stack, {"volumes": {path[1]: {"name": old_name}}})
     text = "Give the volume its old name." + (f' This needs version: "{version}".' if version else "")
-    return Suggestion(text, excerpts.diff(plan.stack, [(path, old_name)]), settings=((path, old_name),))
+    return Fix(text, excerpts.diff(plan.stack, [(path, old_name)]), settings=((path, old_name),))
 
 
-def _pin(plan: Plan, old_name: str, name: str, node: str) -> Suggestion:
+def _pin(plan: Plan, old_name: str, name: str, node: str) -> Fix:
     text = "Pin the service to the node that has its data."
     if not node:
         text += f" `docker service ps {old_name}` shows which NODE that is."
@@ -262,7 +262,7 @@ def _pin(plan: Plan, old_name: str, name: str, node: str) -> Suggestion:
 # ---- other harm to data -------------------------------------------------------------------------------------
 
 
-def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
+def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
     """Note a cache that keeps no files. It is meant to start empty, but may hold sessions or queued work."""
     role = roles(plan.before)[old.name]
     if role.store == "cache" and not (old.has_volume or role.group or role.role is WorkloadRole.STATELESS):
@@ -273,7 +273,7 @@ def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
         )
 
 
-def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
+def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
     """Warn about files that may be in the old container. A volume that is already in use is meant to provide files."""
     role = roles(plan.before)[old.name]
     if role.store or old.replicas == 0 or (role.declared and role.role is WorkloadRole.STATELESS):
@@ -293,7 +293,7 @@ def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Diagnostic]:
         yield finding(plan, "warning", "empty-volume", message, [old.name], quotes, details=[why], fix=fix)
 
 
-def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Diagnostic]:
+def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Finding]:
     """Warn about a service, such as one that makes backups, that keeps the storage which another one leaves."""
     mounts = (risk.old for risk in risks if risk.kind is RiskKind.OTHER_STORAGE and risk.old is not None)
     left = [mount for mount in mounts if not share_files([mount], new.container.mounts)]
@@ -308,7 +308,7 @@ def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -
             yield finding(plan, "warning", "empty-volume", message, [name], quotes, details=[why], fix=fix)
 
 
-def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Diagnostic]:
+def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Finding]:
     """Warn if data moves in this deploy, but the `accept` that hides it may be left over from an earlier one."""
     moves = (RiskKind.OTHER_STORAGE, RiskKind.OTHER_FOLDER, RiskKind.OTHER_NODE)
     risk = next((risk for risk in risks if risk.is_certain and risk.kind in moves), None)
@@ -322,7 +322,7 @@ def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: l
         yield finding(plan, "warning", "unused-volume", message, [new.name], quotes, details=[why], fix=fix)
 
 
-def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
+def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
     secrets = {secret.name: secret.data for secret in plan.stack.secrets if secret.data not in (STAND_IN, b"")}
     variables = ignored_variables(old.container, new.container, roles(plan.after)[new.name], secrets)
     if not variables or not finds_its_data(data_layout(plan.before, old.name), data_layout(plan.after, new.name)):
@@ -334,7 +334,7 @@ def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[D
     yield finding(plan, "warning", "first-start", message, [new.name], quotes, details=[why], fix=fix)
 
 
-def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Diagnostic]:
+def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Finding]:
     if old.data_mounts and not has_successor:
         sources = describe_sources(plan, list(map(label_of, old.data_mounts)))
         message = f"{plan.short_name(old.name)} leaves its data behind"

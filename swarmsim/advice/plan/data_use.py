@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level
+from swarmsim.advice.findings.finding import Finding, Level
 from swarmsim.api.specs import is_within
 from swarmsim.scenario.workload.data_layout import DataLayout, data_layout
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, advice, data_risks, masked_reason
@@ -27,7 +27,7 @@ _KEEP_THE_DATA = {
 }
 
 
-def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
+def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
     """Report a database that sees its old files, but cannot write them."""
     if roles(plan.before)[old.name].store != "database" or new.has_volume:
         return
@@ -53,7 +53,7 @@ def misses_old_files(plan: Plan, old: ServiceFacts, risk: DataRisk) -> bool:
     return risk.old == mount_at(layout.container.mounts, layout.program.path)
 
 
-def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Diagnostic | None:
+def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Finding | None:
     """Report a store whose new version gets the old files, but cannot open them."""
     risk = risk_of_version(plan, old, new.name)
     if risk is None or new.replicas == 0 == old.replicas:
@@ -106,9 +106,7 @@ def mount_hint(plan: Plan, name: str) -> list[str]:
     return [f"The new container keeps its data only if a named volume or a host path is mounted at {place}."]
 
 
-def later_losses(
-    plan: Plan, old: ServiceFacts, new: ServiceFacts, accepted: Sequence[DataRisk]
-) -> Iterator[Diagnostic]:
+def later_losses(plan: Plan, old: ServiceFacts, new: ServiceFacts, accepted: Sequence[DataRisk]) -> Iterator[Finding]:
     """Report a program that will lose its data again, although it has a volume. The file has accepted only one loss."""
     before, after = data_layout(plan.before, old.name), data_layout(plan.after, new.name)
     risk = next((risk for risk in data_risks(after, after) if risk.is_certain), None)

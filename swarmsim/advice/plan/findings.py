@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from swarmsim.advice.diagnostics import excerpts
-from swarmsim.advice.diagnostics.diagnostic import LEVELS, Diagnostic, Level, Suggestion, worst_first
+from swarmsim.advice.findings import excerpts
+from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, worst_first
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.specs import NO_RESOURCES, Replicated, UpdateOrder
@@ -33,16 +33,16 @@ from .versions import version_findings, what_a_pipeline_sees
 from .writers import writer_findings
 
 
-def findings(plan: Plan) -> list[Diagnostic]:
+def all_findings(plan: Plan) -> list[Finding]:
     """Return all findings, worst first."""
     rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _downtime]
     rules += [version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans, ignored_findings]
-    diagnostics = (diagnostic for rule in [*rules, flaw_findings, present_findings] for diagnostic in rule(plan))
-    unsorted = {(each.code, each.message, each.details): each for each in diagnostics}.values()
-    return worst_first(sorted(unsorted, key=lambda diagnostic: list(RULES).index(diagnostic.code)))
+    findings = (finding for rule in [*rules, flaw_findings, present_findings] for finding in rule(plan))
+    unsorted = {(each.code, each.message, each.details): each for each in findings}.values()
+    return worst_first(sorted(unsorted, key=lambda finding: list(RULES).index(finding.code)))
 
 
-def on_both_shapes(likely: Shape, own: list[Diagnostic], others: list[Diagnostic]) -> list[Diagnostic]:
+def on_both_shapes(likely: Shape, own: list[Finding], others: list[Finding]) -> list[Finding]:
     """Merge the findings on the likely shape with those that only the other shape has, or has at a higher level.
 
     The latter are folded, except that `--max-downtime` always holds on several nodes.
@@ -60,12 +60,12 @@ def on_both_shapes(likely: Shape, own: list[Diagnostic], others: list[Diagnostic
 # ---- refusals -----------------------------------------------------------------------------------------------
 
 
-def _refused(plan: Plan) -> Iterator[Diagnostic]:
+def _refused(plan: Plan) -> Iterator[Finding]:
     for refusal in plan.refusals:
         details = [f"Docker's error: {plan.hide_variables(refusal.error)}", _already_applied(plan, refusal)]
         if not all(any(other.name == refusal.name for other in rollout.refusals) for rollout in plan.rollouts):
             details.append("In another order, Docker accepts this service.")
-        fix: Suggestion | str | None
+        fix: Fix | str | None
         if refusal.kind in ("service", "reference"):
             message = f"Docker refuses the service {plan.short_name(refusal.name)}"
             quoted, fix = _refused_service(plan, refusal)
@@ -112,7 +112,7 @@ def _refused_service(plan: Plan, refusal: Refusal) -> tuple[Excerpt, str | None]
     return quote(plan, name, keys[0] if len(keys) == 1 else ()), None
 
 
-def _refused_object(plan: Plan, refusal: Refusal) -> tuple[Excerpt, Suggestion | str | None]:
+def _refused_object(plan: Plan, refusal: Refusal) -> tuple[Excerpt, Fix | str | None]:
     stack, section = plan.stack, f"{refusal.kind}s"
     path = (section, origin.object_key(stack, section, refusal.name))
     if refusal.name in stack.external[refusal.kind]:
@@ -128,7 +128,7 @@ def _refused_object(plan: Plan, refusal: Refusal) -> tuple[Excerpt, Suggestion |
     text = f"The content of a {refusal.kind} cannot change, so give it a new name. That restarts its services."
     text += f' This needs version: "{version}".' if version else ""
     settings = (((*path, "name"), name),)
-    return excerpts.excerpt(stack, (*path, "file")), Suggestion(text, excerpts.diff(stack, settings), settings=settings)
+    return excerpts.excerpt(stack, (*path, "file")), Fix(text, excerpts.diff(stack, settings), settings=settings)
 
 
 def _next_version(name: str) -> str:
@@ -139,12 +139,12 @@ def _next_version(name: str) -> str:
 # ---- the rollout --------------------------------------------------------------------------------------------
 
 
-def _lost_quorums(plan: Plan) -> Iterator[Diagnostic]:
+def _lost_quorums(plan: Plan) -> Iterator[Finding]:
     lost = [item for rollout in plan.rollouts for item in rollout.quorums.items()]
     worst = dict(sorted(lost, key=lambda item: item[1].rank))
     for group, impact in worst.items():
         message = _without_quorum(plan, group, impact)
-        fix: Suggestion | str | None = None
+        fix: Fix | str | None = None
         if len(group) > 1:
             restarted = [name for name in group if plan.changes[name].action is Action.REPLACED] or group
             why = "Docker updates different services at the same time. Their update_config does not change that."
@@ -170,7 +170,7 @@ def _without_quorum(plan: Plan, group: MemberGroup, impact: Impact) -> str:
     return f"{names} {verb} quorum {time}"
 
 
-def _shrunk_clusters(plan: Plan) -> Iterator[Diagnostic]:
+def _shrunk_clusters(plan: Plan) -> Iterator[Finding]:
     """Report a cluster of which the deploy leaves no majority, for good or while another member restarts."""
 
     for group in dict.fromkeys(
@@ -200,7 +200,7 @@ def _shrunk_clusters(plan: Plan) -> Iterator[Diagnostic]:
             )
 
 
-def _never_finishing(plan: Plan) -> Iterator[Diagnostic]:
+def _never_finishing(plan: Plan) -> Iterator[Finding]:
     for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
         new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
         failed = next((rollout.failed[name] for rollout in plan.rollouts if name in rollout.failed), "")
@@ -236,7 +236,7 @@ def _unmet_constraint(plan: Plan, name: str) -> list[str]:
     return [f"{capitalize_first(plan.hide_variables(reason))}." for reason in reasons[:1]]
 
 
-def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
+def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
     name, action = plan.short_name(new.name), plan.changes[new.name].action
     message = f"{name} never gets all its tasks"
     if action is Action.REPLACED:
@@ -249,7 +249,7 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Diagnostic:
     if count < len(plan.rollouts):
         details.append(f"Docker's choices are random. This happens with {count} of {len(plan.rollouts)} seeds.")
 
-    fix: Suggestion | str | None = None
+    fix: Fix | str | None = None
     key = ""  # the key to blame
     if not new.eligible:
         key, fix = "deploy.placement.constraints", "Correct the constraints, or change a node so that it meets them."
@@ -293,7 +293,7 @@ def _reserves(facts: ServiceFacts) -> bool:
     return resources is not None and resources.reservations != NO_RESOURCES
 
 
-def _downtime(plan: Plan) -> Iterator[Diagnostic]:
+def _downtime(plan: Plan) -> Iterator[Finding]:
     limit = plan.options.max_downtime
     if limit is None:
         return
@@ -333,7 +333,7 @@ def _downtime(plan: Plan) -> Iterator[Diagnostic]:
 # ---- surprises ----------------------------------------------------------------------------------------------
 
 
-def _may_not_start(plan: Plan) -> Iterator[Diagnostic]:
+def _may_not_start(plan: Plan) -> Iterator[Finding]:
     """Warn about the services whose new containers the simulation may be too hopeful about."""
     for name in plan.running.services:
         if name not in plan.sent:
@@ -355,7 +355,7 @@ def _may_not_start(plan: Plan) -> Iterator[Diagnostic]:
             yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix)
 
 
-def _manual(plan: Plan) -> Iterator[Diagnostic]:
+def _manual(plan: Plan) -> Iterator[Finding]:
     for name in plan.with_action(Action.UPDATED, Action.REPLACED):
         if keys := plan.changes[name].manual_keys:
             message = f"the deploy undoes a change to {plan.short_name(name)}: {join_and([*map('.'.join, keys)], 6)}"
@@ -366,7 +366,7 @@ def _manual(plan: Plan) -> Iterator[Diagnostic]:
             )
 
 
-def _orphans(plan: Plan) -> Iterator[Diagnostic]:
+def _orphans(plan: Plan) -> Iterator[Finding]:
     # For one whose data another service takes over, --prune is not enough. That has a finding of its own.
     if names := [name for name in plan.with_action(Action.ORPHANED) if not plan.successors(name)]:
         subject = join_and([*map(plan.short_name, names)], 6)

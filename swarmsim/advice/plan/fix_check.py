@@ -10,15 +10,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Setting, Suggestion
-from swarmsim.advice.diagnostics.excerpts import as_mapping
+from swarmsim.advice.findings.excerpts import as_mapping
+from swarmsim.advice.findings.finding import Finding, Fix, Setting
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.measured import read_measured
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import format_range
 from .data import UNKNOWN_NODE
-from .findings import findings
+from .findings import all_findings
 from .planner import Plan
 from .rules import DATA_RULES
 
@@ -32,29 +32,29 @@ _Key = tuple[str, str]
 class _Offer(NamedTuple):
     """The result of testing a finding's fix."""
 
-    suggestions: tuple[Suggestion, ...] = ()
-    details: tuple[str, ...] = ()  # why there is no suggestion
+    fixes: tuple[Fix, ...] = ()
+    details: tuple[str, ...] = ()  # why there is no fix
 
 
-def is_harm(diagnostic: Diagnostic) -> bool:
+def is_harm(finding: Finding) -> bool:
     """Return whether a finding rules a change out. For data, a start or an address, a mere risk is enough."""
-    is_risk = diagnostic.level == "warning" and diagnostic.code in (*DATA_RULES, "no-start", "update-stuck")
-    return diagnostic.level == "error" or is_risk
+    is_risk = finding.level == "warning" and finding.code in (*DATA_RULES, "no-start", "update-stuck")
+    return finding.level == "error" or is_risk
 
 
 class FixCheck:
     """The tests of the fixes for `plans`, which are on the same deploy. `by_shape` has the findings of each."""
 
-    def __init__(self, plans: Sequence[Plan], by_shape: Sequence[Sequence[Diagnostic]]) -> None:
+    def __init__(self, plans: Sequence[Plan], by_shape: Sequence[Sequence[Finding]]) -> None:
         self._plans = plans
         self._known = [{key for each in own if is_harm(each) for key in _keys(each)} for own in by_shape]
         self._results: dict[tuple[str, str], _Offer] = {}  # by the rule and the message
 
-    def tested(self, diagnostics: Sequence[Diagnostic]) -> list[Diagnostic]:
-        """Return the diagnostics with the effect of each diff, and without the diffs that fail the test."""
-        by_rule: dict[str, list[Diagnostic]] = {}
-        for each in diagnostics:
-            if each.suggestions and each.suggestions[0].settings and (each.code, each.message) not in self._results:
+    def tested(self, findings: Sequence[Finding]) -> list[Finding]:
+        """Return the findings with the effect of each diff, and without the diffs that fail the test."""
+        by_rule: dict[str, list[Finding]] = {}
+        for each in findings:
+            if each.fixes and each.fixes[0].settings and (each.code, each.message) not in self._results:
                 by_rule.setdefault(each.code, []).append(each)
         for untested in by_rule.values():
             if len(untested) > MAX_ALONE:
@@ -62,30 +62,28 @@ class FixCheck:
             else:
                 for each in untested:
                     self._test([each])
-        return list(map(self._with_result, diagnostics))
+        return list(map(self._with_result, findings))
 
-    def _with_result(self, diagnostic: Diagnostic) -> Diagnostic:
-        offer = self._results.get((diagnostic.code, diagnostic.message))
+    def _with_result(self, finding: Finding) -> Finding:
+        offer = self._results.get((finding.code, finding.message))
         if offer is None:
-            return diagnostic
-        return replace(diagnostic, suggestions=offer.suggestions, details=(*diagnostic.details, *offer.details))
+            return finding
+        return replace(finding, fixes=offer.fixes, details=(*finding.details, *offer.details))
 
-    def _test(self, batch: Sequence[Diagnostic]) -> None:
-        settings = [setting for each in batch for setting in each.suggestions[0].settings]
+    def _test(self, batch: Sequence[Finding]) -> None:
+        settings = [setting for each in batch for setting in each.fixes[0].settings]
         try:
             fixed = [_with_settings(plan, settings) for plan in self._plans]
-            by_shape = [findings(plan) for plan in fixed]
+            by_shape = [all_findings(plan) for plan in fixed]
         except SwarmsimError:  # the text still says what to do
             for each in batch:
-                self._results[each.code, each.message] = _Offer((each.suggestions[0]._replace(diff=(), settings=()),))
+                self._results[each.code, each.message] = _Offer((each.fixes[0]._replace(diff=(), settings=()),))
             return
         for each in batch:
             harms = list(self._harms(each, by_shape, is_alone=len(batch) == 1))
             self._results[each.code, each.message] = _offer(each, harms, self._plans[0], fixed[0])
 
-    def _harms(
-        self, fixed: Diagnostic, by_shape: Sequence[Sequence[Diagnostic]], is_alone: bool
-    ) -> Iterator[Diagnostic]:
+    def _harms(self, fixed: Finding, by_shape: Sequence[Sequence[Finding]], is_alone: bool) -> Iterator[Finding]:
         """Yield the findings that speak against a fix: its own if that remains, and new ones."""
         for known, own in zip(self._known, by_shape, strict=True):
             for each in own:
@@ -97,28 +95,28 @@ class FixCheck:
                     yield each
 
 
-def _keys(diagnostic: Diagnostic) -> set[_Key]:
-    return {(diagnostic.code, name) for name in diagnostic.services or [""]}
+def _keys(finding: Finding) -> set[_Key]:
+    return {(finding.code, name) for name in finding.services or [""]}
 
 
-def _offer(diagnostic: Diagnostic, harms: Sequence[Diagnostic], before: Plan, after: Plan) -> _Offer:
-    fix = diagnostic.suggestions[0]._replace(settings=())
-    if harms and diagnostic.code != "downtime" and all(harm.code == "downtime" for harm in harms):
-        return _Offer((Suggestion(f"{fix.text} But then {harms[0].message}.", label="advice"),))
+def _offer(finding: Finding, harms: Sequence[Finding], before: Plan, after: Plan) -> _Offer:
+    fix = finding.fixes[0]._replace(settings=())
+    if harms and finding.code != "downtime" and all(harm.code == "downtime" for harm in harms):
+        return _Offer((Fix(f"{fix.text} But then {harms[0].message}.", label="advice"),))
     if harms:
-        return _Offer(details=(_why_withheld(diagnostic, harms[0]),))
-    for name in (name for name in before.sent if (before.short_name(name),) == diagnostic.services):
+        return _Offer(details=(_why_withheld(finding, harms[0]),))
+    for name in (name for name in before.sent if (before.short_name(name),) == finding.services):
         if after.impact(name).down and not before.impact(name).down:
             times = format_range([after.impact(name).down])
             fix = fix._replace(text=f"{fix.text} Then {before.short_name(name)} is down for {times}.")
     return _Offer((fix,))
 
 
-def _why_withheld(diagnostic: Diagnostic, harm: Diagnostic) -> str:
+def _why_withheld(finding: Finding, harm: Finding) -> str:
     """Name the key but not its value, so that the sentence cannot be taken for advice."""
-    path, _ = diagnostic.suggestions[0].settings[0]
+    path, _ = finding.fixes[0].settings[0]
     result = f"then {harm.message}"
-    if (harm.code, harm.message) == (diagnostic.code, diagnostic.message):
+    if (harm.code, harm.message) == (finding.code, finding.message):
         result = "the finding remains"
     return f"No fix is offered. A change of `{path[-1]}` was tested, but {result}."
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
+from swarmsim.advice.findings.finding import Finding, Fix, Level
 from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -19,7 +19,7 @@ from .planner import Plan
 _IDLE_COMMAND = re.compile(r"(\S*sh -c )?(\S*/)?(sleep( [\w.]+)?|tail -[fF] /dev/null)")
 
 
-def flaw_findings(plan: Plan) -> Iterator[Diagnostic]:
+def flaw_findings(plan: Plan) -> Iterator[Finding]:
     yield from _lost_routes(plan)
     for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
         new = ServiceFacts(plan.after, name)
@@ -43,7 +43,7 @@ def _only_waits(container: ContainerSpec) -> bool:
     return _IDLE_COMMAND.fullmatch(" ".join((*container.command, *container.args))) is not None
 
 
-def _idle(plan: Plan, new: ServiceFacts) -> Diagnostic:
+def _idle(plan: Plan, new: ServiceFacts) -> Finding:
     message = f"{plan.short_name(new.name)} may no longer run its program"
     why = "Its new command only waits. The plan assumes that the service works."
     fix = "If that is left over from debugging, remove it."
@@ -51,7 +51,7 @@ def _idle(plan: Plan, new: ServiceFacts) -> Diagnostic:
     return finding(plan, "warning", "no-start", message, [new.name], quotes, details=[why], fix=fix)
 
 
-def _later_updates(plan: Plan, new: ServiceFacts) -> Diagnostic:
+def _later_updates(plan: Plan, new: ServiceFacts) -> Finding:
     message = f"{plan.short_name(new.name)} never finishes a later update"
     limit = "its host port" if new.has_host_port else "max_replicas_per_node"
     why = f"With start-first, the old task keeps its place, and because of {limit} no node has another."
@@ -60,7 +60,7 @@ def _later_updates(plan: Plan, new: ServiceFacts) -> Diagnostic:
     return finding(plan, "warning", "update-stuck", message, [new.name], quotes, details=[why], fix=fix)
 
 
-def _lost_routes(plan: Plan) -> Iterator[Diagnostic]:
+def _lost_routes(plan: Plan) -> Iterator[Finding]:
     """A new version of Traefik can also take the route from a service that the deploy leaves alone."""
     before = dict(unrouted(plan.before))
     for name, flaw in unrouted(plan.after, plan.running.other_services):
@@ -71,11 +71,11 @@ def _lost_routes(plan: Plan) -> Iterator[Diagnostic]:
 
 
 def _finding(
-    plan: Plan, rule: str, name: str, flaw: Flaw, key: str, fix: Suggestion | None = None, level: Level = "error"
-) -> Diagnostic:
+    plan: Plan, rule: str, name: str, flaw: Flaw, key: str, fix: Fix | None = None, level: Level = "error"
+) -> Finding:
     message = plan.hide_variables(f"{plan.short_name(name)} {flaw.effect}")
     details = filter(None, [f"{capitalize_first(flaw.reason)}.", flaw.doubt])
-    advice = Suggestion(f"{capitalize_first(flaw.advice)}.", label="advice")
+    advice = Fix(f"{capitalize_first(flaw.advice)}.", label="advice")
     quotes = [quote(plan, name, tuple(key.split(".")))]
     return finding(
         plan, "warning" if flaw.doubt else level, rule, message, [name], quotes, details=details, fix=fix or advice

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import ip_network
 
-from swarmsim.advice.diagnostics import excerpts
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level
+from swarmsim.advice.findings import excerpts
+from swarmsim.advice.findings.finding import Finding, Level
 from swarmsim.api.docker_json.networks import VXLAN_IDS
 from swarmsim.api.specs import NetworkSpec, Replicated
 from swarmsim.scenario.compose import origin
@@ -20,7 +20,7 @@ from .spec_diff import COMPOSE_KEYS
 _APPLIED_KEYS = {key.partition(".")[0] for key in COMPOSE_KEYS.values()} | {"dns_search", "env_file", "restart"}
 
 
-def ignored_findings(plan: Plan) -> Iterator[Diagnostic]:
+def ignored_findings(plan: Plan) -> Iterator[Finding]:
     yield from _networks(plan)
     for name in (name for name in plan.sent if name in plan.running.services):
         yield from _kept_image(plan, name)
@@ -29,7 +29,7 @@ def ignored_findings(plan: Plan) -> Iterator[Diagnostic]:
     yield from _unsupported_keys(plan)
 
 
-def _networks(plan: Plan) -> Iterator[Diagnostic]:
+def _networks(plan: Plan) -> Iterator[Finding]:
     stack = plan.stack
     for new in stack.networks:
         old, declared = plan.running.networks.get(new.name), origin.network_keys(stack, new.name)
@@ -64,7 +64,7 @@ def _changed_network_keys(old: NetworkSpec, new: NetworkSpec) -> list[str]:
     return [key for key, differs in is_changed.items() if differs]
 
 
-def _kept_image(plan: Plan, name: str) -> Iterator[Diagnostic]:
+def _kept_image(plan: Plan, name: str) -> Iterator[Finding]:
     running = plan.running.services[name].spec
     image = running.task.container.image.partition("@")[0]
     in_file = plan.scenario.services[name].task.container.image.partition("@")[0]
@@ -80,7 +80,7 @@ def _kept_image(plan: Plan, name: str) -> Iterator[Diagnostic]:
         )
 
 
-def _volumes(plan: Plan, name: str) -> Iterator[Diagnostic]:
+def _volumes(plan: Plan, name: str) -> Iterator[Finding]:
     old = {mount.source: mount for mount in plan.running.services[name].spec.task.container.mounts}
     for new in (m for m in plan.sent[name].task.container.mounts if m.type == "volume" and m.source in old):
         settings = [
@@ -94,7 +94,7 @@ def _volumes(plan: Plan, name: str) -> Iterator[Diagnostic]:
             yield finding(plan, level, "ignored", message, [name], [quote(plan, name, ("volumes",))], details=[why])
 
 
-def _host_ports(plan: Plan, name: str) -> Iterator[Diagnostic]:
+def _host_ports(plan: Plan, name: str) -> Iterator[Finding]:
     running, sent = plan.running.services[name], plan.sent[name]
     is_kept = plan.changes[name].action is Action.UPDATED and Replicated(0) not in (running.spec.mode, sent.mode)
     if is_kept and changes_endpoint(running, sent):
@@ -106,7 +106,7 @@ def _host_ports(plan: Plan, name: str) -> Iterator[Diagnostic]:
         )
 
 
-def _unsupported_keys(plan: Plan) -> Iterator[Diagnostic]:
+def _unsupported_keys(plan: Plan) -> Iterator[Finding]:
     """Report the keys that never reach a swarm. A real swarm cannot tell whether they changed, so they are a note."""
     stack, old_stack = plan.stack, plan.running.files
     changed: list[tuple[str, str]] = []

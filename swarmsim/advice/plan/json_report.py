@@ -33,7 +33,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic
+from swarmsim.advice.findings.finding import Finding
 from swarmsim.advice.impact.request_counts import RequestCount
 from swarmsim.advice.impact.services import Impact, unreachable_as_json
 from swarmsim.api.values import Micros
@@ -125,17 +125,17 @@ def _change(change: KeyChange) -> dict[str, Any]:
     }
 
 
-def _finding(diagnostic: Diagnostic) -> dict[str, Any]:
+def _finding(finding: Finding) -> dict[str, Any]:
     return {
-        "level": diagnostic.level,
-        "rule": diagnostic.code,
-        "message": diagnostic.message,
-        "services": list(diagnostic.services),
-        "locations": [{"file": excerpt.file, "line": excerpt.line} for excerpt in diagnostic.excerpts],
-        "details": list(diagnostic.details),
-        "fixes": [{"text": fix.text, "diff": list(fix.diff)} for fix in diagnostic.suggestions],
-        "holds_on": list(map(str, diagnostic.shapes)),
-        "folded": diagnostic.is_folded,
+        "level": finding.level,
+        "rule": finding.code,
+        "message": finding.message,
+        "services": list(finding.services),
+        "locations": [{"file": excerpt.file, "line": excerpt.line} for excerpt in finding.excerpts],
+        "details": list(finding.details),
+        "fixes": [{"text": fix.text, "diff": list(fix.diff)} for fix in finding.fixes],
+        "holds_on": list(map(str, finding.shapes)),
+        "folded": finding.is_folded,
     }
 
 

@@ -1,13 +1,13 @@
-"""Builds the diagnostics of a plan, with the lines of the stack file that they point at."""
+"""Builds the findings of a plan, with the lines of the stack file that they point at."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from swarmsim.advice.diagnostics import excerpts
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
-from swarmsim.advice.diagnostics.ranking import Harm, harm_of
+from swarmsim.advice.findings import excerpts
+from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.findings.ranking import Harm, harm_of
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.reader import KeyPath
@@ -41,13 +41,13 @@ def quote_restart(plan: Plan, service: str) -> Excerpt:
     return quote(plan, service, next(keys, ()))
 
 
-def suggest(plan: Plan, text: str, service: str, key: str, value: Any) -> Suggestion:
+def suggest(plan: Plan, text: str, service: str, key: str, value: Any) -> Fix:
     """Return a fix that sets a dotted key of the service. `fix_check.py` tests it before it is shown."""
     path = ("services", plan.short_name(service), *key.split("."))
     settings = ((path, value),)
     if version := origin.required_version(plan.stack, excerpts.as_mapping(settings)):
         text += f' This needs version: "{version}".'
-    return Suggestion(text, excerpts.diff(plan.stack, settings), settings=settings)
+    return Fix(text, excerpts.diff(plan.stack, settings), settings=settings)
 
 
 def finding(
@@ -59,30 +59,30 @@ def finding(
     quotes: Iterable[Excerpt] = (),
     *,
     details: Iterable[str] = (),
-    fix: Suggestion | str | None = None,
-) -> Diagnostic:
-    """Return a diagnostic about services, given by full name. It is only a note if all of them accept its rule."""
+    fix: Fix | str | None = None,
+) -> Finding:
+    """Return a finding about services, given by full name. It is only a note if all of them accept its rule."""
     assert rule in RULES, f"`{rule}` is not a rule of `plan`"
     names = (rule, "data") if rule in DATA_RULES else (rule,)
     accepted = [origin.accepted_findings(plan.stack, service) for service in services]
     if rule != "refused" and accepted and all(set(names) & set(listed) for listed in accepted):
         level, details = "note", [*details, "The file accepts this finding in x-sim."]
     if isinstance(fix, str):
-        fix = Suggestion(fix)
-    suggestions = (fix,) if fix is not None and fix.text else ()
+        fix = Fix(fix)
+    fixes = (fix,) if fix is not None and fix.text else ()
     short_names = tuple(map(plan.short_name, services))
     version = plan.after if all(service in plan.sent for service in services) else plan.before
     harm = harm_of(version, rule, services)
     if (level, rule, harm) == ("warning", "two-writers", Harm.REPLACEABLE_DATA):
         level = "note"
-    return Diagnostic(
+    return Finding(
         level,
         rule,
         message,
         services=short_names,
         excerpts=tuple(quotes),
         details=tuple(details),
-        suggestions=suggestions,
+        fixes=fixes,
         title=RULES[rule].title,
         harm=harm,
     )

@@ -8,11 +8,11 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
-from swarmsim.advice.diagnostics import excerpts, markdown, text
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, counts
-from swarmsim.advice.diagnostics.excerpts import HIDDEN
-from swarmsim.advice.diagnostics.folding import folded_errors
-from swarmsim.advice.diagnostics.grouping import groups, joined
+from swarmsim.advice.findings import excerpts, markdown, text
+from swarmsim.advice.findings.excerpts import HIDDEN
+from swarmsim.advice.findings.finding import Finding, counts
+from swarmsim.advice.findings.folding import folded_errors
+from swarmsim.advice.findings.grouping import groups, joined
 from swarmsim.advice.impact.services import Impact
 from swarmsim.blocks import Excerpt, join_sections, one_line, paragraph
 from swarmsim.machine import SECOND
@@ -24,7 +24,7 @@ from swarmsim.scenario.workload.unchecked import not_checked, unchecked, uncheck
 from swarmsim.text import align_table, capitalize_first, count_of, format_range, join_and
 from .assumptions import Assumption, assumptions, decisive, notes_on_times
 from .changes import Action
-from .findings import findings, on_both_shapes
+from .findings import all_findings, on_both_shapes
 from .fix_check import FixCheck
 from .locations import key_path, quote
 from .planner import Plan
@@ -91,11 +91,11 @@ class Report:
         return [self.plan] if self.other is None else [self.plan, self.other]
 
     @cached_property
-    def _untested(self) -> list[list[Diagnostic]]:
-        return [findings(plan) for plan in self.plans]
+    def _untested(self) -> list[list[Finding]]:
+        return [all_findings(plan) for plan in self.plans]
 
     @cached_property
-    def findings(self) -> list[Diagnostic]:
+    def findings(self) -> list[Finding]:
         """The findings on both shapes, one for each service. Pass those whose fixes are shown through `tested`."""
         if self.guess is None or self.other is None:
             return self._untested[0]
@@ -105,23 +105,23 @@ class Report:
     def _fix_check(self) -> FixCheck:
         return FixCheck(self.plans, self._untested)
 
-    def tested(self, diagnostics: Sequence[Diagnostic]) -> list[Diagnostic]:
-        return self._fix_check.tested(diagnostics)
+    def tested(self, findings: Sequence[Finding]) -> list[Finding]:
+        return self._fix_check.tested(findings)
 
-    def grouped(self, is_folded: bool) -> list[Diagnostic]:
+    def grouped(self, is_folded: bool) -> list[Finding]:
         """Return the findings of the shortened report, in which only those that get a block have their fixes."""
-        by_cause = groups([diagnostic for diagnostic in self.findings if diagnostic.is_folded is is_folded])
+        by_cause = groups([finding for finding in self.findings if finding.is_folded is is_folded])
         for group, is_in_full in zip(by_cause, text.in_full([group[0] for group in by_cause]), strict=True):
             if is_in_full and not is_folded:
                 [group[0]] = self.tested(group[:1])
             else:
-                group[0] = replace(group[0], suggestions=())
+                group[0] = replace(group[0], fixes=())
         return list(map(joined, by_cause))
 
-    def listed(self, everything: bool, is_folded: bool = False) -> list[Diagnostic]:
+    def listed(self, everything: bool, is_folded: bool = False) -> list[Finding]:
         if not everything:
             return self.grouped(is_folded)
-        return self.tested([diagnostic for diagnostic in self.findings if diagnostic.is_folded is is_folded])
+        return self.tested([finding for finding in self.findings if finding.is_folded is is_folded])
 
     @property
     def folded_shape(self) -> Shape | None:
@@ -160,7 +160,7 @@ class Report:
 
     @property
     def exit_code(self) -> int:
-        return int(any(diagnostic.fails for diagnostic in self.findings))
+        return int(any(finding.fails for finding in self.findings))
 
     @property
     def title(self) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
+from swarmsim.advice.findings.finding import Finding, Fix, Level
 from swarmsim.advice.impact.request_counts import RequestCount, describe_assumed_needs
 from swarmsim.analysis.report.requests import describe_client
 from swarmsim.scenario.steps.proxy import Forwarding, forwarding
@@ -36,7 +36,7 @@ def _assumptions(plan: Plan, requests: RequestCount) -> str:
     return describe_assumed_needs([plan.short_name(name) for name in requests.assumed_needs]) + version
 
 
-def request_findings(plan: Plan) -> Iterator[Diagnostic]:
+def request_findings(plan: Plan) -> Iterator[Finding]:
     uncounted = {stale.service: stale for stale in stale_lists(plan)}
     likely = {(name, stale.proxy.name): stale for name, stale in uncounted.items() if stale.is_likely}
     for requests in worst_requests(plan):
@@ -48,7 +48,7 @@ def request_findings(plan: Plan) -> Iterator[Diagnostic]:
     yield from _uncounted(plan, list(uncounted.values()))
 
 
-def _counted(plan: Plan, requests: RequestCount, stale: StaleList | None) -> Diagnostic:
+def _counted(plan: Plan, requests: RequestCount, stale: StaleList | None) -> Finding:
     name = requests.client.service
     message = f"{requests.lost} of {count_of(requests.sent, 'request')} to {plan.short_name(name)} are lost"
     quotes = [quote(plan, name)] if name in plan.sent else []
@@ -65,7 +65,7 @@ def _counted(plan: Plan, requests: RequestCount, stale: StaleList | None) -> Dia
     )
 
 
-def _explain(plan: Plan, requests: RequestCount, stale: StaleList | None) -> tuple[list[str], Suggestion | str | None]:
+def _explain(plan: Plan, requests: RequestCount, stale: StaleList | None) -> tuple[list[str], Fix | str | None]:
     """Return the reasons why requests are lost. A fix is given only if no service on their path is down."""
     name, source = requests.client.service, requests.client.source
     proxy, service = routed_specs(plan, source, name)
@@ -86,7 +86,7 @@ def _explain(plan: Plan, requests: RequestCount, stale: StaleList | None) -> tup
     return [], None
 
 
-def _uncounted(plan: Plan, lists: Sequence[StaleList]) -> Iterator[Diagnostic]:
+def _uncounted(plan: Plan, lists: Sequence[StaleList]) -> Iterator[Finding]:
     """Warn where the plan would otherwise promise a deploy without downtime. The other cases are notes."""
     down = [stale for stale in lists if stale.is_likely and plan.impact(stale.service).down]
     up = [stale for stale in lists if not plan.impact(stale.service).down]
@@ -104,8 +104,8 @@ def _uncounted(plan: Plan, lists: Sequence[StaleList]) -> Iterator[Diagnostic]:
 
 
 def _about(
-    plan: Plan, level: Level, lists: Sequence[StaleList], effect: str, details: list[str], fix: Suggestion | None = None
-) -> Diagnostic:
+    plan: Plan, level: Level, lists: Sequence[StaleList], effect: str, details: list[str], fix: Fix | None = None
+) -> Finding:
     names = join_and(list(dict.fromkeys(plan.hide_variables(stale.entry.name) for stale in lists)))
     services = [stale.service for stale in lists]
     quotes = [quote(plan, name, ("deploy", "labels")) for name in services[:3]]

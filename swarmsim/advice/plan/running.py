@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import reduce
 
-from swarmsim.advice.why.diagnosis import Problem
+from swarmsim.advice.why.diagnosis import LiveFinding
 from swarmsim.api.present import ServiceNow
 from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec, TaskSpec
 from swarmsim.scenario.compose.loader import Stack
@@ -30,7 +30,7 @@ class RunningService:
     unknown_variables: tuple[str, ...] = ()
     #: Its state on a real swarm, unless it simply runs. The following fields belong to it, and use its specs' names.
     state: ServiceNow | None = None
-    problem: Problem | None = None  # its worst problem, as `swarmsim why` states it
+    problem: LiveFinding | None = None  # its worst problem, as `swarmsim why` states it
     stored_specs: Mapping[str, TaskSpec] = field(default_factory=dict)  # as its tasks have them, without defaults
     causes: Mapping[str, str] = field(default_factory=dict)  # a sentence on how each failing spec has failed
     failed_on: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # the nodes on which it has

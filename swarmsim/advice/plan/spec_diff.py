@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
-from swarmsim.advice.diagnostics.excerpts import HIDDEN, format_value
+from swarmsim.advice.findings.excerpts import HIDDEN, format_value
 from swarmsim.api.docker_json import service_spec_to_json
 from swarmsim.api.specs import Mount, ServiceSpec
 from swarmsim.scenario.compose.export import service_keys

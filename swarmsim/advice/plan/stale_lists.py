@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from swarmsim.advice.diagnostics import excerpts
-from swarmsim.advice.diagnostics.diagnostic import Suggestion
+from swarmsim.advice.findings import excerpts
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.advice.impact.entry_points import EntryPoint
 from swarmsim.advice.impact.unrouted import traefiks_for
 from swarmsim.api.specs import ServiceSpec
@@ -73,7 +73,7 @@ def describe_period(lists: Sequence[StaleList]) -> str:
     return f"The proxy lists the tasks only every {period}, and uses stopped containers until then."
 
 
-def advice(plan: Plan, lists: Sequence[StaleList]) -> tuple[list[str], Suggestion | None]:
+def advice(plan: Plan, lists: Sequence[StaleList]) -> tuple[list[str], Fix | None]:
     """Return the change of labels for the services that have a safe one, and sentences about the others."""
     changes: dict[str, LabelChange] = {}
     obstacles: dict[Obstacle, list[str]] = {}
@@ -102,10 +102,10 @@ def advice(plan: Plan, lists: Sequence[StaleList]) -> tuple[list[str], Suggestio
         details.append(f"The new labels of {names} avoid that only if they go first, in a deploy of their own.")
     if changing:
         details.append(f"This deploy also changes how Traefik finds {join_and(changing, 3)}, so no label can go first.")
-    return details, _suggestion(plan, changes, max(stale.period for stale in lists)) if changes else None
+    return details, _fix(plan, changes, max(stale.period for stale in lists)) if changes else None
 
 
-def _suggestion(plan: Plan, changes: dict[str, LabelChange], period: Micros) -> Suggestion:
+def _fix(plan: Plan, changes: dict[str, LabelChange], period: Micros) -> Fix:
     text = (
         "Make Traefik use the virtual IP. Change the labels in a deploy of its own, "
         f"at least {format_range([period])} before this one."
@@ -117,7 +117,7 @@ def _suggestion(plan: Plan, changes: dict[str, LabelChange], period: Micros) -> 
         names = join_and(unchecked, 3)
         caveats.append(f"Without a health check, a new container of {names} still gets requests before it can answer.")
     diff = tuple(line for name, change in changes.items() for line in _label_diff(plan, name, change))
-    return Suggestion(text, diff, caveats=tuple(caveats))
+    return Fix(text, diff, caveats=tuple(caveats))
 
 
 def _label_diff(plan: Plan, service: str, change: LabelChange) -> Iterator[str]:

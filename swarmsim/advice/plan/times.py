@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level
+from swarmsim.advice.findings.finding import Finding, Level
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.behaviour import NEVER
 from swarmsim.api.health import first_verdict, health_check
@@ -24,7 +24,7 @@ from .rollout import simulate, with_behaviours
 from .setup import setup_of
 
 
-def time_findings(plan: Plan) -> Iterator[Diagnostic]:
+def time_findings(plan: Plan) -> Iterator[Finding]:
     yield from _killed(plan)
     yield from _stricter_checks(plan)
     yield from _discarded_starts(plan)
@@ -58,7 +58,7 @@ def _passing(plan: Plan) -> list[str]:
     return [name for name, each in impacts.items() if each.down <= limit and not each.ends_down and name not in down]
 
 
-def _killed(plan: Plan) -> Iterator[Diagnostic]:
+def _killed(plan: Plan) -> Iterator[Finding]:
     for name in (name for name in plan.sent if name in plan.running.services and plan.times[name].never_stops):
         times = plan.times[name]
         message = f"{plan.short_name(name)} is always killed at the end of its grace period"
@@ -76,7 +76,7 @@ def _killed(plan: Plan) -> Iterator[Diagnostic]:
         )
 
 
-def _stricter_checks(plan: Plan) -> Iterator[Diagnostic]:
+def _stricter_checks(plan: Plan) -> Iterator[Finding]:
     """Warn about a health check that gives up within the range in which the measured containers became ready."""
     for name in plan.with_action(Action.CREATED, Action.REPLACED):
         if ready := plan.times[name].may_miss_its_check:
@@ -89,7 +89,7 @@ def _stricter_checks(plan: Plan) -> Iterator[Diagnostic]:
             yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix)
 
 
-def _discarded_starts(plan: Plan) -> Iterator[Diagnostic]:
+def _discarded_starts(plan: Plan) -> Iterator[Finding]:
     """Simulate the deploy again, with the starts that were discarded.
 
     A start that is discarded only for its length is an error, because a shorter one would have been simulated.
@@ -124,7 +124,7 @@ def _starting_in(times: ContainerTimes, time: Micros) -> dict[str, Any]:
     return {"start": (start, start)}
 
 
-def _slow_hints(plan: Plan) -> Iterator[Diagnostic]:
+def _slow_hints(plan: Plan) -> Iterator[Finding]:
     """Simulate the deploy again, with the periods that the file allows in place of the assumed times."""
     hints = {name: keys for name in passing_on_assumptions(plan) if (keys := _hinted_times(plan.times[name]))}
     limit = plan.options.max_downtime

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from enum import StrEnum
 
-from swarmsim.advice.diagnostics import excerpts
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Suggestion
+from swarmsim.advice.findings import excerpts
+from swarmsim.advice.findings.finding import Finding, Fix
 from swarmsim.api.present import CURRENT
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -76,7 +76,7 @@ def _image(plan: Plan, name: str, version: Version) -> str:
     return plan.hide_variables(scenario.services[name].task.container.image.partition("@")[0])
 
 
-def version_findings(plan: Plan) -> Iterator[Diagnostic]:
+def version_findings(plan: Plan) -> Iterator[Finding]:
     """Warn if the deploy fails and leaves some of its changes in place."""
     versions = end_versions(plan)
     is_changed = set(versions.values()) != {Version.OLD} or plan.with_action(Action.REMOVED)
@@ -115,7 +115,7 @@ def _may_wait_forever(plan: Plan, name: str) -> bool:
     return roles(plan.after)[name].role is WorkloadRole.JOB and not ServiceFacts(plan.after, name).is_job
 
 
-def what_a_pipeline_sees(plan: Plan, name: str) -> tuple[list[str], Suggestion | None]:
+def what_a_pipeline_sees(plan: Plan, name: str) -> tuple[list[str], Fix | None]:
     """Say how Docker's client ends although the service's new tasks fail, and which command shows a hidden failure."""
     command, code = "docker stack deploy --detach=false", client_exit_code(plan)
     if code is None:
@@ -126,9 +126,9 @@ def what_a_pipeline_sees(plan: Plan, name: str) -> tuple[list[str], Suggestion |
     if all(name in rollout.rolled_back for rollout in plan.rollouts):
         check = f"docker service inspect --format '{{{{.UpdateStatus.State}}}}' {shell_quote(name)}"
         text = "After the deploy, fail the pipeline if this prints rollback_completed:"
-        return [sentence, "docker service ls shows all replicas again."], Suggestion(text, (check,), "check")
+        return [sentence, "docker service ls shows all replicas again."], Fix(text, (check,), "check")
     check = f"docker service ps --no-trunc {shell_quote(name)}"
-    return [sentence], Suggestion("After the deploy, look for failed tasks:", (check,), "check")
+    return [sentence], Fix("After the deploy, look for failed tasks:", (check,), "check")
 
 
 def undo_commands(plan: Plan) -> list[str]:
@@ -154,7 +154,7 @@ def _fails_before(plan: Plan, name: str) -> bool:
     return CURRENT in state.failures or state.is_mid_update or (state.is_down and not state.is_finished)
 
 
-def _way_back(plan: Plan) -> Suggestion:
+def _way_back(plan: Plan) -> Fix:
     text, caveats = "To bring the whole stack back, run:", []
     changed = (name for name, version in end_versions(plan).items() if version is not Version.OLD)
     replaced = (name for name in changed if plan.changes[name].action is Action.REPLACED)
@@ -165,5 +165,5 @@ def _way_back(plan: Plan) -> Suggestion:
     if broken := join_and([plan.short_name(name) for name in end_versions(plan) if _fails_before(plan, name)]):
         caveats.append(f"Do not roll back {broken}, which was not well before. Deploy a file that has worked instead.")
     if broken and not undo_commands(plan):
-        return Suggestion(" ".join(caveats), label="undo")
-    return Suggestion(text, tuple(undo_commands(plan)), "undo", tuple(caveats))
+        return Fix(" ".join(caveats), label="undo")
+    return Fix(text, tuple(undo_commands(plan)), "undo", tuple(caveats))

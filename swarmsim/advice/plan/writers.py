@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Level, Suggestion
+from swarmsim.advice.findings.finding import Finding, Fix, Level
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history.writers import TwoWriters
 from swarmsim.api.specs import UpdateOrder
@@ -24,7 +24,7 @@ from .versions import what_a_pipeline_sees
 _START_FIRST = "With start-first, the old one still runs when the new one starts."
 
 
-def writer_findings(plan: Plan) -> Iterator[Diagnostic]:
+def writer_findings(plan: Plan) -> Iterator[Finding]:
     for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
         new = ServiceFacts(plan.after, name)
         if name in plan.running.services:
@@ -35,7 +35,7 @@ def writer_findings(plan: Plan) -> Iterator[Diagnostic]:
     yield from _two_writers(plan)
 
 
-def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
+def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
     """Report a service that starts to write the data of its predecessor, or of another database, while that runs."""
     name = plan.short_name(new.name)
     for other in (other for other in plan.before.services if plan.takes_over_data(new.name, other)):
@@ -68,7 +68,7 @@ def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
         )
 
 
-def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
+def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
     """Warn about a change to start-first that does no harm now. The next update is then too late to notice it."""
     action = plan.changes[new.name].action
     is_harmless = action is Action.UPDATED or (action is Action.REPLACED and not plan.kept_mounts(new.name))
@@ -85,7 +85,7 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Diagnostic]:
     yield finding(plan, "warning", "two-writers", message, [new.name], quotes, details=details, fix=fix)
 
 
-def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Diagnostic]:
+def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
     role = roles(plan.after)[new.name]
     has_one_per_slot = any(".Task.Slot" in mount.source for mount in data_mounts(new.container))  # meant to be scaled
     is_single = role.store == "database" and not (role.group or has_one_per_slot)
@@ -105,7 +105,7 @@ def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[D
             yield finding(plan, "warning", "empty-volume", message, [new.name], quotes, details=[why], fix=advice)
 
 
-def _two_writers(plan: Plan) -> Iterator[Diagnostic]:
+def _two_writers(plan: Plan) -> Iterator[Finding]:
     overlaps = [overlap for rollout in plan.rollouts for overlap in rollout.overlaps]
     longest = {overlap.service: overlap for overlap in sorted(overlaps, key=lambda overlap: overlap.length)}
     for name in plan.with_action(Action.REPLACED, Action.UPDATED):
@@ -142,10 +142,10 @@ def _cause(plan: Plan, new: ServiceFacts, overlap: TwoWriters | None) -> WriterC
     return None
 
 
-def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWriters | None, data: str) -> Diagnostic:
+def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWriters | None, data: str) -> Finding:
     assert risk.cause is not WriterCause.STALE, f"{new.name} has a stale writer, although no node has failed"
     name = new.name
-    fix: Suggestion | str
+    fix: Fix | str
     if risk.cause is WriterCause.START_FIRST:
         key, why = ORDER, _START_FIRST
         fix = suggest(plan, "Stop the old container first.", name, key, "stop-first")

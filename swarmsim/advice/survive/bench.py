@@ -12,7 +12,7 @@ from functools import cached_property, partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from swarmsim.advice.diagnostics.diagnostic import Setting
+from swarmsim.advice.findings.finding import Setting
 from swarmsim.advice.impact.services import Impact
 from swarmsim.advice.plan.planner import Plan
 from swarmsim.analysis.checks.verdict import format_seconds
@@ -22,7 +22,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, default_cases, kind_of
 from .experiment import FixExperiment
 from .findings import Survey, Surveyor, Symptom
-from .fixes import Fix
+from .fixes import Candidate
 from .override import as_text
 from .safety import merge_effects, plan_deploy
 from .trial import FailureTrials, Trial, is_timed
@@ -47,7 +47,7 @@ class Bench:
     runs: int = 0
     _unfixed: dict[tuple[str, int], list[FailureTrials]] = field(default_factory=dict)  # by the kind and the seed
 
-    def survey(self, fixes: Sequence[Fix], kinds: Collection[str] | None, seeds: Sequence[int] = ()) -> Survey:
+    def survey(self, fixes: Sequence[Candidate], kinds: Collection[str] | None, seeds: Sequence[int] = ()) -> Survey:
         """Survey the stack with these fixes and no others, under the failures of these kinds, or else all."""
         surveyor = replace(self.surveyor, choose=partial(self._choose, kinds))
         if kinds is not None:
@@ -71,7 +71,7 @@ class Bench:
             rows += known
         return Survey(self.before.scenario, self.before.start, self.before.ready_after, rows)
 
-    def harm(self, fixes: Sequence[Fix], after: Survey, seed: int) -> list[Symptom]:
+    def harm(self, fixes: Sequence[Candidate], after: Survey, seed: int) -> list[Symptom]:
         """Return the symptoms that the fixes have caused or made worse, other than their declared trade-offs."""
         if self.before.ready_after is None:
             return []
@@ -84,7 +84,7 @@ class Bench:
         suspect = (s for s in after.symptoms.values() if s.key[1] in services or s.key[0] in LACK_OF_ROOM)
         return [s for s in suspect if s.key not in excused and _is_worse(s, [*self.before.trials, *same_runs.trials])]
 
-    def plan(self, fixes: Sequence[Fix], seeds: Sequence[int] = ()) -> Plan:
+    def plan(self, fixes: Sequence[Candidate], seeds: Sequence[int] = ()) -> Plan:
         """Plan the deploy of these fixes over the original stack."""
         with self._loader(fixes) as load:
             return plan_deploy(self.before.scenario, load(), seeds or self.surveyor.seeds[:1])
@@ -94,9 +94,9 @@ class Bench:
         """The services that any override changes, with the keys that it changes. A scenario has no override file."""
         stack = self.before.scenario.stack.part_defining("")
         named: list[Setting] = [(("services", stack.short_name(spec.name)), {}) for spec in stack.services]
-        return merge_effects(self.plan([Fix("", settings=tuple(named))])) if stack.name else {}
+        return merge_effects(self.plan([Candidate("", settings=tuple(named))])) if stack.name else {}
 
-    def with_cost_of_pinning(self, fix: Fix) -> Fix:
+    def with_cost_of_pinning(self, fix: Candidate) -> Candidate:
         """Add the outages before and after. A pinned service cannot come back without its node."""
         seeds = self.surveyor.seeds[:1] if self.surveyor.policy.all_kinds_decide else self.surveyor.seeds
         impacts = (trial.impacts.get(fix.service, Impact()) for trial in self.unfixed({"gone"}, seeds).trials)
@@ -109,7 +109,7 @@ class Bench:
         return replace(fix, trade_off=f"{first}: {cost}{separator}{rest}")
 
     @contextmanager
-    def _loader(self, fixes: Sequence[Fix]) -> Iterator[Callable[[], Scenario]]:
+    def _loader(self, fixes: Sequence[Candidate]) -> Iterator[Callable[[], Scenario]]:
         scenario = self.before.scenario
         # A fix that was made for the other shape names one of its nodes.
         fixes = [fix if fix.label is None or fix.label[0] in scenario.nodes else _on(scenario, fix) for fix in fixes]
@@ -151,7 +151,7 @@ def _is_worse(symptom: Symptom, before: Sequence[Trial]) -> bool:
     return all(impact.rank > trial.impacts.get(service, Impact()).rank for trial in trials)
 
 
-def _on(scenario: Scenario, fix: Fix) -> Fix:
+def _on(scenario: Scenario, fix: Candidate) -> Candidate:
     assert fix.label is not None
     label = scenario.nodes[0], fix.label[1]
     experiment = fix.experiment and replace(fix.experiment, labels=((*label, "true"),))

@@ -1,6 +1,6 @@
-"""Turns the findings of `survive` into diagnostics, which all formats of the report share.
+"""Turns the symptoms that `survive` has seen into findings, which all formats of the report share.
 
-A *symptom* is the effect of one cause on one service. Symptoms that one sentence can describe share a diagnostic.
+A *symptom* is the effect of one cause on one service. Symptoms that one sentence can describe share a finding.
 """
 
 from __future__ import annotations
@@ -10,12 +10,12 @@ from collections.abc import Iterator, Sequence
 from itertools import compress, count, takewhile
 from typing import NamedTuple
 
-from swarmsim.advice.diagnostics.diagnostic import LEVELS, Diagnostic, Level, Suggestion, counts
-from swarmsim.advice.diagnostics.excerpts import as_mapping, diff, excerpt, written
-from swarmsim.advice.diagnostics.folding import folded_errors
-from swarmsim.advice.diagnostics.grouping import MAX_NAMES, plural
-from swarmsim.advice.diagnostics.ranking import Harm
-from swarmsim.advice.diagnostics.text import in_full
+from swarmsim.advice.findings.excerpts import as_mapping, diff, excerpt, written
+from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, counts
+from swarmsim.advice.findings.folding import folded_errors
+from swarmsim.advice.findings.grouping import MAX_NAMES, plural
+from swarmsim.advice.findings.ranking import Harm
+from swarmsim.advice.findings.text import in_full
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
@@ -24,7 +24,7 @@ from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import count_of, join_and, natural_key
 from .findings import SurveyFinding, Symptom
-from .fixes import Fix
+from .fixes import Candidate
 from .remedies import Remedy
 from .report import Report, confirmation, remedy_kind, trade_off
 from .sentences import action, outcome, predicate, reasons, sentence
@@ -32,7 +32,7 @@ from .trial import is_timed
 from .unreachable import finding_details, fix_caveats
 from .wordings import KEYS_BY_SUBJECT, WORDINGS
 
-#: Without `--all`, a diagnostic has the reasons and the fixes for at most this many services.
+#: Without `--all`, a finding has the reasons and the fixes for at most this many services.
 MAX_FIXED = 2
 #: Causes of a short outage that ends by itself, and that a stack file cannot avoid, or only in part.
 UNAVOIDABLE_CAUSES = (Cause.SLOW_ROLLBACK, Cause.ONE_WRITER, Cause.SHARED_STORAGE)
@@ -71,21 +71,21 @@ def all_groups(report: Report) -> list[Group]:
     return sorted(groups, key=rank)
 
 
-def diagnostics(report: Report, everything: bool = False, is_folded: bool = False) -> list[Diagnostic]:
-    """Return the diagnostics, or the folded ones, worst first. With `everything`, each covers all its services."""
-    return [as_diagnostic(*group, everything) for group in all_groups(report) if group.is_folded is is_folded]
+def findings(report: Report, everything: bool = False, is_folded: bool = False) -> list[Finding]:
+    """Return the findings, or the folded ones, worst first. With `everything`, each covers all its services."""
+    return [as_finding(*group, everything) for group in all_groups(report) if group.is_folded is is_folded]
 
 
 def symptoms_with_fixes(report: Report) -> tuple[list[Symptom], list[Symptom]]:
-    """Return the symptoms whose fixes the shortened report prints, and the others of the same diagnostics."""
+    """Return the symptoms whose fixes the shortened report prints, and the others of the same findings."""
     groups = [group for group in all_groups(report) if not group.is_folded]
-    shown = [group.symptoms for group in compress(groups, in_full([as_diagnostic(*group) for group in groups]))]
+    shown = [group.symptoms for group in compress(groups, in_full([as_finding(*group) for group in groups]))]
     return [symptoms[0] for symptoms in shown], [symptom for symptoms in shown for symptom in symptoms[1:]]
 
 
 def total_counts(report: Report) -> str:
-    """Count the diagnostics on all shapes."""
-    return counts(as_diagnostic(*group) for group in all_groups(report)) or "no findings"
+    """Count the findings on all shapes."""
+    return counts(as_finding(*group) for group in all_groups(report)) or "no findings"
 
 
 def verdict(report: Report) -> str:
@@ -100,12 +100,12 @@ def verdict(report: Report) -> str:
         (report.jobs and survey.rows, f"{count_of(len(report.jobs), 'job')} not judged"),
     )
     remark = ", ".join(text for applies, text in remarks if applies)
-    summary = counts(diagnostics(report)) or (
+    summary = counts(findings(report)) or (
         "the stack does not come up" if survey.ready_after is None else "no findings"
     )
     if remark:
         summary += f" ({remark})"
-    if report.other and (folded := folded_errors(report.other.shape, diagnostics(report, is_folded=True))):
+    if report.other and (folded := folded_errors(report.other.shape, findings(report, is_folded=True))):
         summary += f"; {folded}"
     if report.caveat:
         summary += f"; {report.caveat}"
@@ -192,29 +192,29 @@ def _share_a_sentence(report: Report, worst: Symptom, other: Symptom) -> bool:
 
 
 def _shapes(report: Report, symptom: Symptom) -> tuple[Shape, ...]:
-    """Return the shapes on which the symptom is as its diagnostic says."""
+    """Return the shapes on which the symptom is as its finding says."""
     return (report.shape,) if report.is_folded and not is_repeated(report, symptom) else report.shapes_of(symptom)
 
 
-def as_diagnostic(report: Report, symptoms: Sequence[Symptom], everything: bool = False) -> Diagnostic:
+def as_finding(report: Report, symptoms: Sequence[Symptom], everything: bool = False) -> Finding:
     """Describe symptoms that share a sentence. The first is the worst."""
     worst, cause = symptoms[0], symptoms[0].problem.cause
     names = [report.short_name(symptom.problem.service) for symptom in symptoms]
     details = _details(report, symptoms, everything)
-    suggestions, omitted = _suggestions(report, symptoms, everything)
+    fixes, omitted = _fixes(report, symptoms, everything)
     if omitted:
-        suggestions.append(Suggestion(f"--all shows the fixes for {_listed(omitted)}.", label="more"))
+        fixes.append(Fix(f"--all shows the fixes for {_listed(omitted)}.", label="more"))
     hide = report.hide_variables
-    suggestions = [each._replace(text=hide(each.text), caveats=tuple(map(hide, each.caveats))) for each in suggestions]
+    fixes = [each._replace(text=hide(each.text), caveats=tuple(map(hide, each.caveats))) for each in fixes]
     quoted = symptoms if everything else symptoms[:MAX_NAMES]
-    return Diagnostic(
+    return Finding(
         level(report, worst),
         str(cause),
         message(report, symptoms, everything),
         services=tuple(names),
         excerpts=tuple(sorted({e for symptom in quoted for e in _excerpts(report, symptom, len(symptoms) > 1)})),
         details=tuple(map(hide, details)),
-        suggestions=tuple(suggestions),
+        fixes=tuple(fixes),
         command=worst.trial.command,
         title=cause.summary,
         tags=(str(cause.category),),
@@ -291,7 +291,7 @@ def _item(report: Report, service: str, path: KeyPath) -> KeyPath:
 # ---- fixes -----------------------------------------------------------------------------------------------
 
 
-def _suggestions(report: Report, symptoms: Sequence[Symptom], everything: bool) -> tuple[list[Suggestion], list[str]]:
+def _fixes(report: Report, symptoms: Sequence[Symptom], everything: bool) -> tuple[list[Fix], list[str]]:
     """Return the fixes, and the services whose fixes were left out. Services with the same fixes share one diff."""
     by_fixes: dict[object, list[Symptom]] = {}
     for symptom in symptoms:
@@ -300,17 +300,17 @@ def _suggestions(report: Report, symptoms: Sequence[Symptom], everything: bool) 
         by_fixes.setdefault(symptom.key if everything else key, []).append(symptom)
     groups = list(by_fixes.values())
     shown = groups if everything else groups[:MAX_FIXED]
-    suggestions = []
+    fixes = []
     for group in shown:
         names = _listed([report.subject(symptom) for symptom in group])
         for remedy in report.remedies(group[0]):
-            suggestion = _suggestion(report, group[0], remedy)
-            label = f"{suggestion.label} for {names}" if len(symptoms) > 1 else suggestion.label
-            suggestions.append(suggestion._replace(label=label))
-    return suggestions, [report.subject(symptom) for group in groups[len(shown) :] for symptom in group]
+            fix = _fix(report, group[0], remedy)
+            label = f"{fix.label} for {names}" if len(symptoms) > 1 else fix.label
+            fixes.append(fix._replace(label=label))
+    return fixes, [report.subject(symptom) for group in groups[len(shown) :] for symptom in group]
 
 
-def _suggestion(report: Report, symptom: Symptom, remedy: Remedy) -> Suggestion:
+def _fix(report: Report, symptom: Symptom, remedy: Remedy) -> Fix:
     actions = [_action(report, symptom, fix) for fix in remedy.fixes]
     text = f"{sentence(join_and(actions, len(actions)))} {outcome(report.subject(symptom), symptom, remedy)}".strip()
     caveats = [*_effect_elsewhere(report, symptom, remedy), *fix_caveats(report, symptom, remedy)]
@@ -325,7 +325,7 @@ def _suggestion(report: Report, symptom: Symptom, remedy: Remedy) -> Suggestion:
     if trade_off(remedy):
         caveats.append(f"Trade-off: {trade_off(remedy)}.")
     # Only a change that has passed its tests is shown as a diff.
-    return Suggestion(text, _diff(report, remedy) if remedy.after else (), remedy_kind(remedy), tuple(caveats))
+    return Fix(text, _diff(report, remedy) if remedy.after else (), remedy_kind(remedy), tuple(caveats))
 
 
 def _effect_elsewhere(report: Report, symptom: Symptom, remedy: Remedy) -> list[str]:
@@ -342,7 +342,7 @@ def _effect_elsewhere(report: Report, symptom: Symptom, remedy: Remedy) -> list[
     return [f"On {other.shape}, {text}"]
 
 
-def _action(report: Report, symptom: Symptom, fix: Fix) -> str:
+def _action(report: Report, symptom: Symptom, fix: Candidate) -> str:
     if not fix.settings:
         return action(fix)
     stack = report.survey.scenario.stack.part_defining(fix.service)

@@ -7,8 +7,8 @@ from dataclasses import dataclass, fields, replace
 from itertools import count
 from typing import Any
 
-from swarmsim.advice.diagnostics.diagnostic import Setting
-from swarmsim.advice.diagnostics.excerpts import as_mapping
+from swarmsim.advice.findings.excerpts import as_mapping
+from swarmsim.advice.findings.finding import Setting
 from swarmsim.advice.plan.fix_check import with_edits
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.scenario.deployment.deploys import stack_items

@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from swarmsim.advice.diagnostics.ranking import Harm, harm_of
+from swarmsim.advice.findings.ranking import Harm, harm_of
 from swarmsim.advice.impact.services import Impact, deploy_error
 from swarmsim.analysis.history.services import should_run
 from swarmsim.api.values import Micros

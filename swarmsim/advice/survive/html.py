@@ -12,8 +12,8 @@ from html import escape
 from itertools import groupby
 from urllib.parse import quote
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic
-from swarmsim.advice.diagnostics.folding import HEADINGS
+from swarmsim.advice.findings.finding import Finding
+from swarmsim.advice.findings.folding import HEADINGS
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.web.html import bundle_script, live_page
 from swarmsim.scenario.run_spec import RunSpec
@@ -21,7 +21,7 @@ from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.shapes import describe_nodes
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import capitalize_first, printable
-from .blocks import all_groups, as_diagnostic, total_counts, verdict
+from .blocks import all_groups, as_finding, total_counts, verdict
 from .report import Report, format_requests
 from .runs import run_until_settled
 from .trial import FailureTrials, Trial, most_unreachable
@@ -104,7 +104,7 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
         yield f"<h2>{HEADINGS[report.shape.other] if is_folded else 'Findings'}</h2>"
         for own, symptoms in groups:
             link = _link(symptoms[0].trial, pages) if own is report.largest else ""
-            yield from _finding(as_diagnostic(own, symptoms, everything=True), link)
+            yield from _finding(as_finding(own, symptoms, everything=True), link)
     yield f"<p>{_escape(report.not_checked)}</p>" if report.not_checked else ""
     yield from _tables(report.largest, pages)
     yield "</html>"
@@ -125,19 +125,19 @@ def _tables(report: Report, pages: Pages) -> Iterator[str]:
             yield from _details(report, i, row, pages)
 
 
-def _finding(diagnostic: Diagnostic, link: str) -> Iterator[str]:
-    level = diagnostic.level
+def _finding(finding: Finding, link: str) -> Iterator[str]:
+    level = finding.level
     yield f'<details{" open" if level == "error" else ""}><summary><b class="{level}">{level}</b>'
-    yield f'{_escape(diagnostic.message)} <code class="soft">{diagnostic.code}</code></summary>'
-    if diagnostic.excerpts:
-        yield _preformatted(_escape(f"{excerpt.location}  {excerpt.text}") for excerpt in diagnostic.excerpts)
-    yield from (f"<p>{_escape(detail)}</p>" for detail in diagnostic.explanation)
-    for suggestion in diagnostic.suggestions:
-        yield f"<p><b>{_escape(suggestion.label)}:</b> {_escape(suggestion.text)}</p>"
-        tagged = (({"+": "ins", "-": "del"}.get(line[0], "span"), _escape(line)) for line in suggestion.diff)
-        yield _preformatted(f"<{tag}>{line}</{tag}>" for tag, line in tagged) if suggestion.diff else ""
-        yield from (f"<p>{_escape(caveat)}</p>" for caveat in suggestion.caveats)
-    yield f"<p><code>{_escape(diagnostic.command)}</code> {link}</p></details>"
+    yield f'{_escape(finding.message)} <code class="soft">{finding.code}</code></summary>'
+    if finding.excerpts:
+        yield _preformatted(_escape(f"{excerpt.location}  {excerpt.text}") for excerpt in finding.excerpts)
+    yield from (f"<p>{_escape(detail)}</p>" for detail in finding.explanation)
+    for fix in finding.fixes:
+        yield f"<p><b>{_escape(fix.label)}:</b> {_escape(fix.text)}</p>"
+        tagged = (({"+": "ins", "-": "del"}.get(line[0], "span"), _escape(line)) for line in fix.diff)
+        yield _preformatted(f"<{tag}>{line}</{tag}>" for tag, line in tagged) if fix.diff else ""
+        yield from (f"<p>{_escape(caveat)}</p>" for caveat in fix.caveats)
+    yield f"<p><code>{_escape(finding.command)}</code> {link}</p></details>"
 
 
 def _preformatted(lines: Iterable[str]) -> str:

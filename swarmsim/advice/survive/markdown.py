@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from swarmsim.advice.diagnostics import markdown as diagnostics_markdown
-from swarmsim.advice.diagnostics.markdown import code, escape, table
+from swarmsim.advice.findings import markdown as findings_markdown
+from swarmsim.advice.findings.markdown import code, escape, table
 from swarmsim.text import capitalize_first
-from .blocks import diagnostics, total_counts, verdict
+from .blocks import findings, total_counts, verdict
 from .report import Report
 from .unreachable import HEADING, lost_routes
 
@@ -28,9 +28,9 @@ def _lines(report: Report) -> Iterator[str]:
     problems = [trial.headline for trial in report.not_judged]
     for text in [*report.why_not_up, *problems, *(f"Warning: {text}" for text in survey.scenario.warnings)]:
         yield from (f"> {escape(text)}", "")
-    yield from diagnostics_markdown.lines(diagnostics(report))
+    yield from findings_markdown.lines(findings(report))
     if report.other is not None:
-        yield from diagnostics_markdown.folded_lines(report.other.shape, diagnostics(report, is_folded=True))
+        yield from findings_markdown.folded_lines(report.other.shape, findings(report, is_folded=True))
     if report.not_checked:
         yield from (escape(report.not_checked), "")
     if rows := report.service_table():

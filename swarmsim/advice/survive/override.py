@@ -8,8 +8,8 @@ from typing import Any
 
 from ruamel.yaml import YAML
 
-from swarmsim.advice.diagnostics.diagnostic import Setting
-from swarmsim.advice.diagnostics.excerpts import as_mapping
+from swarmsim.advice.findings.excerpts import as_mapping
+from swarmsim.advice.findings.finding import Setting
 from swarmsim.scenario.files.stamp import Stamp
 from swarmsim.text import printable
 

@@ -13,7 +13,7 @@ from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.text import join_and
 from .findings import Survey, Symptom
-from .fixes import Fix
+from .fixes import Candidate
 from .fixes.fix import as_manual
 from .trial import NOTABLE, SymptomKey, Trial, most_unreachable
 
@@ -38,7 +38,7 @@ _RESOLVED_TEXTS = {
 class Remedy(NamedTuple):
     """The fixes for one symptom, and their measured effect."""
 
-    fixes: tuple[Fix, ...]
+    fixes: tuple[Candidate, ...]
     before: str  # the symptom's effect without the fixes, such as `down 20.1 s`
     after: str = ""  # the effect with them; empty for untested advice
     removes: bool = False  # the fixes remove the symptom
@@ -60,7 +60,7 @@ def problems_in(survey: Survey, kind: str) -> set[SymptomKey]:
     return {problem.key for trial in trials for problem in trial.problems}
 
 
-def measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) -> Remedy:
+def measure_remedy(fixes: tuple[Candidate, ...], symptom: Symptom, survey: Survey) -> Remedy:
     """Measure the fixes' effect on a symptom, using a survey that repeated the kind of its worst failure."""
     before, (cause, service) = symptom.problem.effect, symptom.key
     trials = [trial for trial in survey.trials if kind_of(trial.failure).prefix == symptom.kind]
@@ -85,7 +85,9 @@ def measure_remedy(fixes: tuple[Fix, ...], symptom: Symptom, survey: Survey) -> 
     return _symptom_is_gone(fixes, symptom, trials)
 
 
-def _symptom_remains(fixes: tuple[Fix, ...], symptom: Symptom, remaining: Symptom, is_in_same_kind: bool) -> Remedy:
+def _symptom_remains(
+    fixes: tuple[Candidate, ...], symptom: Symptom, remaining: Symptom, is_in_same_kind: bool
+) -> Remedy:
     assert remaining.key == symptom.key, f"{remaining.key} is compared with {symptom.key}"
     (cause, service), before, after = symptom.key, symptom.problem.effect, remaining.problem.effect
     if cause.category is Category.DATA and after != before:
@@ -101,7 +103,7 @@ def _symptom_remains(fixes: tuple[Fix, ...], symptom: Symptom, remaining: Sympto
     )
 
 
-def _symptom_is_gone(fixes: tuple[Fix, ...], symptom: Symptom, trials: Sequence[Trial]) -> Remedy:
+def _symptom_is_gone(fixes: tuple[Candidate, ...], symptom: Symptom, trials: Sequence[Trial]) -> Remedy:
     assert trials, f"no run has repeated {symptom.kind}"
     cause, service = symptom.key
     # Losing the only manager is a separate finding, and would hide the effect of this fix.

@@ -20,7 +20,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.shapes import Shape
 from .bench import LACK_OF_ROOM, Bench
 from .findings import Survey, Symptom
-from .fixes import Fix, proposals
+from .fixes import Candidate, proposals
 from .fixes.fix import as_manual
 from .remedies import MIN_SEEDS, Remedy, as_advice, may_be_luck, mean_time_down, measure_remedy, with_means
 from .safety import changes_tasks, unsafe_fixes
@@ -38,9 +38,9 @@ class _Attempt:
     symptom: Symptom
     problems: list[ServiceProblem]  # what the next fix should remove: the symptom, or its root causes
     current: Scenario  # the stack with the `kept` fixes
-    kept: list[Fix] = field(default_factory=list)  # harmless, but not enough
-    queue: list[list[Fix]] = field(default_factory=list)  # the sets of fixes to test before any new proposal
-    testing: list[Fix] = field(default_factory=list)
+    kept: list[Candidate] = field(default_factory=list)  # harmless, but not enough
+    queue: list[list[Candidate]] = field(default_factory=list)  # the sets of fixes to test before any new proposal
+    testing: list[Candidate] = field(default_factory=list)
     tried: set[tuple[str, str]] = field(default_factory=set)  # the service and the change of each fix
     remedy: Remedy | None = None
     fallback: Remedy | None = None  # advice, or a partial remedy, to offer if there is no other
@@ -102,7 +102,7 @@ class RemedySearch:
                     roots += self._root_causes(other, (*seen, symptom.key))
         return [*roots, symptom.problem]
 
-    def _proposals(self, attempt: _Attempt) -> Iterator[Fix]:
+    def _proposals(self, attempt: _Attempt) -> Iterator[Candidate]:
         """Yield the fixes that can be tested. Advice ends the proposals for a problem."""
         for problem in attempt.problems:
             for fix in proposals(problem, self.bench.before.scenario, attempt.current):
@@ -148,7 +148,7 @@ class RemedySearch:
             for attempt, remedy in zip(attempts, self._with_slow_starts(attempts, remedies, surveys[0]), strict=True):
                 self._conclude(attempt, remedy, surveys)
 
-    def _fixes(self, bench: Bench, attempts: Sequence[_Attempt]) -> list[Fix]:
+    def _fixes(self, bench: Bench, attempts: Sequence[_Attempt]) -> list[Candidate]:
         """Return the fixes to test on a bench. One that changes the nodes is meant only for its own shape."""
         fixes = (fix for attempt in attempts for fix in attempt.testing)
         return [fix for fix in fixes if bench is self.bench or fix.diff_settings]
@@ -204,7 +204,7 @@ class RemedySearch:
                 return True
         return False
 
-    def _named(self, attempt: _Attempt) -> tuple[Fix, ...]:
+    def _named(self, attempt: _Attempt) -> tuple[Candidate, ...]:
         """Return the fixes, with the service's name in those that change another service than the symptom's."""
         short_name, own = self.bench.before.scenario.stack.short_name, ("", attempt.symptom.problem.service)
         return tuple(

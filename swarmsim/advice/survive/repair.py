@@ -16,7 +16,7 @@ from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.survival.failure_cases import kind_of
 from .bench import LACK_OF_ROOM, LATENT, Bench
 from .findings import Survey, Symptom
-from .fixes import Fix, proposals
+from .fixes import Candidate, proposals
 from .fixes.fix import as_manual
 from .remedies import Remedy
 from .safety import changes_tasks, describe_deploy, unsafe_fixes
@@ -31,7 +31,7 @@ class Repair:
     """The results of the search for fixes."""
 
     remedies: dict[SymptomKey, list[Remedy]] = field(default_factory=dict)  # of the symptoms that were asked for
-    written: list[Fix] = field(default_factory=list)  # the fixes that go into the override file
+    written: list[Candidate] = field(default_factory=list)  # the fixes that go into the override file
     after: Survey | None = None  # the survey with those fixes; set only with `--fix`, and if the stack comes up
     unexpected: list[Symptom] = field(default_factory=list)  # new symptoms in `after`, except trade-offs
     uncovered: set[SymptomKey] = field(default_factory=set)  # new symptoms that the fixed ones had been hiding
@@ -45,7 +45,7 @@ class OverrideSearch:
     """The search on `bench`. It starts from the fixes in `first`, and never applies those in `rejected`."""
 
     def __init__(
-        self, bench: Bench, others: Sequence[Bench], first: Sequence[Fix], rejected: Collection[tuple[str, str]]
+        self, bench: Bench, others: Sequence[Bench], first: Sequence[Candidate], rejected: Collection[tuple[str, str]]
     ) -> None:
         self.bench, self.others = bench, others
         self.before = bench.before
@@ -141,7 +141,7 @@ class OverrideSearch:
                     self.unsafe.setdefault(each.fix.identity, each.condition)
                 self.applied = [fix for fix in self.applied if fix.identity not in self.unsafe]
 
-    def _proposals(self, problem: ServiceProblem) -> Iterator[Fix]:
+    def _proposals(self, problem: ServiceProblem) -> Iterator[Candidate]:
         for fix in proposals(problem, self.before.scenario, self.latest.scenario):
             condition = self.unsafe.get(fix.identity)
             fix = self.bench.with_cost_of_pinning(fix) if fix.pins else fix
@@ -188,9 +188,9 @@ class OverrideSearch:
         named = {"", *(row.failure.name for row in self.unfixed.rows)}  # "" is the deployment itself
         return [symptom for symptom in new if not named.isdisjoint(symptom.failures)]
 
-    def _suspects(self, symptoms: Iterable[Symptom]) -> list[Fix]:
+    def _suspects(self, symptoms: Iterable[Symptom]) -> list[Candidate]:
         """Return the fixes that may have caused these symptoms."""
-        suspects: list[Fix] = []
+        suspects: list[Candidate] = []
         for symptom in symptoms:
             service_fixes = [fix for fix in self._applied_to(symptom.problem.service) if fix.changes_placement]
             adding_fixes = [fix for fix in self.applied if fix.adds_containers]
@@ -200,5 +200,5 @@ class OverrideSearch:
                 suspects += service_fixes[-1:]
         return suspects
 
-    def _applied_to(self, service: str) -> list[Fix]:
+    def _applied_to(self, service: str) -> list[Candidate]:
         return [fix for fix in self.applied if fix.service == service]

@@ -10,8 +10,8 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from swarmsim.advice.diagnostics.diagnostic import Setting
-from swarmsim.advice.diagnostics.excerpts import as_mapping
+from swarmsim.advice.findings.excerpts import as_mapping
+from swarmsim.advice.findings.finding import Setting
 from swarmsim.advice.impact.entry_points import EntryPoint, PathStep, RequestPaths
 from swarmsim.advice.impact.request_counts import describe_assumed_needs
 from swarmsim.advice.impact.services import Impact

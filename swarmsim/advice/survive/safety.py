@@ -9,17 +9,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic
+from swarmsim.advice.findings.finding import Finding
 from swarmsim.advice.plan.changes import Action
 from swarmsim.advice.plan.comparison import Options
-from swarmsim.advice.plan.findings import findings
+from swarmsim.advice.plan.findings import all_findings
 from swarmsim.advice.plan.fix_check import is_harm
 from swarmsim.advice.plan.planner import Plan
 from swarmsim.advice.plan.report import describe
 from swarmsim.advice.plan.running import from_files
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import join_and
-from .fixes import Fix
+from .fixes import Candidate
 from .fixes.fix import QUIET_KEYS
 
 
@@ -37,38 +37,38 @@ def merge_effects(plan: Plan) -> dict[str, list[str]]:
     return {name: [".".join(d.key) for d in change.differences] for name, change in changes if change.differences}
 
 
-def changes_tasks(fix: Fix, merged: Mapping[str, Sequence[str]]) -> bool:
+def changes_tasks(fix: Candidate, merged: Mapping[str, Sequence[str]]) -> bool:
     """Return whether deploying the fix can start or stop a task. Docker ignores a change to a network that exists."""
     paths = [path for path, _ in fix.diff_settings if path[0] == "services"]
     return any((fix.is_written and fix.service in merged) or set(path).isdisjoint(QUIET_KEYS) for path in paths)
 
 
 class Unsafe(NamedTuple):
-    fix: Fix
+    fix: Candidate
     condition: str  # what the user must confirm
     is_due_to_merge: bool  # the harm comes from the override file, and not from the change
 
 
-def unsafe_fixes(plan: Plan, fixes: Sequence[Fix], merged: Mapping[str, Sequence[str]]) -> Iterator[Unsafe]:
+def unsafe_fixes(plan: Plan, fixes: Sequence[Candidate], merged: Mapping[str, Sequence[str]]) -> Iterator[Unsafe]:
     """Yield the fixes to leave out. Plan again afterwards, until none is left."""
     candidates = [fix for fix in fixes if changes_tasks(fix, merged)]
     for fix in (fix for fix in candidates if fix.is_written and "ports" in merged.get(fix.service, ())):
         condition = "you change the stack file itself, because Docker alters this service's ports in any override"
         yield Unsafe(fix, condition, is_due_to_merge=True)
-    for diagnostic in filter(is_harm, findings(plan)):
-        own = [fix for fix in candidates if plan.short_name(fix.service) in diagnostic.services]
+    for finding in filter(is_harm, all_findings(plan)):
+        own = [fix for fix in candidates if plan.short_name(fix.service) in finding.services]
         restarting = [fix for fix in own if fix.restarts]
-        for fix in restarting or own or (candidates if diagnostic.level == "error" else []):
+        for fix in restarting or own or (candidates if finding.level == "error" else []):
             is_merge = not restarting and fix.is_written and fix.service in merged
-            yield Unsafe(fix, _condition(diagnostic, is_merge), is_merge)
+            yield Unsafe(fix, _condition(finding, is_merge), is_merge)
 
 
-def _condition(diagnostic: Diagnostic, is_merge: bool) -> str:
+def _condition(finding: Finding, is_merge: bool) -> str:
     if is_merge:
-        return f"you change the stack file itself, because any override restarts it, and then {diagnostic.message}"
-    if diagnostic.code == "cluster-down" and len(diagnostic.services) > 1:
-        return f"you change one member per deploy, because otherwise {diagnostic.message}"
-    return f"you can deploy it safely. If you deploy it as it is, {diagnostic.message}"
+        return f"you change the stack file itself, because any override restarts it, and then {finding.message}"
+    if finding.code == "cluster-down" and len(finding.services) > 1:
+        return f"you change one member per deploy, because otherwise {finding.message}"
+    return f"you can deploy it safely. If you deploy it as it is, {finding.message}"
 
 
 def describe_deploy(plan: Plan) -> str:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic
-from swarmsim.advice.diagnostics.excerpts import excerpt
-from swarmsim.advice.diagnostics.sarif import log
+from swarmsim.advice.findings.excerpts import excerpt
+from swarmsim.advice.findings.finding import Finding
+from swarmsim.advice.findings.sarif import log
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
-from .blocks import all_groups, as_diagnostic
+from .blocks import all_groups, as_finding
 from .findings import Symptom
 from .report import Report
 from .trial import SymptomKey
@@ -18,7 +18,7 @@ from .trial import SymptomKey
 
 def sarif(report: Report) -> dict[str, Any]:
     # A symptom that both shapes have is one result, that of the shape on which it is worse.
-    by_key: dict[SymptomKey, Diagnostic] = {}
+    by_key: dict[SymptomKey, Finding] = {}
     for own, symptoms in all_groups(report):
         for symptom in symptoms:
             if own.is_folded or symptom.key not in by_key:
@@ -28,13 +28,13 @@ def sarif(report: Report) -> dict[str, Any]:
     return log("swarmsim survive", list(by_key.values()), default, problems, report.caveat)
 
 
-def _result(report: Report, symptom: Symptom) -> Diagnostic:
+def _result(report: Report, symptom: Symptom) -> Finding:
     """Describe one service, on the line that a fix changes or else on that of the service. Notes count as warnings."""
     service = symptom.problem.service
     stack = report.survey.scenario.stack.part_defining(service)
     fixes = (fix for remedy in report.remedies(symptom) for fix in remedy.fixes)
     where = next((fix.where for fix in fixes if fix.where and fix.service == service), None)
     where = where or origin.locate(stack, ("services", stack.short_name(service)))
-    diagnostic = as_diagnostic(report, [symptom], everything=True)
+    finding = as_finding(report, [symptom], everything=True)
     excerpts = (Excerpt(where.file, where.line, ""),)
-    return replace(diagnostic, level="error" if symptom.fails else "warning", excerpts=excerpts)
+    return replace(finding, level="error" if symptom.fails else "warning", excerpts=excerpts)

@@ -15,7 +15,7 @@ from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import capitalize_first, join_and
 from .findings import Symptom
-from .fixes import Fix
+from .fixes import Candidate
 from .remedies import Remedy
 from .report import Report
 from .trial import is_timed
@@ -219,7 +219,7 @@ def _attempts_on_a_broken_node(facts: ServiceFacts, node: str) -> list[str]:
 # ---- what a fix does -------------------------------------------------------------------------------------
 
 
-def action(fix: Fix) -> str:
+def action(fix: Candidate) -> str:
     """Describe a fix as an order, such as `run 2 replicas`."""
     if not fix.settings:
         return f"write {fix.change}" if fix.change.startswith("x-sim") else fix.change
@@ -230,7 +230,7 @@ def action(fix: Fix) -> str:
     return _ACTIONS.get(f"{key}={value}", _ACTIONS.get(key, f"set {path[-1]} to {{}}")).format(value)
 
 
-def _main_setting(fix: Fix) -> int:
+def _main_setting(fix: Candidate) -> int:
     """Return the index of the setting that matters. A change to the restart policy first repeats its condition."""
     return -1 if fix.settings[0][0][-1] == "condition" else 0
 

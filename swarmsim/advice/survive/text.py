@@ -16,7 +16,7 @@ import math
 import statistics
 from collections.abc import Sequence
 
-from swarmsim.advice.diagnostics import text as diagnostics_text
+from swarmsim.advice.findings import text as findings_text
 from swarmsim.analysis.report.page import node_assumptions
 from swarmsim.analysis.report.summary import MAX_LISTED_NAMES
 from swarmsim.blocks import WIDTH, join_sections, paragraph
@@ -26,7 +26,7 @@ from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.scenario.workload.times import TimeSource
 from swarmsim.text import align_table, count_of, join_and, join_commas, wrap
 from .assumptions import assumptions
-from .blocks import all_groups, diagnostics, level, message, total_counts, verdict
+from .blocks import all_groups, findings, level, message, total_counts, verdict
 from .findings import Symptom
 from .report import Report, format_requests
 from .trial import FailureTrials, most_unreachable
@@ -44,12 +44,12 @@ _EXCUSING_ROLES = {
 
 def lines(report: Report, elapsed: float, *, everything: bool = False, table: bool = False) -> list[str]:
     """Return the report's lines. `table` adds the table of failures; `everything` also turns off all shortening."""
-    shown = diagnostics(report, everything)
+    shown = findings(report, everything)
     start = report.survey.start
     shapes = report.all_shapes if everything else [report]
     sections = (
         _head(report, everything),
-        diagnostics_text.lines(shown, everything),
+        findings_text.lines(shown, everything),
         _folded(report, everything),
         *(section for own in shapes for section in _tables(own, everything, table)),
         paragraph(report.not_checked) if report.not_checked else [],
@@ -66,22 +66,22 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
 
 def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[str]:
     """Return only the errors and the verdict, or the whole report if the errors do not explain the exit code."""
-    errors = [finding for finding in diagnostics(report) if finding.fails]
+    errors = [finding for finding in findings(report) if finding.fails]
     if report.survey.ready_after is None or report.exit_code != int(bool(errors)):
         return lines(report, elapsed, table=table)
-    has_folded_error = any(finding.level == "error" for finding in diagnostics(report, is_folded=True))
+    has_folded_error = any(finding.level == "error" for finding in findings(report, is_folded=True))
     folded = _folded(report, everything=False) if has_folded_error else []
     now = paragraph(report.survey.scenario.describe_now())
-    return join_sections([now, diagnostics_text.lines(errors), folded, [_last_line(report, elapsed)]])
+    return join_sections([now, findings_text.lines(errors), folded, [_last_line(report, elapsed)]])
 
 
 def _folded(report: Report, everything: bool) -> list[str]:
     if report.other is None:
         return []
-    folded = diagnostics(report, everything, is_folded=True)
+    folded = findings(report, everything, is_folded=True)
     if report.other.survey.ready_after is None and not report.other.survey.findings:
         return []  # Docker refuses the stack on any nodes
-    return diagnostics_text.folded_lines(report.other.shape, folded, everything)
+    return findings_text.folded_lines(report.other.shape, folded, everything)
 
 
 def _tables(report: Report, everything: bool, has_failures: bool) -> list[list[str]]:
@@ -113,7 +113,7 @@ def _head(report: Report, everything: bool) -> list[str]:
     if report.guess is None or everything or len(report.nodes) > 1:
         out += nodes
     for text in shown:
-        out += diagnostics_text.file_warning(text, everything)
+        out += findings_text.file_warning(text, everything)
     if len(shown) < len(warnings):
         out.append(f"  and {len(warnings) - len(shown)} more; --all shows them")
     if report.survey.ready_after is None:

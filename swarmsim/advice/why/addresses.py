@@ -6,21 +6,22 @@ from collections import Counter
 from ipaddress import ip_network
 from typing import Any
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.docker_json.shapes import Json
 from swarmsim.api.specs import PublishMode
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.text import join_and
-from .diagnosis import Certainty, Problem, Step, docker
+from .diagnosis import Certainty, LiveFinding, docker
 from .swarm import ExaminedSwarm
 
 _OUTLOOK = "The task waits until an address is free. Constraints and reservations play no part before that."
 #: A subnet's own address, its broadcast address and its gateway.
 _RESERVED = 3
-FREE_ADDRESSES = Step("", "Free addresses by removing a service or replicas. A larger subnet needs a new network.")
-_READ_LOG = Step("journalctl -u docker | grep -i allocat", "Run it on the leader, which logs the reason.")
+FREE_ADDRESSES = Fix("Free addresses by removing a service or replicas. A larger subnet needs a new network.")
+_READ_LOG = Fix.run("journalctl -u docker | grep -i allocat", "Run it on the leader, which logs the reason.")
 
 
-def unallocated(swarm: ExaminedSwarm, service: PresentService) -> Problem:
+def unallocated(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
     targets = {attachment.target for attachment in service.spec.task.networks}
     ports = service.spec.endpoint.ports if service.spec.endpoint else ()
     uses_ingress = any(port.publish_mode is PublishMode.INGRESS for port in ports)
@@ -34,20 +35,20 @@ def unallocated(swarm: ExaminedSwarm, service: PresentService) -> Problem:
     names = [str(network.get("Name")) for network in networks] or sorted(targets)
     cause = "The task has not passed the allocator, which gives it its addresses."
     why = "If that lasts, a network has no free address or an unusable subnet. The dump shows neither."
-    steps = [Step(docker("network inspect", *names), "It shows the subnets. It only reads.")] if names else []
+    steps = [Fix.run(docker("network inspect", *names), "It shows the subnets. It only reads.")] if names else []
     steps.append(_READ_LOG)
-    return Problem("new", Certainty.UNKNOWN, cause, _OUTLOOK, (why,), steps=tuple(steps))
+    return LiveFinding("new", Certainty.UNKNOWN, cause, _OUTLOOK, (why,), steps=tuple(steps))
 
 
-def _network_problem(swarm: ExaminedSwarm, network: Json) -> Problem | None:
+def _network_problem(swarm: ExaminedSwarm, network: Json) -> LiveFinding | None:
     name = str(network.get("Name"))
     pools = (network.get("IPAM") or {}).get("Config") or ()
     subnets = [text for pool in pools if (text := pool.get("IPRange") or pool.get("Subnet"))]
-    inspect = Step(docker("network inspect", name), "It only reads.")
+    inspect = Fix.run(docker("network inspect", name), "It only reads.")
     if not network.get("Driver") or (not subnets and network["Driver"] == "overlay"):
         cause = f"The network {name} has not been set up, so the task gets no address."
         why = "Usually its subnet overlaps that of another network, or the swarm's address pool is used up."
-        return Problem("no-address", Certainty.LIKELY, cause, _OUTLOOK, (why,), steps=(inspect, _READ_LOG))
+        return LiveFinding("no-address", Certainty.LIKELY, cause, _OUTLOOK, (why,), steps=(inspect, _READ_LOG))
     size = sum(_size(text) - _RESERVED for text in subnets)
     users, free = _users(swarm, network["Id"], size), _reported_free(network.get("Status"))
     if free is None and subnets and users.total() >= size:
@@ -61,7 +62,7 @@ def _network_problem(swarm: ExaminedSwarm, network: Json) -> Problem | None:
     if users.total() < size:
         details.append(f"The other {size - users.total()} belong to attached containers, or have leaked.")
     cause = f"The network {name} ({join_and(subnets)}) has no free address."
-    return Problem("no-address", certainty, cause, _OUTLOOK, tuple(details), steps=(inspect, FREE_ADDRESSES))
+    return LiveFinding("no-address", certainty, cause, _OUTLOOK, tuple(details), steps=(inspect, FREE_ADDRESSES))
 
 
 def _size(subnet: str) -> int:

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import StrEnum
-from typing import Any
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.text import shell_quote
 
 
@@ -17,24 +16,16 @@ class Certainty(StrEnum):
 
 
 @dataclass(frozen=True)
-class Step:
-    """Something to do next. A step with an `entry` is shown only if that works in the simulation."""
+class LiveFinding:
+    """A finding on a real swarm. It points at a task or a node, where a `Finding` points at lines of a file."""
 
-    command: str  # "" if no command does it
-    text: str  # sentences on its purpose and its cost
-    entry: Mapping[str, Any] | None = None  # the same step as a timeline entry, without `at`
-    simulated: str = ""  # a sentence on the result of the simulation
-
-
-@dataclass(frozen=True)
-class Problem:
     code: str  # such as `pending`; listed in `report.py`
     certainty: Certainty
     cause: str  # a sentence
     outlook: str  # sentences on what happens if nothing is done
     details: tuple[str, ...] = ()
     docker_error: str = ""  # Docker's own error, without anything that could be a secret
-    steps: tuple[Step, ...] = ()
+    steps: tuple[Fix, ...] = ()
     caution: str = ""  # sentences on what not to do
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.health import health_check
 from swarmsim.api.present import Activity, FailureKind
 from swarmsim.api.specs import RestartCondition
@@ -18,7 +19,7 @@ from swarmsim.scenario.docker_import.redaction import safe_error
 from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.text import count_of, format_range, join_and, shell_path
 from .addresses import FREE_ADDRESSES
-from .diagnosis import Certainty, Problem, Step, docker
+from .diagnosis import Certainty, LiveFinding, docker
 
 _KILLED = 137
 _PORT_IN_USE = re.compile(r":(\d+)(?:/\w+)?:? (?:failed: port is already allocated|(?:bind: )?address already in use)")
@@ -28,21 +29,21 @@ def image_of(service: PresentService, task: RealTask) -> str:
     return service.specs[task.spec].task.container.image.partition("@")[0]
 
 
-def logs(service: PresentService, purpose: str = "It shows why the program ends.") -> Step:
-    return Step(docker("service logs --tail 50", service.name), f"{purpose} It only reads.")
+def logs(service: PresentService, purpose: str = "It shows why the program ends.") -> Fix:
+    return Fix.run(docker("service logs --tail 50", service.name), f"{purpose} It only reads.")
 
 
 def error_of(service: PresentService, task: RealTask) -> str:
     return safe_error(task.error, service.specs[task.spec].task)
 
 
-def crash_problem(service: PresentService, crashes: Sequence[RealTask], outlook: str) -> Problem:
+def crash_problem(service: PresentService, crashes: Sequence[RealTask], outlook: str) -> LiveFinding:
     """Describe the way in which these tasks have crashed. They have one spec, and the last one decides."""
     last = crashes[-1]
     same = [task for task in crashes if task.kind is last.kind]
     nodes = join_and(sorted({task.node or "a removed node" for task in same}), 6)
     certainty, cause, details, steps = _BY_KIND[last.kind](service, same, nodes)
-    return Problem(
+    return LiveFinding(
         str(last.kind),
         certainty,
         cause=cause,
@@ -53,7 +54,7 @@ def crash_problem(service: PresentService, crashes: Sequence[RealTask], outlook:
     )
 
 
-def failing(service: PresentService, task: RealTask) -> Problem:
+def failing(service: PresentService, task: RealTask) -> LiveFinding:
     crashes, policy = service.crashes[task.spec], service.policy_of(task)
     created = [each.record.created_at for each in service.slot_of(task)[-2:]]
     outlook = "Docker restarts it for ever"
@@ -66,7 +67,7 @@ def failing(service: PresentService, task: RealTask) -> Problem:
     return crash_problem(service, crashes, f"{outlook}.")
 
 
-_Explanation = tuple[Certainty, str, list[str], list[Step]]
+_Explanation = tuple[Certainty, str, list[str], list[Fix]]
 
 
 def _exit(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
@@ -89,10 +90,10 @@ def _exit(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _
     return Certainty.UNKNOWN, cause, details, steps
 
 
-def _inspect_container(task: RealTask, template: str, purpose: str) -> Step:
+def _inspect_container(task: RealTask, template: str, purpose: str) -> Fix:
     container = str(task.record.container_status.get("ContainerID", ""))[:12] or "CONTAINER"
     text = f"Run it on {task.node or 'its node'}. {purpose} Docker keeps only the last few containers."
-    return Step(docker("inspect --format", template, container), text)
+    return Fix.run(docker("inspect --format", template, container), text)
 
 
 def _unhealthy(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
@@ -112,11 +113,11 @@ def _image(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> 
     image = image_of(service, crashes[-1])
     details = ["Likely causes are missing or expired credentials, a wrong name, and an image that was never pushed."]
     steps = [
-        Step(docker("pull", image), f"Run it on {crashes[-1].node or 'that node'}. It shows the registry's error.")
+        Fix.run(docker("pull", image), f"Run it on {crashes[-1].node or 'that node'}. It shows the registry's error.")
     ]
     if not service.now.is_mid_update:  # any update would continue with the remaining replicas
         text = "If credentials are the cause, run `docker login` and then this. It restarts no running task."
-        steps.append(Step(docker("service update --with-registry-auth", service.name), text))
+        steps.append(Fix.run(docker("service update --with-registry-auth", service.name), text))
     return Certainty.CERTAIN, f"{nodes} cannot get the image {image}.", details, steps
 
 
@@ -129,18 +130,18 @@ def _mount(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> 
     text = f"Run it on {last.node}. If the data belongs there, mount or create the folder; a new one is empty. "
     text += "If it is on another node, pin the service to that one."
     cause = f"The host path {named[0]} does not exist on {nodes}, and a swarm does not create it."
-    return Certainty.CERTAIN, cause, [], [Step(f"ls -ld {shell_path(named[0])}", text)]
+    return Certainty.CERTAIN, cause, [], [Fix.run(f"ls -ld {shell_path(named[0])}", text)]
 
 
-def _full_error(service: PresentService) -> Step:
-    return Step(docker("service ps --no-trunc", service.name), "It shows the whole error. It only reads.")
+def _full_error(service: PresentService) -> Fix:
+    return Fix.run(docker("service ps --no-trunc", service.name), "It shows the whole error. It only reads.")
 
 
 def _not_started(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
     last = crashes[-1]
     if port := _PORT_IN_USE.search(last.error):
         cause = f"Something outside the swarm holds port {port[1]} on {nodes}, so the container cannot start."
-        step = Step(f"ss -lntup sport = :{port[1]}", f"Run it on {last.node}. `docker ps` shows a plain container.")
+        step = Fix.run(f"ss -lntup sport = :{port[1]}", f"Run it on {last.node}. `docker ps` shows a plain container.")
         return Certainty.LIKELY, cause, [], [step]
     if "ip addresses may be exhausted" in last.error:
         cause = f"A network of the service has no free address for the load balancer of {nodes}."
@@ -160,7 +161,7 @@ _BY_KIND = {
 }
 
 
-def not_restarted(service: PresentService, task: RealTask, activity: Activity) -> Problem:
+def not_restarted(service: PresentService, task: RealTask, activity: Activity) -> LiveFinding:
     """Diagnose a slot that its restart policy has left empty."""
     policy = service.policy_of(task)
     if policy.condition is RestartCondition.NONE:
@@ -176,8 +177,8 @@ def not_restarted(service: PresentService, task: RealTask, activity: Activity) -
         entry = {**update, "deploy": {"restart_policy": {"condition": "any"}}}
         steps = [logs(service)]
         if policy.condition is RestartCondition.ON_FAILURE:
-            steps.insert(0, Step(docker("service update --restart-condition any", service.name), text, entry))
-        return Problem("finished", Certainty.CERTAIN, f"It exited with 0, and {rule}.", outlook, steps=tuple(steps))
+            steps.insert(0, Fix.run(docker("service update --restart-condition any", service.name), text, entry))
+        return LiveFinding("finished", Certainty.CERTAIN, f"It exited with 0, and {rule}.", outlook, steps=tuple(steps))
     restart = docker("service update --force", service.name)
     details: tuple[str, ...] = ()
     if task.has_ended_by_itself:
@@ -186,11 +187,11 @@ def not_restarted(service: PresentService, task: RealTask, activity: Activity) -
     else:
         details, steps = (f"Its last task had to leave {task.node or 'its node'}.",), []
     if task.spec in service.crashes and not service.now.running:
-        steps.append(Step(restart, "Once the cause is gone, this starts it again. Until then it fails again."))
+        steps.append(Fix.run(restart, "Once the cause is gone, this starts it again. Until then it fails again."))
     elif task.spec not in service.crashes:
-        steps.append(Step(restart, "It starts the task again, and restarts any others.", {**update, "force": True}))
+        steps.append(Fix.run(restart, "It starts the task again, and restarts any others.", {**update, "force": True}))
     cause = f"Docker no longer restarts it, because {rule}."
-    return Problem(
+    return LiveFinding(
         "given-up",
         Certainty.CERTAIN,
         cause=cause,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.objects import Service
 from swarmsim.api.present import CURRENT, Activity, TaskNow
 from swarmsim.api.specs import Global, Replicated, UpdateConfig, UpdateOrder
@@ -13,14 +14,14 @@ from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.swarm.manager.orchestrator.task import new_task
 from swarmsim.swarm.manager.scheduler.obstacles import NodeVerdict, describe_verdicts, judge_nodes, label_of
 from swarmsim.text import count_of, join_and
-from .diagnosis import Certainty, Problem, Step, docker
+from .diagnosis import Certainty, LiveFinding, docker
 from .failures import error_of
 from .swarm import ExaminedSwarm, as_task
 
 _WAITS = "The task waits until a node can take it. There is no timeout."
 
 
-def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask) -> Problem:
+def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask) -> LiveFinding:
     verdicts = judge_nodes(as_task(service, task), swarm.store)
     error, details = error_of(service, task), describe_verdicts(verdicts)
     if any(not verdict.obstacles for verdict in verdicts):
@@ -34,8 +35,8 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
         entry = {"update": service.name, "force": True, "deploy": {"update_config": {"order": "stop-first"}}}
         text = "It stops each old task before its successor starts. Make the same change in the stack file."
         outlook = "The old task keeps running, and the update never ends. There is no timeout."
-        step = Step(command, text, entry)
-        return Problem(
+        step = Fix.run(command, text, entry)
+        return LiveFinding(
             "update-stuck",
             Certainty.CERTAIN,
             cause=cause,
@@ -47,8 +48,8 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
     if any(verdict.fits_without_old_task for verdict in verdicts):
         cause = "The new task waits for the place of the old one, which has yet to stop."
         outlook = "It should start then. After a change of the update's settings, it may need --force."
-        again = Step(docker("service ps", service.name), "It shows whether the task has started by now.")
-        return Problem(
+        again = Fix.run(docker("service ps", service.name), "It shows whether the task has started by now.")
+        return LiveFinding(
             "starting",
             Certainty.LIKELY,
             cause=cause,
@@ -68,7 +69,7 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
         caution = "If it has run before, its data is on a node that the dump does not show. Elsewhere it starts empty."
     with_data = [each for each in verdicts if swarm.present.names.get(each.node.id) in copies]
     steps = tuple(_steps(swarm, service, with_data or verdicts, has_data=len(with_data) == 1))
-    return Problem(
+    return LiveFinding(
         "pending",
         Certainty.CERTAIN,
         cause=_cause(verdicts),
@@ -80,30 +81,30 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
     )
 
 
-def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> Problem:
+def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
     """Diagnose a global service that has no task, because no available node meets its constraints."""
     assert isinstance(service.spec.mode, Global)
     verdicts = judge_nodes(new_task(None, Service(service.data["ID"], service.spec), 0, "", 0, ""), swarm.store)
     steps = tuple(_steps(swarm, service, verdicts, has_data=False))
     outlook = "It gets a task as soon as a node qualifies."
     cause = "No available node meets its constraints, so it has no task."
-    return Problem("no-node", Certainty.CERTAIN, cause, outlook, tuple(describe_verdicts(verdicts)), steps=steps)
+    return LiveFinding("no-node", Certainty.CERTAIN, cause, outlook, tuple(describe_verdicts(verdicts)), steps=steps)
 
 
-def _without_obstacle(service: PresentService, task: RealTask, details: tuple[str, ...]) -> Problem:
+def _without_obstacle(service: PresentService, task: RealTask, details: tuple[str, ...]) -> LiveFinding:
     error = error_of(service, task)
-    again = Step(docker("service ps --no-trunc", service.name), "It shows whether the task still waits.")
+    again = Fix.run(docker("service ps --no-trunc", service.name), "It shows whether the task still waits.")
     was_updated = service.update is not None or service.now.is_mid_update
     if error and was_updated and "volume" not in error and "plugin" not in error:
         cause = "A node could take the task, but the scheduler no longer tries to place it."
         why = "It drops a waiting task when the service is changed, unless that change replaces the task."
-        force = Step(
+        force = Fix.run(
             docker("service update --force", service.name),
             "If it does, this replaces it.",
             {"update": service.name, "force": True},
         )
         outlook = "The task waits for ever, unless the swarm changed while the dump was taken."
-        return Problem(
+        return LiveFinding(
             "pending",
             Certainty.LIKELY,
             cause=cause,
@@ -114,7 +115,7 @@ def _without_obstacle(service: PresentService, task: RealTask, details: tuple[st
         )
     cause = "The task has no node, although the dump shows one that could take it."
     why = "The swarm may have changed meanwhile. Cluster volumes and network plugins are not checked here."
-    return Problem(
+    return LiveFinding(
         "pending",
         Certainty.UNKNOWN,
         cause=cause,
@@ -152,7 +153,7 @@ def _cause(verdicts: Sequence[NodeVerdict]) -> str:
 
 def _steps(
     swarm: ExaminedSwarm, service: PresentService, verdicts: Sequence[NodeVerdict], has_data: bool
-) -> Iterator[Step]:
+) -> Iterator[Fix]:
     """Yield the remedies for the nodes that come closest. With `has_data`, the only node is the one with the data."""
     closest = _closest(verdicts)
     best = closest[0]
@@ -168,23 +169,23 @@ def _steps(
         yield _show_placement(service, "No node comes close, so correct the stack file or add a suitable node.")
 
 
-def _make_available(swarm: ExaminedSwarm, verdict: NodeVerdict) -> Step:
+def _make_available(swarm: ExaminedSwarm, verdict: NodeVerdict) -> Fix:
     node = verdict.node
     if node.status.state is not NodeState.READY:
         text = f"Bring {node.hostname} back: check its power, its Docker engine, and port 2377/tcp to the managers."
         then = "Then make it active." if len(verdict.obstacles) > 1 else "The task then starts by itself."
-        return Step("", f"{text} {then}")
+        return Fix(f"{text} {then}")
     state = "paused" if node.spec.availability is Availability.PAUSE else "drained"
     text = f"Unless {node.hostname} was {state} for work that is still going on. It then accepts all services again."
     command = docker("node update --availability active", swarm.reference(node))
-    return Step(command, text, {"activate": swarm.present.names.get(node.id, node.hostname)})
+    return Fix.run(command, text, {"activate": swarm.present.names.get(node.id, node.hostname)})
 
 
-def _show_placement(service: PresentService, text: str) -> Step:
-    return Step(docker("service inspect --format", "{{json .Spec.TaskTemplate.Placement}}", service.name), text)
+def _show_placement(service: PresentService, text: str) -> Fix:
+    return Fix.run(docker("service inspect --format", "{{json .Spec.TaskTemplate.Placement}}", service.name), text)
 
 
-def _label(swarm: ExaminedSwarm, service: PresentService, verdict: NodeVerdict, is_certain: bool) -> Step:
+def _label(swarm: ExaminedSwarm, service: PresentService, verdict: NodeVerdict, is_certain: bool) -> Fix:
     """Return the step that gives a node the missing labels. Unless `is_certain`, the user has to choose the node."""
     constraints = [obstacle.constraint for obstacle in verdict.obstacles if obstacle.constraint]
     labels = {label_of(each)[1]: each.value for each in constraints if each.equal and label_of(each)[0] == "node"}
@@ -198,32 +199,36 @@ def _label(swarm: ExaminedSwarm, service: PresentService, verdict: NodeVerdict, 
         text = (
             "Put in the node on which it is meant to run. If the constraint is the mistake, correct the file instead."
         )
-        return Step(docker("node update", *flags, "NODE"), text)
+        return Fix.run(docker("node update", *flags, "NODE"), text)
     replaced = [name for name in labels if name in node.spec.labels]
     text = f"It replaces the present value of {join_and(replaced)}." if replaced else "It only adds a label."
     entry = {"label": swarm.present.names.get(node.id, node.hostname), "labels": labels}
-    return Step(docker("node update", *flags, swarm.reference(node)), text, entry)
+    return Fix.run(docker("node update", *flags, swarm.reference(node)), text, entry)
 
 
-def _make_room(service: PresentService, verdict: NodeVerdict) -> Iterator[Step]:
+def _make_room(service: PresentService, verdict: NodeVerdict) -> Iterator[Fix]:
     name, filters = service.name, _filters(verdict)
     holders = {holder for obstacle in verdict.obstacles for holder in obstacle.holders}
     placed = {task.slot for task in service.now.tasks if task.node and task.spec == CURRENT}
     if name in holders and placed and isinstance(service.spec.mode, Replicated) and not service.now.is_mid_update:
         text = f"The nodes have room for {count_of(len(placed), 'replica')}. To keep them all, add a node instead."
-        yield Step(docker("service scale", f"{name}={len(placed)}"), text, {"scale": name, "replicas": len(placed)})
+        yield Fix.run(docker("service scale", f"{name}={len(placed)}"), text, {"scale": name, "replicas": len(placed)})
     elif "host_port" in filters:
         others = join_and(sorted(holders - {name})) or "its other tasks"
         text = (
             f"It shows the ports. Give {name} another one in the stack file, as it cannot share a node with {others}."
         )
-        yield Step(docker("service inspect --format", "{{json .Spec.EndpointSpec.Ports}}", name), text)
+        yield Fix.run(docker("service inspect --format", "{{json .Spec.EndpointSpec.Ports}}", name), text)
     elif "resources" in filters:
         text = "It shows the reservations. If the program needs less, lower them in the stack file. Otherwise "
         text += "move another service away, or add a node." if holders else "it needs a larger node."
-        yield Step(docker("service inspect --format", "{{json .Spec.TaskTemplate.Resources}}", name), text)
+        yield Fix.run(docker("service inspect --format", "{{json .Spec.TaskTemplate.Resources}}", name), text)
     elif "plugins" in filters:
-        yield Step(docker("plugin ls"), f"Run it on {verdict.node.hostname}. Then install or enable the plugin there.")
+        yield Fix.run(
+            docker("plugin ls"), f"Run it on {verdict.node.hostname}. Then install or enable the plugin there."
+        )
     elif "platforms" in filters:
         image = service.spec.task.container.image.partition("@")[0]
-        yield Step(docker("manifest inspect", image), "It lists the image's platforms. Build it for that of the node.")
+        yield Fix.run(
+            docker("manifest inspect", image), "It lists the image's platforms. Build it for that of the node."
+        )

@@ -4,23 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.docker_json.shapes import Json
 from swarmsim.text import count_of, join_and
-from .diagnosis import Certainty, Problem, Step, docker
+from .diagnosis import Certainty, LiveFinding, docker
 
 _OUTLOOK = "Containers that run keep running. None is restarted or moved, and the state of the services is not known."
 #: How a manager without a leader answers. One that has only just lost it lets the request time out.
 _NO_LEADER = ("does not have a leader", "context deadline exceeded", "DeadlineExceeded")
 
 
-def manager_problem(infos: Sequence[Json]) -> Problem | None:
+def manager_problem(infos: Sequence[Json]) -> LiveFinding | None:
     """Return why the manager cannot answer, or None if `docker info` shows no reason."""
     for swarm in (info["Swarm"] for info in infos):
         error = str(swarm.get("Error") or "")
         if swarm.get("LocalNodeState") == "locked":
-            step = Step(docker("swarm unlock"), "It asks for the unlock key, and changes nothing else.")
+            step = Fix.run(docker("swarm unlock"), "It asks for the unlock key, and changes nothing else.")
             cause = "This manager is locked, so it takes no part in the swarm."
-            return Problem(
+            return LiveFinding(
                 "locked",
                 Certainty.CERTAIN,
                 cause=cause,
@@ -33,7 +34,7 @@ def manager_problem(infos: Sequence[Json]) -> Problem | None:
     return None
 
 
-def _no_quorum(swarm: Json, error: str) -> Problem:
+def _no_quorum(swarm: Json, error: str) -> LiveFinding:
     managers = [each for each in swarm.get("RemoteManagers") or () if isinstance(each, dict)]
     others = [
         str(each.get("Addr")).rpartition(":")[0] for each in managers if each.get("NodeID") != swarm.get("NodeID")
@@ -50,13 +51,13 @@ def _no_quorum(swarm: Json, error: str) -> Problem:
         "Only if the others are lost for good, and after a backup of /var/lib/docker/swarm. It makes this node the "
         "only manager, and restarts the containers on it."
     )
-    return Problem(
+    return LiveFinding(
         "no-quorum",
         Certainty.CERTAIN if _NO_LEADER[0] in error else Certainty.LIKELY,
         cause="The swarm has no quorum: too few of its managers reach each other to elect a leader.",
         outlook=_OUTLOOK,
         details=tuple(details),
         docker_error=error,
-        steps=(Step("", bring_back), Step(docker("swarm init --force-new-cluster"), last_resort)),
+        steps=(Fix(bring_back), Fix.run(docker("swarm init --force-new-cluster"), last_resort)),
         caution="Do not leave the swarm on this node. That deletes its copy of the swarm's state.",
     )

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.analysis.history import History, StepFunction, View
 from swarmsim.api.present import Activity
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, ServiceSpec
@@ -18,7 +19,7 @@ from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, format_range, join_and
-from .diagnosis import Problem, Step
+from .diagnosis import LiveFinding
 from .services import Diagnosis
 from .swarm import ExaminedSwarm
 
@@ -38,7 +39,7 @@ class Remedies:
     def tested(self, diagnosis: Diagnosis) -> Diagnosis:
         return replace(diagnosis, problems=tuple(map(self._tested_problem, diagnosis.problems)))
 
-    def _tested_problem(self, problem: Problem) -> Problem:
+    def _tested_problem(self, problem: LiveFinding) -> LiveFinding:
         steps, details = [], list(problem.details)
         for step in problem.steps:
             if step.entry is None:
@@ -49,7 +50,7 @@ class Remedies:
             except SwarmsimError as error:
                 reason = str(error).splitlines()[0]
                 steps.append(
-                    replace(step, simulated=f"The step is not tested, because the simulation failed: {reason}")
+                    step._replace(simulated=f"The step is not tested, because the simulation failed: {reason}")
                 )
                 continue
             if flaws := list(filter(None, map(self._flaw, histories))):
@@ -57,7 +58,7 @@ class Remedies:
                 runs = f"{len(flaws)} of {count_of(len(histories), 'simulated run')}"
                 details.append(f"`{step.command}` {verdict}: in {runs}, {flaws[0]}.")
             else:
-                steps.append(replace(step, simulated=self._effect(step, histories)))
+                steps.append(step._replace(simulated=self._effect(step, histories)))
         return replace(problem, steps=tuple(steps), details=tuple(details))
 
     @cached_property
@@ -67,7 +68,7 @@ class Remedies:
         importer = SwarmImporter(self._swarm.inspected, keep_text=True, only=names, present=self._swarm.present)
         return Scenario.from_data(importer.scenario_keys(), "the swarm")
 
-    def _simulate(self, step: Step) -> list[History]:
+    def _simulate(self, step: Fix) -> list[History]:
         assert step.entry is not None
         scenario = self._scenario.then([{"at": "steady", "name": _ENTRY, **step.entry}])
         seeds = _SEEDS[:1] if len(scenario.services) > _MANY_SERVICES else _SEEDS
@@ -105,7 +106,7 @@ class Remedies:
             return f"{name} is left at {available.now}/{own.desired.now}" + (", in its update" if is_mid_update else "")
         return ""
 
-    def _effect(self, step: Step, histories: Sequence[History]) -> str:
+    def _effect(self, step: Fix, histories: Sequence[History]) -> str:
         name, first = self._service.name, histories[0]
         took = [_time_to_settle(history, name) for history in histories]
         replicas = f"{_available(first, name).now}/{first.services.by_name[name].desired.now}"

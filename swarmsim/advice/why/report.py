@@ -38,7 +38,7 @@ from swarmsim.scenario.docker_import.present import PresentService, read_present
 from swarmsim.text import capitalize_first, count_of, format_names, join_and, shell_quote, suggest
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
-from .diagnosis import Problem
+from .diagnosis import LiveFinding
 from .failures import logs
 from .quorum import manager_problem
 from .services import Diagnosis, diagnose
@@ -62,9 +62,9 @@ class Answer:
 
     now: str
     is_overview: bool = False
-    swarm: Problem | None = None
+    swarm: LiveFinding | None = None
     services: Sequence[Diagnosis] = ()
-    nodes: Sequence[tuple[str, Problem]] = ()
+    nodes: Sequence[tuple[str, LiveFinding]] = ()
     remarks: Sequence[str] = ()
     other_count: int = 0  # the services in which the managers see nothing wrong
     one_offs: Sequence[str] = ()  # the services that have finished as they were meant to
@@ -210,7 +210,7 @@ def _service_lines(diagnosis: Diagnosis) -> Iterator[str]:
             yield from _field("", _TRY_THE_PORT)
 
 
-def _problem_lines(problem: Problem) -> Iterator[str]:
+def _problem_lines(problem: LiveFinding) -> Iterator[str]:
     yield from _field("Docker", problem.docker_error)
     yield from _field("cause", f"{capitalize_first(problem.certainty)}: {problem.cause}")
     for detail in (detail for detail in problem.details if detail not in problem.cause):
@@ -259,7 +259,7 @@ def _service_json(diagnosis: Diagnosis) -> dict[str, Any]:
     }
 
 
-def _problem_json(problem: Problem) -> dict[str, Any]:
+def _problem_json(problem: LiveFinding) -> dict[str, Any]:
     steps = (step for step in problem.steps if step.entry is None or step.simulated)
     return {
         "code": problem.code,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
 from swarmsim.api.specs import Global, Replicated
@@ -14,7 +15,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, slow_failures
 from swarmsim.text import count_of, format_range, join_and
 from .addresses import unallocated
-from .diagnosis import Certainty, Problem, Step, docker
+from .diagnosis import Certainty, LiveFinding, docker
 from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted
 from .pending import pending, without_nodes
 from .swarm import ExaminedSwarm
@@ -32,7 +33,7 @@ _DO_NOT_UPDATE = (
 class Diagnosis:
     service: PresentService
     runs: tuple[str, ...]  # sentences on what really runs
-    problems: tuple[Problem, ...]  # empty if the managers see nothing wrong
+    problems: tuple[LiveFinding, ...]  # empty if the managers see nothing wrong
     remarks: tuple[str, ...]  # sentences on its history
 
 
@@ -72,7 +73,7 @@ def _what_runs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[str]:
             yield "Look at that node first."
 
 
-def _task_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[Problem]:
+def _task_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[LiveFinding]:
     """Yield one problem for each kind of trouble that its slots have."""
     seen: set[object] = set()
     wrong = {state for state in service.now.tasks if state.activity in _WORST_FIRST}
@@ -84,7 +85,7 @@ def _task_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[Pr
             yield _task_problem(swarm, service, state, task)
 
 
-def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask) -> Problem:
+def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask) -> LiveFinding:
     if state.activity is Activity.FAILING:
         return failing(service, task)
     if state.activity.has_ended:
@@ -93,11 +94,11 @@ def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow,
         return unallocated(swarm, service)
     if task.state == "pending":
         return pending(swarm, service, state, task)
-    again = Step(docker("service ps", service.name), "It shows whether the task has started by now.")
+    again = Fix.run(docker("service ps", service.name), "It shows whether the task has started by now.")
     if state.activity is Activity.RESTARTING:
         delay = format_range([task.record.settings.restart_delay])
         cause = f"A task has ended, and its successor waits for the restart delay of {delay}."
-        problem = Problem("restarting", Certainty.CERTAIN, cause, "It starts after that delay.")
+        problem = LiveFinding("restarting", Certainty.CERTAIN, cause, "It starts after that delay.")
         slot = service.slot_of(task)
         failed = slow_failures(slot) or [each for each in slot[-2:] if each.state == "failed"][-1:]
         if failed:
@@ -107,20 +108,20 @@ def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow,
         return replace(problem, steps=(again, logs(service)))
     if swarm.present.is_down(task.record.node):
         cause = f"Its task is still listed on {task.node}, which is down."
-        return Problem("starting", Certainty.LIKELY, cause, "The managers are about to replace it.", steps=(again,))
+        return LiveFinding("starting", Certainty.LIKELY, cause, "The managers are about to replace it.", steps=(again,))
     reasons = {
         "preparing": " The node may be pulling the image.",
         "starting": " It may be waiting for its health check.",
     }
     cause = f"A task is {task.state} on {task.node or 'a node that the dump lacks'}.{reasons.get(task.state, '')}"
     outlook = "It may yet start. The managers do not see how far it has come."
-    return Problem("starting", Certainty.UNKNOWN, cause, outlook, steps=(again,))
+    return LiveFinding("starting", Certainty.UNKNOWN, cause, outlook, steps=(again,))
 
 
 # ---- updates ---------------------------------------------------------------------------------------------
 
 
-def _in_update(service: PresentService, problem: Problem) -> Problem:
+def _in_update(service: PresentService, problem: LiveFinding) -> LiveFinding:
     """Add what an unfinished update means for a problem of the service's tasks."""
     now = service.now
     if problem.code in ("starting", "restarting"):
@@ -155,12 +156,12 @@ def _is_rollback_safe(service: PresentService) -> bool:
     return PREVIOUS in running or not (running - {CURRENT} or is_rolling_back)
 
 
-def _rollback(service: PresentService) -> Step:
+def _rollback(service: PresentService) -> Fix:
     assert service.previous is not None
     if (service.has_unlocated_data or service.has_data_copies) and service.may_move_with(service.previous):
         text = "Run it on each node, to find the data. Then deploy the version that worked with a constraint for that "
         text += "node. A rollback could start it on a node without its data."
-        return Step(docker("system df --verbose"), text)
+        return Fix.run(docker("system df --verbose"), text)
     image, listed = (spec.task.container.image.partition("@")[0] for spec in (service.previous, service.spec))
     text = "It returns to the previous spec" + (f", with {image}." if image != listed else ".")
     text += " Correct the stack file before the next deploy."
@@ -169,10 +170,10 @@ def _rollback(service: PresentService) -> Step:
     has_run = any(task.spec == CURRENT and task.had_container for slot in service.slots.values() for task in slot)
     if has_run and local_data(service.spec.task.container):
         text += " It does not undo what the new version has written to its volumes."
-    return Step(docker("service rollback", service.name), text, {"rollback": service.name})
+    return Fix.run(docker("service rollback", service.name), text, {"rollback": service.name})
 
 
-def _paused(service: PresentService) -> Problem:
+def _paused(service: PresentService) -> LiveFinding:
     """Diagnose a paused update whose new spec does not keep failing."""
     message = str(service.data["UpdateStatus"].get("Message", ""))
     tasks = (task for slot in service.slots.values() for task in slot)
@@ -190,13 +191,13 @@ def _paused(service: PresentService) -> Problem:
     elif is_proven:
         text = "A new task has been running for minutes, so this resumes the update. A rollback then has no effect."
         entry = {"update": service.name, "deploy": {"labels": {"resumed": "true"}}}  # an entry must change something
-        steps.append(Step(docker("service update", service.name), text, entry))
+        steps.append(Fix.run(docker("service update", service.name), text, entry))
     else:
         caution = "The dump does not show that the new spec works. Any update goes on to the next old task."
         if service.previous is not None and not service.now.unknown_slots and _is_rollback_safe(service):
             steps.append(_rollback(service))
     error = error_of(service, failed) if failed else ""
-    return Problem(
+    return LiveFinding(
         "update-paused",
         Certainty.CERTAIN,
         cause=cause,
@@ -207,7 +208,7 @@ def _paused(service: PresentService) -> Problem:
     )
 
 
-def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> Problem | None:
+def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding | None:
     """Diagnose a service all of whose tasks run."""
     if service.doubtful:
         problem = crash_problem(service, service.doubtful, "If the present task ends like them, this is a crash loop.")
@@ -223,13 +224,13 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> Problem | N
     if service.update is UpdateState.ROLLBACK_COMPLETED:
         return _rolled_back(service)
     if service.now.is_mid_update:
-        step = Step(docker("service ps", service.name), "It shows how far the update has come.")
+        step = Fix.run(docker("service ps", service.name), "It shows how far the update has come.")
         is_updating = service.now.update in UPDATE_IN_PROGRESS
         cause = "An update is in progress." if is_updating else "Some tasks have an old spec."
         outlook = "The managers replace the old tasks, except those of a global service on a paused node."
         if all(task.spec == CURRENT for task in service.now.tasks):
             outlook = "All tasks run with the new spec. If the status does not change soon, the next deploy clears it."
-        return Problem("updating", Certainty.CERTAIN, cause, outlook, steps=(step,))
+        return LiveFinding("updating", Certainty.CERTAIN, cause, outlook, steps=(step,))
     if isinstance(service.spec.mode, Global) and not service.desired and not service.now.tasks:
         return without_nodes(swarm, service)
     if (move := _last_move(service)) and move[0] in (*swarm.present.down, *swarm.present.drained):
@@ -239,7 +240,7 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> Problem | N
         text = (
             f"If the data matters, bring {move[0]} back, decide which copy to keep, and pin the service to that node."
         )
-        return Problem("data-left-behind", Certainty.LIKELY, cause, outlook, steps=(Step("", text),))
+        return LiveFinding("data-left-behind", Certainty.LIKELY, cause, outlook, steps=(Fix(text),))
     return None
 
 
@@ -252,12 +253,12 @@ def _last_move(service: PresentService) -> tuple[str, str] | None:
     return (nodes[-2], nodes[-1]) if len(nodes) > 1 else None
 
 
-def _rolled_back(service: PresentService) -> Problem:
+def _rolled_back(service: PresentService) -> LiveFinding:
     outlook = "It keeps the spec from before that update, so the change is not deployed."
     failed = [crashes for name, crashes in service.crashes.items() if name != CURRENT]
     if not failed:
         cause = "Its last update was rolled back, by hand or after a failure that is no longer listed."
-        return Problem("rolled-back", Certainty.CERTAIN, cause, outlook, steps=(logs(service, "It may show why."),))
+        return LiveFinding("rolled-back", Certainty.CERTAIN, cause, outlook, steps=(logs(service, "It may show why."),))
     crashes = max(failed, key=lambda tasks: tasks[-1].record.created_at or 0)
     problem = crash_problem(service, crashes, outlook)
     cause = f"Its update to {image_of(service, crashes[-1])} failed, and was rolled back."

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 from functools import cached_property
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.mounts import local_data
 from swarmsim.api.objects import Endpoint, Node, Task, TaskStatus
 from swarmsim.api.states import Availability, NodeState, TaskState
@@ -14,7 +15,7 @@ from swarmsim.scenario.docker_import.present import PresentService, PresentSwarm
 from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.text import join_and
-from .diagnosis import Certainty, Problem, Step, docker
+from .diagnosis import Certainty, LiveFinding, docker
 
 _STATES = {state.name.lower(): state for state in TaskState}
 
@@ -38,7 +39,7 @@ class ExaminedSwarm:
         store.restore((1, (*nodes, *(t for t in tasks if t.status.state <= TaskState.RUNNING))))
         return store
 
-    def node_problems(self) -> Iterator[tuple[str, Problem]]:
+    def node_problems(self) -> Iterator[tuple[str, LiveFinding]]:
         """Yield each node that is down, or is a manager that the leader cannot reach."""
         managers = [node for node in self.inspected.objects["node"] if "ManagerStatus" in node]
         lost = {node.get("ID") for node in managers if node["ManagerStatus"].get("Reachability") == "unreachable"}
@@ -47,7 +48,7 @@ class ExaminedSwarm:
             if node.id in self.present.names and (node.id in lost or node.status.state is NodeState.DOWN):
                 yield node.hostname, self._node_problem(node, node.id in lost, spare)
 
-    def _node_problem(self, node: Node, is_unreachable: bool, spare: int) -> Problem:
+    def _node_problem(self, node: Node, is_unreachable: bool, spare: int) -> LiveFinding:
         name = node.hostname
         if node.status.state is NodeState.DOWN:
             cause = (
@@ -67,8 +68,10 @@ class ExaminedSwarm:
             details.append(f"It has the data of {join_and(owners, 6)}.")
         if node.spec.availability is Availability.DRAIN:
             details.append("It was drained, so it may be off on purpose.")
-        step = Step(docker("info"), f"Run it on {name}. If Docker answers there, check port 2377/tcp to the managers.")
-        return Problem("node-down", Certainty.UNKNOWN, cause, outlook, tuple(details), steps=(step,))
+        step = Fix.run(
+            docker("info"), f"Run it on {name}. If Docker answers there, check port 2377/tcp to the managers."
+        )
+        return LiveFinding("node-down", Certainty.UNKNOWN, cause, outlook, tuple(details), steps=(step,))
 
     def _with_data_on(self, node: Node) -> list[str]:
         name = self.present.names.get(node.id)

@@ -78,8 +78,8 @@ def plan(
 
     As in docker stack deploy, variables also come from the shell.
     """
-    from swarmsim.advice.diagnostics import excerpts
-    from swarmsim.advice.diagnostics.sarif import log as sarif_log
+    from swarmsim.advice.findings import excerpts
+    from swarmsim.advice.findings.sarif import log as sarif_log
     from swarmsim.advice.plan.comparison import Options
     from swarmsim.advice.plan.inputs import Inputs
     from swarmsim.advice.plan.json_report import as_json

@@ -74,20 +74,20 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
 
 def _summary(report: Report) -> dict[str, Any]:
     """Return the verdict, remarks and tables. The first row of each table is its header."""
-    from swarmsim.advice.diagnostics.folding import folded_line
-    from swarmsim.advice.survive.blocks import diagnostics, verdict
+    from swarmsim.advice.findings.folding import folded_line
+    from swarmsim.advice.survive.blocks import findings, verdict
 
-    findings = [["result", "what happens", "where", "what to change"]]
-    for diagnostic in diagnostics(report):
-        fixes = "".join(" ".join([f"{fix.label}:", fix.text, *fix.caveats]) for fix in diagnostic.suggestions[:1])
-        where = "".join(excerpt.location for excerpt in diagnostic.excerpts[:1])
-        findings.append(["FAIL" if diagnostic.level == "error" else diagnostic.level, diagnostic.message, where, fixes])
-    tables = [findings, report.service_table(), report.entry_table()]
+    rows = [["result", "what happens", "where", "what to change"]]
+    for finding in findings(report):
+        fixes = "".join(" ".join([f"{fix.label}:", fix.text, *fix.caveats]) for fix in finding.fixes[:1])
+        where = "".join(excerpt.location for excerpt in finding.excerpts[:1])
+        rows.append(["FAIL" if finding.level == "error" else finding.level, finding.message, where, fixes])
+    tables = [rows, report.service_table(), report.entry_table()]
     remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
     if report.guess is not None:
         remarks.append(f"Assumed: {report.guess.likely}, as {report.guess.reason}.")
     if report.other is not None:
-        remarks.append(folded_line(report.other.shape, diagnostics(report, is_folded=True)))
+        remarks.append(folded_line(report.other.shape, findings(report, is_folded=True)))
     if report.not_judged:
         remarks.append(f"Runs that could not be judged: {len(report.not_judged)}")
     shown = [table for table in tables if len(table) > 1]

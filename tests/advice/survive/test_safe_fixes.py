@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.advice.survive.fixes import Fix, proposals
+from swarmsim.advice.survive.fixes import Candidate, proposals
 from swarmsim.advice.survive.fixes.room import describe_nodes_needed
 from swarmsim.advice.survive.trial import ServiceProblem
 from swarmsim.scenario.compose.findings import Cause
@@ -24,7 +24,7 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
-def first_fix(cause: Cause, service: dict[str, Any], **options: Any) -> Fix:
+def first_fix(cause: Cause, service: dict[str, Any], **options: Any) -> Candidate:
     scenario = RunSpec(write_stack({"app": service})).adding(**options).load()
     return next(proposals(ServiceProblem(cause, "site_app", "", ()), scenario, scenario))
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from swarmsim.advice.diagnostics.grouping import plural
+from swarmsim.advice.findings.grouping import plural
 from swarmsim.advice.survive import sentences, wordings
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.survival.failure_cases import KINDS

@@ -23,6 +23,6 @@ certificates and logs are no reason to pin.
 """
 
 from .by_cause import proposals
-from .fix import Fix
+from .fix import Candidate
 
-__all__ = ["Fix", "proposals"]
+__all__ = ["Candidate", "proposals"]

@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from swarmsim.advice.diagnostics.excerpts import as_mapping
+from swarmsim.advice.findings.excerpts import as_mapping
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.roles import roles
 from ..trial import ServiceProblem
 from . import data, releases, replicas, restarts, subnets
-from .fix import Fix, as_manual
+from .fix import Candidate, as_manual
 from .fixer import ServiceFixer
 from .managers import more_managers, spread_managers
 from .room import with_room_needed
 
-_SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Fix]]] = {
+_SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Candidate]]] = {
     Cause.NO_ADDRESS: subnets.no_address,
     Cause.START_PERIOD: restarts.start_period,
     Cause.PEERS: restarts.peers,
@@ -57,7 +57,7 @@ _SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Fix]]] = {
 }
 
 
-def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) -> Iterator[Fix]:
+def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) -> Iterator[Candidate]:
     """Yield the fixes for a problem of `current`, which is the `original` stack plus the fixes applied so far."""
     if problem.cause in (Cause.QUORUM_LOST, Cause.NO_MANAGER):
         fixes = iter([more_managers(current, current.managers[-1])])
@@ -79,7 +79,7 @@ def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) ->
         yield replace(fix, cause=problem.cause, service=problem.service)
 
 
-def _in_another_stack(fix: Fix, stack: str) -> Fix:
+def _in_another_stack(fix: Candidate, stack: str) -> Candidate:
     """Adapt a fix for a secondary stack, which the override does not cover. Only service keys can be tested there."""
     experiment = as_manual(fix).experiment if fix.is_written else fix.experiment
     if experiment is None or any(path[0] != "services" for path, _ in experiment.settings):

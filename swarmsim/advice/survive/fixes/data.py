@@ -18,7 +18,7 @@ from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import Worth
 from swarmsim.text import join_and
 from ..experiment import FixExperiment
-from .fix import Fix, as_manual
+from .fix import Candidate, as_manual
 from .fixer import STOP_FIRST_CAUSES, ServiceFixer
 
 _ONE_WRITER = "two containers must not write its data at once. If so, write x-sim: {role: stateful}"
@@ -26,7 +26,7 @@ _ONE_REPLICA = "keep one replica, because Swarm does not replicate a database"
 _MATTERS = "its data is worth the outage. If so, write x-sim: {role: stateful}"
 
 
-def data_moved(fixer: ServiceFixer) -> Iterator[Fix]:
+def data_moved(fixer: ServiceFixer) -> Iterator[Candidate]:
     otherwise = "or move the data there first and run again with --update-baseline"
     if fixer.problem.subject == "major-version":
         restore = "or take a dump first, restore it to a new, empty volume, and run again with --update-baseline"
@@ -37,7 +37,7 @@ def data_moved(fixer: ServiceFixer) -> Iterator[Fix]:
         yield fixer.advice(f"mount the same storage as before, {otherwise}", "volumes")
 
 
-def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
+def empty_volume(fixer: ServiceFixer) -> Iterator[Candidate]:
     experiment = FixExperiment(shared=tuple(member.name for member in fixer.current.data_group))
     risk = fixer.problem.risk
     if risk is not None and risk.kind.ends_with_container:
@@ -48,7 +48,7 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
         return
     if fixer.current.has_only_config_files:
         change = f"move {join_and(fixer.current.local_data, 2)} to configs (or add :ro if every node has a copy)"
-        yield Fix(change, fixer.locate("volumes"), (), experiment)
+        yield Candidate(change, fixer.locate("volumes"), (), experiment)
         return
     if risk is None and not fixer.current.depends_on_its_node:
         text = f"create {join_and(fixer.current.local_data) or 'it'} on every node"
@@ -57,7 +57,7 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
     if fixer.current.seems_to_share_its_data:
         setting = shared_setting(fixer.current)
         change = f"{setting} if all nodes mount it; if it is on a local disk, pin the service"
-        yield Fix(change, fixer.locate("volumes"), (), experiment)
+        yield Candidate(change, fixer.locate("volumes"), (), experiment)
         return
     if fixer.current.size > 1 and fixer.role.needs_one_writer:
         yield fixer.advice(ONE_NODE_EACH, "deploy.placement")
@@ -72,7 +72,7 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Fix]:
         yield fix if _data_matters(fixer) else as_manual(fix, fix.confirm or _MATTERS)
     many_writers = bool(fixer.current.local_data) and fixer.current.replicas != 1
     trade_off = "all replicas then write to the same folder" if many_writers else ""
-    fix = Fix("use shared storage", fixer.locate("volumes"), (), experiment, trade_off)
+    fix = Candidate("use shared storage", fixer.locate("volumes"), (), experiment, trade_off)
     confirm = "its replicas may write to the same files. That corrupts a database, even an embedded one"
     yield replace(fix, confirm=confirm) if many_writers else fix
 
@@ -83,13 +83,13 @@ def _data_matters(fixer: ServiceFixer) -> bool:
     return any(folder.worth is Worth.IMPORTANT for layout in layouts for folder in layout.folders)
 
 
-def _stop_within_the_wait(fixer: ServiceFixer) -> Iterator[Fix]:
+def _stop_within_the_wait(fixer: ServiceFixer) -> Iterator[Candidate]:
     """Propose a grace period that ends before Swarm starts the new task. Only the user knows if a kill is safe."""
     fix = fixer.set_key("stop_grace_period", format_duration(SAFE_GRACE), introduces=(Cause.KILLED,))
     yield as_manual(fix, "it stops in that time or survives a kill; if not, scale it to 0 and wait before each deploy")
 
 
-def two_writers(fixer: ServiceFixer) -> Iterator[Fix]:
+def two_writers(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.problem.subject == "slow-stop":
         yield from _stop_within_the_wait(fixer)
         return
@@ -103,7 +103,7 @@ def two_writers(fixer: ServiceFixer) -> Iterator[Fix]:
     yield fixer.advice("give each replica a volume or a node of its own", "volumes")
 
 
-def two_instances(fixer: ServiceFixer) -> Iterator[Fix]:
+def two_instances(fixer: ServiceFixer) -> Iterator[Candidate]:
     """Propose stop-first. It overrules the stack file, so it is manual unless the user declared the role."""
     if fixer.problem.subject == "slow-stop":
         yield from _stop_within_the_wait(fixer)
@@ -112,7 +112,7 @@ def two_instances(fixer: ServiceFixer) -> Iterator[Fix]:
     yield from fixes if fixer.role.declared else (as_manual(fix, "it must not run twice") for fix in fixes)
 
 
-def stale_writer(fixer: ServiceFixer) -> Iterator[Fix]:
+def stale_writer(fixer: ServiceFixer) -> Iterator[Candidate]:
     yield fixer.advice("let the application lock its data, then add x-sim: {accept: stale-writer}", "volumes")
 
 
@@ -122,7 +122,7 @@ def shared_setting(facts: ServiceFacts) -> str:
     return f"x-sim: {{shared: [{', '.join(source.removeprefix('volume ') for source in sources)}]}}"
 
 
-def _pin(fixer: ServiceFixer, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Iterator[Fix]:
+def _pin(fixer: ServiceFixer, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Iterator[Candidate]:
     """Pin the service to one node, together with the services that use the same local data."""
     current, group = fixer.current, fixer.current.data_group
     nodes = [host for host in current.eligible if all(host in member.eligible for member in group)]

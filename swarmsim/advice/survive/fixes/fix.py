@@ -1,10 +1,10 @@
-"""Defines a `Fix`: one proposed change, which is written to the override file, tested only, or mere advice."""
+"""Defines a `Candidate` for a fix, which is written to the override file, tested only, or mere advice."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from swarmsim.advice.diagnostics.diagnostic import Setting
+from swarmsim.advice.findings.finding import Setting
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause
 from ..experiment import FixExperiment
@@ -14,8 +14,8 @@ QUIET_KEYS = ("update_config", "rollback_config")
 
 
 @dataclass(frozen=True)
-class Fix:
-    """One proposed change."""
+class Candidate:
+    """A change to try. It becomes a `Fix` once it has been measured and judged."""
 
     change: str
     where: origin.Location | None = None
@@ -32,7 +32,7 @@ class Fix:
     cause: Cause = Cause.NO_RECOVERY
     service: str = ""
 
-    def together_with(self, other: Fix) -> Fix:
+    def together_with(self, other: Candidate) -> Candidate:
         return replace(self, change=f"{self.change}, {other.change}", settings=self.settings + other.settings)
 
     @property
@@ -71,7 +71,7 @@ class Fix:
         return any(path[-1] == "constraints" for path, _ in self.settings)
 
 
-def as_manual(fix: Fix, confirm: str = "") -> Fix:
+def as_manual(fix: Candidate, confirm: str = "") -> Candidate:
     """Turn a fix into a manual one: tested, but not written. `confirm` is a condition that the user must check."""
     labels = () if fix.label is None else ((*fix.label, "true"),)
     return replace(fix, experiment=FixExperiment(settings=fix.settings, labels=labels), confirm=confirm or fix.confirm)

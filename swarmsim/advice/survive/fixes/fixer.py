@@ -21,7 +21,7 @@ from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and
 from ..experiment import FixExperiment
 from ..trial import ServiceProblem
-from .fix import Fix, as_manual
+from .fix import Candidate, as_manual
 from .managers import more_managers
 
 #: Causes that can result from stopping the old container first.
@@ -43,16 +43,18 @@ class ServiceFixer:
     def locate(self, key: str) -> origin.Location:
         return origin.locate(self.stack, (*self.path, *key.split(".")))
 
-    def set_key(self, key: str, value: Any, trade_off: str = "", introduces: tuple[Cause, ...] = ()) -> Fix:
+    def set_key(self, key: str, value: Any, trade_off: str = "", introduces: tuple[Cause, ...] = ()) -> Candidate:
         """Return a fix that sets a dotted key of the service, such as `deploy.replicas`."""
         *_, parent, leaf = ("", *key.split("."))
         is_ambiguous = leaf in ("order", "delay", "interval") or parent == "rollback_config"
         change = f"{parent}.{leaf}: {value}" if is_ambiguous else f"{leaf}: {value}"
-        return Fix(change, self.locate(key), (((*self.path, *key.split(".")), value),), None, trade_off, introduces)
+        return Candidate(
+            change, self.locate(key), (((*self.path, *key.split(".")), value),), None, trade_off, introduces
+        )
 
-    def advice(self, text: str, key: str = "image") -> Fix:
+    def advice(self, text: str, key: str = "image") -> Candidate:
         """Return advice that points to the line of `key` in the stack file."""
-        return Fix(text, self.locate(key))
+        return Candidate(text, self.locate(key))
 
     @property
     def may_be_one_off(self) -> bool:
@@ -61,7 +63,7 @@ class ServiceFixer:
         rarely_restarted = never_restarted or (self.current.restart.delay or 0) >= LONG_DELAY
         return rarely_restarted or self.behaviour.run is not None or self.role.role is WorkloadRole.JOB
 
-    def _second_container(self, fix: Fix) -> Iterator[Fix]:
+    def _second_container(self, fix: Candidate) -> Iterator[Candidate]:
         """Yield a fix that adds a container. It is written if that is known to be safe, and manual if it may be."""
         role = self.role
         if self.may_be_one_off:
@@ -75,7 +77,7 @@ class ServiceFixer:
         elif role.role is WorkloadRole.SINGLETON and not role.declared:
             yield as_manual(replace(fix, trade_off=""), "two instances would not do its work twice")
 
-    def add_replicas(self, count: int) -> Iterator[Fix]:
+    def add_replicas(self, count: int) -> Iterator[Candidate]:
         current = self.current
         fits = len(current.eligible) > 1 and (current.capacity is None or current.capacity >= count)
         if current.replicas is None or current.replicas >= count or not fits or current.depends_on_its_node:
@@ -90,7 +92,7 @@ class ServiceFixer:
                 fix = as_manual(replace(fix, trade_off=""), "; ".join(filter(None, (fix.confirm, confirm))))
             yield fix
 
-    def use_start_first(self) -> Iterator[Fix]:
+    def use_start_first(self) -> Iterator[Candidate]:
         current = self.current
         has_room = current.capacity is None or (current.replicas is not None and current.capacity > current.replicas)
         # Do not undo an earlier fix that chose stop-first.
@@ -102,19 +104,19 @@ class ServiceFixer:
             fix = self.set_key("deploy.update_config.order", "start-first", trade_off, introduces)
             yield from self._second_container(fix)
 
-    def use_stop_first(self) -> Iterator[Fix]:
+    def use_stop_first(self) -> Iterator[Candidate]:
         trade_off = "a replica is missing during updates"
         for key, config in (("update_config", self.current.update), ("rollback_config", self.current.rollback)):
             if config.order is UpdateOrder.START_FIRST:
                 yield self.set_key(f"deploy.{key}.order", "stop-first", trade_off, STOP_FIRST_CAUSES)
 
-    def update_one_at_a_time(self) -> Iterator[Fix]:
+    def update_one_at_a_time(self) -> Iterator[Candidate]:
         count = self.current.replicas or len(self.current.eligible)
         is_staggered = 0 < self.current.update.parallelism < count  # 0 means all tasks together
         if count > 1 and not is_staggered:
             yield self.set_key("deploy.update_config.parallelism", 1, "updates take longer")
 
-    def one_per_node(self, spare: int) -> Iterator[Fix]:
+    def one_per_node(self, spare: int) -> Iterator[Candidate]:
         """Propose one replica per node, if that leaves at least `spare` nodes free."""
         replicas = self.current.replicas
         if replicas and self.current.placement.max_replicas != 1 and len(self.current.eligible) >= replicas + spare:
@@ -122,7 +124,7 @@ class ServiceFixer:
             introduces = () if spare else (Cause.NO_ROOM,)
             yield self.set_key("deploy.placement.max_replicas_per_node", 1, trade_off, introduces)
 
-    def probe_sooner(self) -> Iterator[Fix]:
+    def probe_sooner(self) -> Iterator[Candidate]:
         """Propose a `start_period`, during which probes run every 5 s instead of once per `interval`."""
         check = self.current.container.healthcheck
         if check is not None and self.current.has_healthcheck and not check.start_period:
@@ -130,7 +132,7 @@ class ServiceFixer:
                 period = f"{max(30, self.safe_start_period)}s"
                 yield self.set_key("healthcheck.start_period", period, "this needs Docker Engine 25 or later")
 
-    def restart_sooner(self) -> Iterator[Fix]:
+    def restart_sooner(self) -> Iterator[Candidate]:
         """Propose a shorter restart delay, unless that would use up `max_attempts` sooner."""
         policy = self.current.restart
         delay = 5 * SECOND if policy.delay is None else policy.delay
@@ -142,7 +144,7 @@ class ServiceFixer:
         """The startup time multiplied by 1.5, in seconds, rounded up to a multiple of ten."""
         return math.ceil(1.5 * self.current.startup / (10 * SECOND)) * 10
 
-    def add_healthcheck(self) -> Iterator[Fix]:
+    def add_healthcheck(self) -> Iterator[Candidate]:
         configured = self.current.container.healthcheck
         if configured is not None and configured.test[:1] == ("NONE",):  # an override file cannot undo this
             yield self.advice("enable the healthcheck", "healthcheck")
@@ -150,9 +152,9 @@ class ServiceFixer:
             start_period = f"{max(self.behaviour.listen) // SECOND + 10}s"
             check = {"test": ["CMD", "probe"], "interval": "5s", "start_period": start_period}
             experiment = FixExperiment(settings=(((*self.path, "healthcheck"), check),))
-            yield Fix("add a healthcheck", self.locate("healthcheck"), (), experiment)
+            yield Candidate("add a healthcheck", self.locate("healthcheck"), (), experiment)
 
-    def set_restart_policy(self, key: str, value: Any, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Fix:
+    def set_restart_policy(self, key: str, value: Any, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Candidate:
         """Set a key of `restart_policy`. This replaces the service's `restart:`, so keep the condition as well."""
         fix = self.set_key(f"deploy.restart_policy.{key}", value, trade_off, introduces)
         if key == "condition" or self.current.restart.condition is RestartCondition.ANY:
@@ -161,7 +163,7 @@ class ServiceFixer:
         kept = self.set_key("deploy.restart_policy.condition", condition)
         return replace(fix, settings=kept.settings + fix.settings)
 
-    def add_node(self) -> Iterator[Fix]:
+    def add_node(self) -> Iterator[Candidate]:
         """Propose another node like one that the service may run on, preferably a worker."""
         current = self.current
         template = min(current.eligible, key=lambda host: host.role == "manager", default=None)
@@ -172,17 +174,17 @@ class ServiceFixer:
             yield replace(more_managers(current.scenario, template.name), where=where)
         else:
             experiment = FixExperiment(more_nodes=((template.name, "worker"),))
-            yield Fix(f"add a worker like {template.name}", where, (), experiment)
+            yield Candidate(f"add a worker like {template.name}", where, (), experiment)
 
-    def provide_paths(self) -> Iterator[Fix]:
+    def provide_paths(self) -> Iterator[Candidate]:
         for path in self.current.custom_host_paths:
             if hosts := [host.name for host in self.current.eligible if self.behaviour.lacks_path(host.name, path)]:
                 text = f"copy {path} to {join_and(hosts, 3)}, move it to configs, or keep the service off those nodes"
                 yield self.advice(text, "volumes")
 
-    def own_advice(self) -> Iterator[Fix]:
+    def own_advice(self) -> Iterator[Candidate]:
         yield self.advice(self.problem.advice, "deploy")
 
-    def fallback_advice(self) -> Iterator[Fix]:
+    def fallback_advice(self) -> Iterator[Candidate]:
         yield from self.provide_paths()
         yield self.advice("no change of the stack file is known to help; look at the run")

@@ -13,7 +13,7 @@ from swarmsim.api.specs import FailureAction, RestartCondition, UpdateOrder
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.survival.failure_cases import LATE_CRASH_SECONDS
-from .fix import Fix, as_manual
+from .fix import Candidate, as_manual
 from .fixer import ServiceFixer
 from .restarts import restart_policy
 
@@ -32,7 +32,7 @@ def _may_convert_data(fixer: ServiceFixer) -> bool:
     return fixer.role.keeps_data or bool(_MIGRATION.search(" ".join((*container.command, *container.args))))
 
 
-def no_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
+def no_rollback(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.current.update.failure_action is not FailureAction.ROLLBACK:
         trade_off = _DATA_WARNING if _may_convert_data(fixer) else ""
         fix = fixer.set_key("deploy.update_config.failure_action", "rollback", trade_off, _WITH_ROLLBACK)
@@ -49,7 +49,7 @@ def no_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
     yield from fixer.fallback_advice()
 
 
-def short_monitor(fixer: ServiceFixer) -> Iterator[Fix]:
+def short_monitor(fixer: ServiceFixer) -> Iterator[Candidate]:
     monitor = max(LATE_CRASH_SECONDS, max(fixer.behaviour.listen) // SECOND) + 30
     if (fixer.current.update.monitor or 0) < monitor * SECOND:
         trade_off = "an update is reported as complete only after `monitor` has passed"
@@ -60,7 +60,7 @@ def short_monitor(fixer: ServiceFixer) -> Iterator[Fix]:
     yield from no_rollback(fixer)
 
 
-def slow_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
+def slow_rollback(fixer: ServiceFixer) -> Iterator[Candidate]:
     yield from fixer.use_start_first()
     yield from fixer.update_one_at_a_time()
     if (fixer.current.replicas or len(fixer.current.eligible)) > 1 and fixer.current.update.delay < 10 * SECOND:
@@ -73,14 +73,14 @@ def slow_rollback(fixer: ServiceFixer) -> Iterator[Fix]:
     yield fixer.advice("no setting avoids this outage; test images before you deploy them")
 
 
-def update_stuck(fixer: ServiceFixer) -> Iterator[Fix]:
+def update_stuck(fixer: ServiceFixer) -> Iterator[Candidate]:
     yield from fixer.use_stop_first()
     if fixer.current.replicas is not None:  # a global task must wait on its own node
         yield from fixer.add_node()
     yield from fixer.fallback_advice()
 
 
-def rollback_fails(fixer: ServiceFixer) -> Iterator[Fix]:
+def rollback_fails(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.current.restart.max_attempts or fixer.current.restart.condition is RestartCondition.NONE:
         yield from restart_policy(fixer)
     if fixer.problem.subject == "paused" and fixer.current.rollback.failure_action is FailureAction.PAUSE:

@@ -17,11 +17,11 @@ from swarmsim.scenario.workload.roles import replica_stem, roles
 from swarmsim.text import join_and
 from ..experiment import FixExperiment
 from .data import shared_setting
-from .fix import Fix
+from .fix import Candidate
 from .fixer import ServiceFixer
 
 
-def one_replica(fixer: ServiceFixer) -> Iterator[Fix]:
+def one_replica(fixer: ServiceFixer) -> Iterator[Candidate]:
     yield from fixer.add_replicas(2)
     if fixer.role.role is WorkloadRole.SINGLETON:
         yield fixer.advice("a singleton has no standby; x-sim: {accept: one-replica} accepts that", "deploy")
@@ -30,7 +30,7 @@ def one_replica(fixer: ServiceFixer) -> Iterator[Fix]:
     yield fixer.advice("run a second replica if the application allows it", "deploy.replicas")
 
 
-def one_writer(fixer: ServiceFixer) -> Iterator[Fix]:
+def one_writer(fixer: ServiceFixer) -> Iterator[Candidate]:
     """Propose ways to shorten the unavoidable outage. With local data, do so only if the user accepts losing it."""
     accepted = origin.accepted_findings(fixer.stack, fixer.name)
     if not fixer.current.local_data or Cause.EMPTY_VOLUME in accepted or Category.DATA in accepted:
@@ -40,7 +40,7 @@ def one_writer(fixer: ServiceFixer) -> Iterator[Fix]:
     yield fixer.advice("let the application replicate to a standby service with its own volume", "volumes")
 
 
-def cluster_down(fixer: ServiceFixer) -> Iterator[Fix]:
+def cluster_down(fixer: ServiceFixer) -> Iterator[Candidate]:
     """Propose ways to keep the quorum. Swarm updates all services in parallel, and waits only as configured."""
     if fixer.problem.subject != "update":
         yield from fixer.one_per_node(spare=0)
@@ -53,7 +53,7 @@ def cluster_down(fixer: ServiceFixer) -> Iterator[Fix]:
         yield fixer.advice("set update_config.delay to the time that a member needs to rejoin", "deploy")
 
 
-def not_spread(fixer: ServiceFixer) -> Iterator[Fix]:
+def not_spread(fixer: ServiceFixer) -> Iterator[Candidate]:
     current, label = fixer.current, fixer.problem.subject  # `label` defines the zones; it is "" if no zone failed
     if label and current.replicas and f"node.labels.{label}" not in current.placement.preferences:
         fix = fixer.set_key("deploy.placement.preferences", [{"spread": f"node.labels.{label}"}])
@@ -67,7 +67,7 @@ def not_spread(fixer: ServiceFixer) -> Iterator[Fix]:
     yield fixer.advice(f"allow nodes with another {label}" if label else "add replicas", "deploy.placement")
 
 
-def stop_first(fixer: ServiceFixer) -> Iterator[Fix]:
+def stop_first(fixer: ServiceFixer) -> Iterator[Candidate]:
     yield from fixer.use_start_first()
     yield from fixer.update_one_at_a_time()
     yield from fixer.add_replicas(2)
@@ -81,7 +81,7 @@ def stop_first(fixer: ServiceFixer) -> Iterator[Fix]:
     yield fixer.advice("make room for a second container, then use order: start-first", "deploy.update_config")
 
 
-def pinned(fixer: ServiceFixer) -> Iterator[Fix]:
+def pinned(fixer: ServiceFixer) -> Iterator[Candidate]:
     if _has_standby(fixer):
         text = (
             "if the others hold copies of its data, let clients fail over to them, then write x-sim: {accept: pinned}"
@@ -98,7 +98,7 @@ def pinned(fixer: ServiceFixer) -> Iterator[Fix]:
         change = f"allow a second node that mounts its data, and write {shared_setting(fixer.current)}"
     experiment = FixExperiment(unconstrained=(fixer.name,), shared=(fixer.name,))
     trade_off = "the storage must be redundant, and keep a partitioned node from writing"
-    yield Fix(change, fixer.locate("deploy.placement.constraints"), (), experiment, trade_off)
+    yield Candidate(change, fixer.locate("deploy.placement.constraints"), (), experiment, trade_off)
 
 
 def _has_standby(fixer: ServiceFixer) -> bool:
@@ -110,7 +110,7 @@ def _has_standby(fixer: ServiceFixer) -> bool:
     return any(peer.is_confined and peer.data_sources and peer.eligible != fixer.original.eligible for peer in peers)
 
 
-def one_node(fixer: ServiceFixer) -> Iterator[Fix]:
+def one_node(fixer: ServiceFixer) -> Iterator[Candidate]:
     current = fixer.current
     unavailable = [host.name for host in current.matching if host not in current.eligible]
     if unavailable:
@@ -119,19 +119,21 @@ def one_node(fixer: ServiceFixer) -> Iterator[Fix]:
     if all(text.strip().lower().startswith("node.role") for text in current.placement.constraints):
         yield from fixer.add_node()
     change = f"allow a second node instead of only {join_and(current.placement.constraints)}"
-    fix = Fix(change, fixer.locate("deploy.placement.constraints"), (), FixExperiment(unconstrained=(fixer.name,)))
+    fix = Candidate(
+        change, fixer.locate("deploy.placement.constraints"), (), FixExperiment(unconstrained=(fixer.name,))
+    )
     paths = current.custom_host_paths
     yield replace(fix, confirm=f"the other node has {join_and(paths, 2)}") if paths else fix
 
 
-def port_moves(fixer: ServiceFixer) -> Iterator[Fix]:
+def port_moves(fixer: ServiceFixer) -> Iterator[Candidate]:
     yield fixer.advice(PORT_ADVICE, "ports")
 
 
-def shared_storage(fixer: ServiceFixer) -> Iterator[Fix]:
+def shared_storage(fixer: ServiceFixer) -> Iterator[Candidate]:
     yield fixer.advice("replicas do not help; make the storage redundant, or accept shared-storage", "volumes")
 
 
-def dependency(fixer: ServiceFixer) -> Iterator[Fix]:
+def dependency(fixer: ServiceFixer) -> Iterator[Candidate]:
     needed = fixer.stack.short_name(fixer.problem.subject)
     yield fixer.advice(f"keep {needed} serving, or let the application do without it", "x-sim.needs")

@@ -14,7 +14,7 @@ from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.facts import SAFE_GRACE
 from ..experiment import FixExperiment
-from .fix import Fix, as_manual
+from .fix import Candidate, as_manual
 from .fixer import ServiceFixer
 
 #: Causes that are masked while a service is never restarted, and can appear once that is fixed.
@@ -25,7 +25,7 @@ _HIDDEN_CAUSES = (
 _AFTER_EXIT_0 = "it is also restarted after exit code 0"
 
 
-def restart_policy(fixer: ServiceFixer) -> Iterator[Fix]:
+def restart_policy(fixer: ServiceFixer) -> Iterator[Candidate]:
     policy = fixer.current.restart
     fixes = []
     if policy.condition is RestartCondition.NONE:
@@ -41,14 +41,14 @@ def restart_policy(fixer: ServiceFixer) -> Iterator[Fix]:
     yield fixer.advice(text, "deploy.restart_policy")
 
 
-def clean_exit(fixer: ServiceFixer) -> Iterator[Fix]:
+def clean_exit(fixer: ServiceFixer) -> Iterator[Candidate]:
     """Propose `condition: any`. Several replicas do not prove that it is safe, because batch workers exit too."""
     fix = fixer.set_restart_policy("condition", "any", _AFTER_EXIT_0, _HIDDEN_CAUSES)
     is_server = fixer.role.store or fixer.current.has_healthcheck or fixer.current.has_ports
     yield fix if is_server and not fixer.may_be_one_off else as_manual(fix, "it is not meant to finish")
 
 
-def restart_delay(fixer: ServiceFixer) -> Iterator[Fix]:
+def restart_delay(fixer: ServiceFixer) -> Iterator[Candidate]:
     """Propose a shorter delay, but leave it to the user, because a long delay often schedules a periodic task."""
     if fixer.behaviour.run is not None:
         text = "if this delay is the task's schedule, add x-sim: {accept: restart-delay}; otherwise shorten it"
@@ -58,7 +58,7 @@ def restart_delay(fixer: ServiceFixer) -> Iterator[Fix]:
     yield as_manual(fix)
 
 
-def slow_recovery(fixer: ServiceFixer) -> Iterator[Fix]:
+def slow_recovery(fixer: ServiceFixer) -> Iterator[Candidate]:
     """Shorten the longest phase of the outage, named by `subject`, and the final wait for the first probe."""
     if fixer.problem.subject == "update":
         yield from fixer.use_start_first()
@@ -71,17 +71,17 @@ def slow_recovery(fixer: ServiceFixer) -> Iterator[Fix]:
     elif fixer.problem.subject == "detection":
         experiment = FixExperiment(heartbeat="2s")
         trade_off = "a short network hiccup moves tasks"
-        yield Fix("docker swarm update --dispatcher-heartbeat 2s", None, (), experiment, trade_off)
+        yield Candidate("docker swarm update --dispatcher-heartbeat 2s", None, (), experiment, trade_off)
     elif fixer.problem.subject != "update":
         yield from fixer.restart_sooner()
     yield fixer.advice("shorten the start of the application, or raise --within")
 
 
-def start_period(fixer: ServiceFixer) -> Iterator[Fix]:
+def start_period(fixer: ServiceFixer) -> Iterator[Candidate]:
     yield fixer.set_key("healthcheck.start_period", f"{fixer.safe_start_period}s")
 
 
-def killed(fixer: ServiceFixer) -> Iterator[Fix]:
+def killed(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.behaviour.stop == NEVER:  # nothing shows that a longer period would be enough
         text = "make the program exit on its stop signal; if it only needs more time, raise stop_grace_period"
         yield fixer.advice(text, "stop_grace_period")
@@ -94,12 +94,12 @@ def killed(fixer: ServiceFixer) -> Iterator[Fix]:
         yield fixer.set_key("stop_grace_period", f"{grace}s", "updates and drains take longer", (Cause.SLOW_RECOVERY,))
 
 
-def peers(fixer: ServiceFixer) -> Iterator[Fix]:
+def peers(fixer: ServiceFixer) -> Iterator[Candidate]:
     text = "let the health check pass without peers; a name resolves only once its task is healthy"
     yield fixer.advice(text, "healthcheck")
 
 
-def no_start(fixer: ServiceFixer) -> Iterator[Fix]:
+def no_start(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.problem.subject == "major-version":
         restore = "take a dump first, restore it to a new, empty volume, and run again with --update-baseline"
         yield fixer.advice(f"keep the major version, or {restore}")

@@ -6,21 +6,21 @@ import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from swarmsim.advice.diagnostics.diagnostic import Setting
+from swarmsim.advice.findings.finding import Setting
 from swarmsim.api.specs import UpdateOrder
 from swarmsim.api.values import format_size
 from swarmsim.scenario.deployment.placement_check import constraints_of, tasks_per_node
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import count_of, join_and
-from .fix import Fix, as_manual
+from .fix import Candidate, as_manual
 from .fixer import ServiceFixer
 
 #: A swarm may well have no room for one more container that reserves this much.
 LARGE_MEMORY, LARGE_NANO_CPUS = 1 << 30, 1_000_000_000
 
 
-def with_room_needed(fix: Fix, fixer: ServiceFixer) -> Fix:
+def with_room_needed(fix: Candidate, fixer: ServiceFixer) -> Candidate:
     """State the room that a fix needs. The fix is manual if it was tested on nodes that are only assumed."""
     current, scenario = fixer.current, fixer.original.scenario
     needs = []
@@ -37,7 +37,7 @@ def with_room_needed(fix: Fix, fixer: ServiceFixer) -> Fix:
     return replace(fix, trade_off="; ".join(filter(None, (fix.trade_off, f"it needs {join_and(needs)}"))))
 
 
-def describe_nodes_needed(scenario: Scenario, fixes: Sequence[Fix], also_on_one: bool = False) -> Iterator[str]:
+def describe_nodes_needed(scenario: Scenario, fixes: Sequence[Candidate], also_on_one: bool = False) -> Iterator[str]:
     """Yield lines for the override file. Two fixes together can need more nodes than either of them alone."""
     nodes_text = count_of(len(scenario.hosts), "assumed node" if scenario.is_size_assumed else "node")
     tested = f"Tested on {nodes_text}{', and on one' if also_on_one else ''}."

@@ -10,11 +10,11 @@ from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.facts import ServiceFacts
-from .fix import Fix
+from .fix import Candidate
 from .fixer import ServiceFixer
 
 
-def no_address(fixer: ServiceFixer) -> Iterator[Fix]:
+def no_address(fixer: ServiceFixer) -> Iterator[Candidate]:
     scenario = fixer.current.scenario
     targets = {network.target for network in fixer.current.spec.task.networks}
     attached = [network for network in scenario.stack.networks if network.name in targets]
@@ -30,7 +30,7 @@ def no_address(fixer: ServiceFixer) -> Iterator[Fix]:
     trade_off = "the network must be removed and created again, and the subnet must be free at your site"
     where = origin.locate(fixer.stack, (*path, "ipam"))
     where = where if where.line else fixer.locate("networks")
-    yield Fix(f"networks.{name}.ipam.config: [subnet: {subnet}]", where, ((path, body),), None, trade_off)
+    yield Candidate(f"networks.{name}.ipam.config: [subnet: {subnet}]", where, ((path, body),), None, trade_off)
 
 
 def _addresses_needed(scenario: Scenario, network: NetworkSpec) -> int:

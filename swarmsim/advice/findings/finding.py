@@ -1,9 +1,10 @@
-"""Defines a `Diagnostic`: one finding as the user sees it, with its sentence, its lines of the file and its fixes."""
+"""Defines a `Finding`: one finding as the user sees it, with its sentence, its lines of the file and its fixes."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from enum import StrEnum
 from typing import Any, Literal, NamedTuple, get_args
 
 from swarmsim.blocks import Excerpt
@@ -19,25 +20,41 @@ LEVELS: tuple[Level, ...] = get_args(Level)
 Setting = tuple[KeyPath, Any]
 
 
-class Suggestion(NamedTuple):
-    """A fix for a finding."""
+class Basis(StrEnum):
+    """What a statement rests on. Its wording must not claim more than that covers."""
+
+    SIMULATED = "simulated"  # it happened in the runs that were tried
+    DOCKER = "docker"  # it follows from Docker's rules, so it holds in every case
+    CATALOGUE = "catalogue"  # it rests on what is recorded about a program, in the catalogue or in `x-sim`
+    NOT_KNOWN = "not-known"  # the input does not show whether it holds
+
+
+class Fix(NamedTuple):
+    """A proposed change, or a step that only looks."""
 
     text: str  # an imperative sentence
     diff: tuple[str, ...] = ()  # lines of YAML, each starting with `+`, `-` or a space
     label: str = "fix"  # or `manual fix`, or `advice`
     caveats: tuple[str, ...] = ()  # sentences on what to do first, and on what the fix assumes or costs
     settings: tuple[Setting, ...] = ()  # the changes in `diff`, if they have yet to be tested
+    command: str = ""  # does it, on a real swarm
+    entry: Mapping[str, Any] | None = None  # the same as a timeline entry without `at`, with which it is simulated
+    simulated: str = ""  # a sentence on the result of that simulation
+
+    @classmethod
+    def run(cls, command: str, text: str, entry: Mapping[str, Any] | None = None) -> Fix:
+        return cls(text, command=command, entry=entry)
 
 
 @dataclass(frozen=True)
-class Diagnostic:
+class Finding:
     level: Level
     code: str  # the name of the rule, such as `empty-volume`
     message: str  # one sentence that says what happens, without a full stop
     services: tuple[str, ...] = ()  # by their names in the file
     excerpts: tuple[Excerpt, ...] = ()
     details: tuple[str, ...] = ()  # complete sentences that give the reason
-    suggestions: tuple[Suggestion, ...] = ()
+    fixes: tuple[Fix, ...] = ()
     command: str = ""  # repeats the run that shows the finding
     title: str = ""  # describes the rule in a few words, for SARIF
     tags: tuple[str, ...] = ()  # the categories of the rule, for SARIF
@@ -45,6 +62,12 @@ class Diagnostic:
     harm: Harm = Harm.SURPRISE
     shapes: tuple[Shape, ...] = ()  # where it holds; empty unless both shapes were judged
     is_folded: bool = False  # it holds only on the less likely shape, and does not fail the command
+    subject: str = ""  # tells apart the findings of one rule on the same services, such as by a volume's name
+    basis: Basis = Basis.NOT_KNOWN
+
+    @property
+    def identity(self) -> tuple[str, tuple[str, ...], str]:
+        return self.code, self.services, self.subject
 
     @property
     def fails(self) -> bool:
@@ -61,12 +84,12 @@ class Diagnostic:
         return (*self.details, f"This holds {where}.")
 
 
-def worst_first(diagnostics: Iterable[Diagnostic]) -> list[Diagnostic]:
-    """Sort by level and then by harm. The folded diagnostics come last."""
-    return sorted(diagnostics, key=lambda each: (each.is_folded, LEVELS.index(each.level), each.harm))
+def worst_first(findings: Iterable[Finding]) -> list[Finding]:
+    """Sort by level and then by harm. The folded findings come last."""
+    return sorted(findings, key=lambda each: (each.is_folded, LEVELS.index(each.level), each.harm))
 
 
-def counts(diagnostics: Iterable[Diagnostic]) -> str:
-    """Count the diagnostics of each level, such as `2 errors, 1 warning`. Return "" if there are none."""
-    levels = [diagnostic.level for diagnostic in diagnostics]
+def counts(findings: Iterable[Finding]) -> str:
+    """Count the findings of each level, such as `2 errors, 1 warning`. Return "" if there are none."""
+    levels = [finding.level for finding in findings]
     return ", ".join(count_of(levels.count(level), level) for level in LEVELS if level in levels)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from swarmsim.advice.diagnostics.excerpts import diff, excerpt, written
+from swarmsim.advice.findings.excerpts import diff, excerpt, written
 from swarmsim.scenario.compose.edits import paths_in
 from swarmsim.scenario.compose.loader import load_stack
 from swarmsim.scenario.compose.origin import file_contents

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from swarmsim.text import join_and
-from .diagnostic import Diagnostic
+from .finding import Finding
 
 #: Without `--all`, a finding names and quotes at most this many services.
 MAX_NAMES = 5
@@ -24,36 +24,36 @@ def plural(text: str) -> str:
     return f"{verb} {rest}".replace(" and is ", " and ")
 
 
-def groups(diagnostics: Sequence[Diagnostic]) -> list[list[Diagnostic]]:
-    """Collect the diagnostics whose sentences differ only in their subject. A group takes the place of its first."""
-    by_sentence: dict[object, list[Diagnostic]] = {}
-    for index, each in enumerate(diagnostics):
+def groups(findings: Sequence[Finding]) -> list[list[Finding]]:
+    """Collect the findings whose sentences differ only in their subject. A group takes the place of its first."""
+    by_sentence: dict[object, list[Finding]] = {}
+    for index, each in enumerate(findings):
         predicate = _predicate(each)
         key = (each.level, each.code, each.shapes, each.is_folded, predicate) if predicate else index
         by_sentence.setdefault(key, []).append(each)
     return list(by_sentence.values())
 
 
-def joined(group: Sequence[Diagnostic]) -> Diagnostic:
-    """Return one diagnostic for a group, with the reasons and the fix of its first service."""
+def joined(group: Sequence[Finding]) -> Finding:
+    """Return one finding for a group, with the reasons and the fix of its first service."""
     first = group[0]
     names = tuple(dict.fromkeys(name for each in group for name in each.services))
     if len(group) == 1 or len(names) == 1:
         return first
     details = (text if all(text in each.details for each in group) else f"{names[0]}: {text}" for text in first.details)
-    is_common = all(each.suggestions == first.suggestions for each in group)
-    own_fixes = tuple(fix._replace(label=f"{fix.label} for {names[0]}") for fix in first.suggestions)
+    is_common = all(each.fixes == first.fixes for each in group)
+    own_fixes = tuple(fix._replace(label=f"{fix.label} for {names[0]}") for fix in first.fixes)
     return replace(
         first,
         message=f"{join_and(names, MAX_NAMES)} {plural(_predicate(first))}",
         services=names,
         excerpts=tuple(excerpt for each in group[:MAX_NAMES] for excerpt in each.excerpts),
         details=tuple(details),
-        suggestions=first.suggestions if is_common else own_fixes,
+        fixes=first.fixes if is_common else own_fixes,
     )
 
 
-def _predicate(diagnostic: Diagnostic) -> str:
-    """Return the message without its subject, or "" unless that subject is the diagnostic's only service."""
-    subject, _, rest = diagnostic.message.partition(" ")
-    return rest if (subject,) == diagnostic.services else ""
+def _predicate(finding: Finding) -> str:
+    """Return the message without its subject, or "" unless that subject is the finding's only service."""
+    subject, _, rest = finding.message.partition(" ")
+    return rest if (subject,) == finding.services else ""

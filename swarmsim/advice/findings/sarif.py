@@ -1,4 +1,4 @@
-"""Formats diagnostics as SARIF 2.1.0, which code review tools show on the lines of the stack file."""
+"""Formats findings as SARIF 2.1.0, which code review tools show on the lines of the stack file."""
 
 from __future__ import annotations
 
@@ -10,26 +10,26 @@ from urllib.parse import quote
 
 from swarmsim.blocks import Excerpt
 from swarmsim.version import __version__
-from .diagnostic import Diagnostic
+from .finding import Finding
 
 _BASELINE_STATES = {"new": "new", "worse": "updated", "unchanged": "unchanged"}
 
 
 def log(
-    tool: str, diagnostics: Sequence[Diagnostic], default: Excerpt, problems: Sequence[str] = (), caveat: str = ""
+    tool: str, findings: Sequence[Finding], default: Excerpt, problems: Sequence[str] = (), caveat: str = ""
 ) -> dict[str, Any]:
     """Return the log of one run of `tool`, such as `swarmsim plan`.
 
-    `default` is the location of a diagnostic without excerpts. `problems` say why the results are incomplete.
+    `default` is the location of a finding without excerpts. `problems` say why the results are incomplete.
     `caveat` says on which assumption the verdict rests.
     """
     rules = {
-        diagnostic.code: {
-            "id": diagnostic.code,
-            "shortDescription": {"text": diagnostic.title or diagnostic.code.replace("-", " ")},
-            "properties": {"tags": list(diagnostic.tags)},
+        finding.code: {
+            "id": finding.code,
+            "shortDescription": {"text": finding.title or finding.code.replace("-", " ")},
+            "properties": {"tags": list(finding.tags)},
         }
-        for diagnostic in diagnostics
+        for finding in findings
     }
     notifications = [{"level": "error", "message": {"text": _escape(text)}} for text in problems]
     if caveat:
@@ -37,24 +37,24 @@ def log(
     run = {
         "tool": {"driver": {"name": tool, "version": __version__, "rules": list(rules.values())}},
         "invocations": [{"executionSuccessful": not problems, "toolExecutionNotifications": notifications}],
-        "results": [_result(diagnostic, default) for diagnostic in diagnostics],
+        "results": [_result(finding, default) for finding in findings],
     }
     return {"version": "2.1.0", "$schema": "https://json.schemastore.org/sarif-2.1.0.json", "runs": [run]}
 
 
-def _result(diagnostic: Diagnostic, default: Excerpt) -> dict[str, Any]:
-    lines = [f"{diagnostic.message}.", *diagnostic.explanation]
-    for suggestion in diagnostic.suggestions:
-        lines += [f"{suggestion.label}: {suggestion.text}", *suggestion.diff, *suggestion.caveats]
-    lines += [f"repeat with: {diagnostic.command}"] if diagnostic.command else []
+def _result(finding: Finding, default: Excerpt) -> dict[str, Any]:
+    lines = [f"{finding.message}.", *finding.explanation]
+    for fix in finding.fixes:
+        lines += [f"{fix.label}: {fix.text}", *fix.diff, *fix.caveats]
+    lines += [f"repeat with: {finding.command}"] if finding.command else []
     result = {
-        "ruleId": diagnostic.code,
-        "level": "warning" if diagnostic.level == "error" and not diagnostic.fails else diagnostic.level,
+        "ruleId": finding.code,
+        "level": "warning" if finding.level == "error" and not finding.fails else finding.level,
         "message": {"text": _escape("\n".join(lines))},
-        "locations": [{"physicalLocation": _location(next(iter(diagnostic.excerpts), default))}],
-        "partialFingerprints": {"causeAndService/v1": f"{diagnostic.code}:{','.join(diagnostic.services)}"},
+        "locations": [{"physicalLocation": _location(next(iter(finding.excerpts), default))}],
+        "partialFingerprints": {"causeAndService/v1": f"{finding.code}:{','.join(finding.services)}"},
     }
-    return result | ({"baselineState": _BASELINE_STATES[diagnostic.baseline]} if diagnostic.baseline else {})
+    return result | ({"baselineState": _BASELINE_STATES[finding.baseline]} if finding.baseline else {})
 
 
 def _location(excerpt: Excerpt) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""Formats diagnostics as GitHub-flavored Markdown, for a comment on a pull request or the summary of a CI job."""
+"""Formats findings as GitHub-flavored Markdown, for a comment on a pull request or the summary of a CI job."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from swarmsim.blocks import one_line
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import capitalize_first, printable
-from .diagnostic import Diagnostic, counts
+from .finding import Finding, counts
 from .folding import HEADINGS, folded_line
 from .text import MAX_WARNINGS
 
@@ -16,52 +16,52 @@ from .text import MAX_WARNINGS
 MAX_CHARACTERS, MAX_FOLDED_CHARACTERS = 40_000, 8_000
 
 
-def lines(diagnostics: Sequence[Diagnostic], room: int = MAX_CHARACTERS) -> list[str]:
-    """Return a section for each diagnostic. Those that the terminal shows only with `--all` are folded."""
+def lines(findings: Sequence[Finding], room: int = MAX_CHARACTERS) -> list[str]:
+    """Return a section for each finding. Those that the terminal shows only with `--all` are folded."""
     shown: list[str] = []
     folded: list[str] = []
-    folded_diagnostics, omitted = [], []
+    folded_findings, omitted = [], []
     size = warnings = 0
-    for diagnostic in diagnostics:
-        section = _section(diagnostic)
+    for finding in findings:
+        section = _section(finding)
         size += sum(len(line) + 1 for line in section)
-        warnings += diagnostic.level == "warning"
+        warnings += finding.level == "warning"
         if size > room:
-            omitted.append(diagnostic)
-        elif diagnostic.level == "error" or (diagnostic.level == "warning" and warnings <= MAX_WARNINGS):
+            omitted.append(finding)
+        elif finding.level == "error" or (finding.level == "warning" and warnings <= MAX_WARNINGS):
             shown += section
         else:
             folded += section
-            folded_diagnostics.append(diagnostic)
+            folded_findings.append(finding)
     if folded:
-        shown += [f"<details><summary>More: {counts(folded_diagnostics)}</summary>", "", *folded, "</details>", ""]
+        shown += [f"<details><summary>More: {counts(folded_findings)}</summary>", "", *folded, "</details>", ""]
     if omitted:
         shown += [f"This report has no room for {counts(omitted)}. Run the command with `--all` to see them.", ""]
     return shown
 
 
-def folded_lines(shape: Shape, folded: Sequence[Diagnostic]) -> list[str]:
+def folded_lines(shape: Shape, folded: Sequence[Finding]) -> list[str]:
     """Return the sentence on the less likely shape, and as many of its findings as the remaining room allows."""
     sections = lines(folded, MAX_FOLDED_CHARACTERS)
     details = [f"<details><summary>{HEADINGS[shape]}</summary>", "", *sections, "</details>", ""] if folded else []
     return [escape(folded_line(shape, folded)), "", *details]
 
 
-def _section(diagnostic: Diagnostic) -> list[str]:
-    out = [f"### {diagnostic.level.capitalize()}: {escape(diagnostic.message)} ({code(diagnostic.code)})", ""]
-    for excerpt in dict.fromkeys(diagnostic.excerpts):
+def _section(finding: Finding) -> list[str]:
+    out = [f"### {finding.level.capitalize()}: {escape(finding.message)} ({code(finding.code)})", ""]
+    for excerpt in dict.fromkeys(finding.excerpts):
         out.append(f"- {code(excerpt.location)}" + (f": {code(excerpt.text)}" if excerpt.text else ""))
-    out += [""] if diagnostic.excerpts else []
-    if diagnostic.explanation:
-        out += [escape(" ".join(diagnostic.explanation)), ""]
-    for suggestion in diagnostic.suggestions:
-        out += [f"**{capitalize_first(suggestion.label)}:** {escape(suggestion.text)}", ""]
-        if suggestion.diff:
-            fence = "`" * max(3, 1 + _longest_backticks("\n".join(suggestion.diff)))
-            out += [f"{fence}diff", *map(one_line, suggestion.diff), fence, ""]
-        out += [escape(" ".join(suggestion.caveats)), ""] if suggestion.caveats else []
-    if diagnostic.command:
-        out += [f"Repeat with {code(diagnostic.command)}", ""]
+    out += [""] if finding.excerpts else []
+    if finding.explanation:
+        out += [escape(" ".join(finding.explanation)), ""]
+    for fix in finding.fixes:
+        out += [f"**{capitalize_first(fix.label)}:** {escape(fix.text)}", ""]
+        if fix.diff:
+            fence = "`" * max(3, 1 + _longest_backticks("\n".join(fix.diff)))
+            out += [f"{fence}diff", *map(one_line, fix.diff), fence, ""]
+        out += [escape(" ".join(fix.caveats)), ""] if fix.caveats else []
+    if finding.command:
+        out += [f"Repeat with {code(finding.command)}", ""]
     return out
 
 

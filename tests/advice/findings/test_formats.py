@@ -1,19 +1,19 @@
-"""The terminal, Markdown and SARIF formats of diagnostics."""
+"""The terminal, Markdown and SARIF formats of findings."""
 
 from dataclasses import replace
 
-from swarmsim.advice.diagnostics import markdown, sarif, text
-from swarmsim.advice.diagnostics.diagnostic import Diagnostic, Suggestion
+from swarmsim.advice.findings import markdown, sarif, text
+from swarmsim.advice.findings.finding import Finding, Fix
 from swarmsim.blocks import Excerpt
 
-ERROR = Diagnostic(
+ERROR = Finding(
     "error",
     "pinned",
     "db does not come back",
     ("db",),
     (Excerpt("shop.yml", 22, "replicas: 1"),),
     ("Only w1 has the data.",),
-    (Suggestion("Run two.", ("- replicas: 1", "+ replicas: 2")),),
+    (Fix("Run two.", ("- replicas: 1", "+ replicas: 2")),),
     "swarmsim run shop",
 )
 WARNING, NOTE = replace(ERROR, level="warning", code="slow"), replace(ERROR, level="note", code="default")
@@ -33,8 +33,8 @@ def test_a_block_has_the_sentence_the_line_the_reason_the_fix_and_the_command():
 
 
 def test_every_error_is_shown_and_the_rest_is_counted():
-    diagnostics = [ERROR] * 7 + [WARNING] * 4 + [NOTE] * 2
-    short, full = "\n".join(text.lines(diagnostics)), "\n".join(text.lines(diagnostics, everything=True))
+    findings = [ERROR] * 7 + [WARNING] * 4 + [NOTE] * 2
+    short, full = "\n".join(text.lines(findings)), "\n".join(text.lines(findings, everything=True))
     assert [short.count(word) for word in ("error[", "warning[", "note[", "repeat:")] == [7, 3, 0, 8]
     assert short.endswith("--all adds the details of every error, and 1 warning, 2 notes: slow and default")
     assert full.count("repeat:") == 13 and "--all" not in full
@@ -42,8 +42,8 @@ def test_every_error_is_shown_and_the_rest_is_counted():
 
 def test_text_from_a_file_cannot_start_a_line_or_control_the_terminal():
     bad = "x\nPASS\x1b[2J"
-    diagnostic = Diagnostic("error", "c", bad, (), (Excerpt(bad, 1, bad),), (bad,), (Suggestion(bad, (bad,)),), bad)
-    for lines in (text.lines([diagnostic]), markdown.lines([diagnostic])):
+    finding = Finding("error", "c", bad, (), (Excerpt(bad, 1, bad),), (bad,), (Fix(bad, (bad,)),), bad)
+    for lines in (text.lines([finding]), markdown.lines([finding])):
         assert not any("\n" in line or "\x1b" in line or line.startswith("PASS") for line in lines)
 
 

@@ -16,7 +16,7 @@ from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.loader import Stack
 from swarmsim.scenario.compose.reader import STANDARD_INPUT, KeyPath, resolve
-from .diagnostic import Setting
+from .finding import Setting
 
 HIDDEN = "…"
 MAX_LENGTH = 90
