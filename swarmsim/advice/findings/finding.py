@@ -10,7 +10,7 @@ from typing import Any, Literal, NamedTuple, get_args
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.workload.shapes import Shape
-from swarmsim.text import count_of
+from swarmsim.text import Predicate, count_of
 from .ranking import Harm
 
 #: An error makes the command exit with 1, unless it is folded. A note is shown only with `--all`.
@@ -64,6 +64,7 @@ class Finding:
     is_folded: bool = False  # it holds only on the less likely shape, and does not fail the command
     subject: str = ""  # tells apart the findings of one rule on the same services, such as by a volume's name
     basis: Basis = Basis.NOT_KNOWN
+    predicate: Predicate | None = None  # the message without its one service, if it can be said of several at once
 
     @property
     def identity(self) -> tuple[str, tuple[str, ...], str]:

@@ -6,7 +6,6 @@ import re
 from collections.abc import Sequence
 from dataclasses import replace
 
-from swarmsim.text import join_and
 from .finding import Finding
 
 #: Without `--all`, a finding names and quotes at most this many services.
@@ -28,8 +27,7 @@ def groups(findings: Sequence[Finding]) -> list[list[Finding]]:
     """Collect the findings whose sentences differ only in their subject. A group takes the place of its first."""
     by_sentence: dict[object, list[Finding]] = {}
     for index, each in enumerate(findings):
-        predicate = _predicate(each)
-        key = (each.level, each.code, each.shapes, each.is_folded, predicate) if predicate else index
+        key = (each.level, each.code, each.shapes, each.is_folded, each.predicate) if each.predicate else index
         by_sentence.setdefault(key, []).append(each)
     return list(by_sentence.values())
 
@@ -38,22 +36,16 @@ def joined(group: Sequence[Finding]) -> Finding:
     """Return one finding for a group, with the reasons and the fix of its first service."""
     first = group[0]
     names = tuple(dict.fromkeys(name for each in group for name in each.services))
-    if len(group) == 1 or len(names) == 1:
+    if first.predicate is None or len(names) == 1:
         return first
     details = (text if all(text in each.details for each in group) else f"{names[0]}: {text}" for text in first.details)
     is_common = all(each.fixes == first.fixes for each in group)
     own_fixes = tuple(fix._replace(label=f"{fix.label} for {names[0]}") for fix in first.fixes)
     return replace(
         first,
-        message=f"{join_and(names, MAX_NAMES)} {plural(_predicate(first))}",
+        message=first.predicate.about(names, MAX_NAMES),
         services=names,
         excerpts=tuple(excerpt for each in group[:MAX_NAMES] for excerpt in each.excerpts),
         details=tuple(details),
         fixes=first.fixes if is_common else own_fixes,
     )
-
-
-def _predicate(finding: Finding) -> str:
-    """Return the message without its subject, or "" unless that subject is the finding's only service."""
-    subject, _, rest = finding.message.partition(" ")
-    return rest if (subject,) == finding.services else ""

@@ -213,7 +213,8 @@ def _why_not_recovered(history: History, service: ServiceHistory, reasons: set[R
     missing = describe_missing(history, service.name, history.end)
     parts = [with_short_digests(missing or describe_missing(history, service.name, history.end - 1))]
     if service.update.now in UPDATE_PAUSED:
-        parts.append(f"{event.message.partition(' due to ')[0]} until somebody acts")
+        paused = "update" if service.update.now is UpdateState.PAUSED else "rollback"
+        parts.append(f"{paused} paused until somebody acts")
     if service.update.now is UpdateState.PAUSED:
         parts.append("with deploy: {update_config: {failure_action: rollback}} it goes back by itself")
     if (error := rejection_error(history, service)) and error not in parts[0]:

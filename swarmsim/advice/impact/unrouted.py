@@ -10,6 +10,7 @@ from swarmsim.scenario.steps.proxy import listing_period
 from swarmsim.scenario.steps.traefik import Mistake, is_exposed, possible_routes
 from swarmsim.scenario.workload.flaws import Flaw
 from swarmsim.scenario.workload.variable_mask import variable_uses
+from swarmsim.text import Predicate
 from .entry_points import proxies_for
 
 #: Stands for a Traefik that is not among the known services. Its version is unknown.
@@ -38,8 +39,9 @@ def unrouted(scenario: Scenario, other_services: Sequence[ServiceSpec] = ()) -> 
         doubt = "" if all(route.mistake for route in routes) else _UNKNOWN_VERSION
         if mistake is Mistake.NOT_A_BOOLEAN and _labels_use_variables(scenario, service.name):
             doubt = _UNKNOWN_VALUE
-        effect = f"{'may get' if doubt else 'gets'} no route from Traefik"
-        yield service.name, Flaw(effect, mistake.value, _ADVICE[mistake], doubt)
+        one, several = ("may get", "may get") if doubt else ("gets", "get")
+        predicate = Predicate(one, several, "no route from Traefik")
+        yield service.name, Flaw(predicate, mistake.value, _ADVICE[mistake], doubt)
 
 
 def traefiks_for(service: ServiceSpec, specs: Sequence[ServiceSpec]) -> list[ServiceSpec]:

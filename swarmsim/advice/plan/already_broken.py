@@ -16,11 +16,12 @@ from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
-from swarmsim.text import format_range, join_and, shell_quote
+from swarmsim.text import Predicate, format_range, join_and, shell_quote
 from .changes import Action
 from .locations import finding, quote
 from .planner import Plan
 from .rollout import Rollout, simulate
+from .rules import RuleName
 from .setup import setup_of
 from .sick_start import assumes_cure, failed_before, is_outdated
 
@@ -60,14 +61,14 @@ def _not_in_dump(plan: Plan, name: str) -> Iterator[Finding]:
         message = f"the state of {short_name} is not known, because the dump lacks some of its tasks"
         why = "Its update is unfinished, or a task has just ended, so it may be down or go down."
         level: Level = "warning" if plan.options.max_downtime is None else "error"
-        rule = "already-broken" if level == "warning" else "downtime"
+        rule: RuleName = "already-broken" if level == "warning" else "downtime"
         yield finding(plan, level, rule, message, [name], quotes, details=[why], fix="Read the swarm again.")
     is_freed = not ServiceFacts(plan.before, name).matching and ServiceFacts(plan.after, name).matching
     if running.has_unlocated_data and is_freed:
         why = "No node meets its old constraints. If it has run before, its data stayed on a node that is not listed."
         fix = "Bring that node back, or restore the data on the new one first."
-        message = f"{short_name} may start without its data"
-        yield finding(plan, "warning", "empty-volume", message, [name], quotes, details=[why], fix=fix)
+        predicate = Predicate("may start without its data", "may start without their data")
+        yield finding(plan, "warning", "empty-volume", predicate, [name], quotes, details=[why], fix=fix)
 
 
 def _findings_of(plan: Plan, name: str, problem: LiveFinding, uncured: Sequence[Rollout]) -> Iterator[Finding]:
@@ -87,9 +88,16 @@ def _findings_of(plan: Plan, name: str, problem: LiveFinding, uncured: Sequence[
 
 
 def _finding(
-    plan: Plan, level: Level, rule: str, message: str, name: str, problem: LiveFinding, *, details: Sequence[str] = ()
+    plan: Plan,
+    level: Level,
+    rule: RuleName,
+    message: str,
+    name: str,
+    problem: LiveFinding,
+    *,
+    details: Sequence[str] = (),
 ) -> Finding:
-    """Return a finding with the problem's cause. No message begins with the name, because those are grouped."""
+    """Return a finding with the problem's cause. It is never joined with another."""
     cause = plan.hide_variables(problem.cause)
     return finding(
         plan, level, rule, message, [name], [quote(plan, name)], details=[cause, *details], fix=_ask(plan, name)
@@ -200,7 +208,7 @@ def as_repeated_failure(plan: Plan, name: str, finding: Finding) -> Finding:
     if not failed:
         return finding
     state, image = _state(plan, name), plan.hide_variables(plan.sent[name].task.container.image.partition("@")[0])
-    message = f"{plan.short_name(name)} gets a spec with {image} that has already failed here"
+    message = Predicate("gets", "get", f"a spec with {image} that has already failed here")
     details = [plan.hide_variables(plan.running.services[name].causes[failed])]
     available, desired = _worst_end(plan, name) or (state.desired, state.desired)
     if name in plan.rollouts[0].rolled_back:
@@ -212,4 +220,5 @@ def as_repeated_failure(plan: Plan, name: str, finding: Finding) -> Finding:
     fix = (
         "Deploy a spec that has worked. If the cause was outside the spec and is gone, write x-sim: {accept: no-start}."
     )
-    return replace(finding, message=message, details=tuple(details), fixes=(Fix(fix), _ask(plan, name)))
+    finding = replace(finding, message=message.about(finding.services), predicate=message)
+    return replace(finding, details=tuple(details), fixes=(Fix(fix), _ask(plan, name)))

@@ -28,7 +28,7 @@ from swarmsim.scenario.workload.images import COMMAND
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import label_of, share_files
 from swarmsim.scenario.workload.versions import RESTORE_A_DUMP, TAKE_A_DUMP, VersionRisk
-from swarmsim.text import capitalize_first, join_and
+from swarmsim.text import Predicate, capitalize_first, join_and
 from .changes import Action
 from .data_use import (
     later_losses,
@@ -169,7 +169,7 @@ def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRi
         level: Level = "error"
         if not first.is_certain:
             level = "note" if first.is_minor else "warning"
-        message, quotes = f"{plan.short_name(name)} {first.effect}", list(_quotes(plan, name, first))
+        message, quotes = first.predicate, list(_quotes(plan, name, first))
         yield finding(
             plan, level, "empty-volume", message, [name], quotes, details=map(plan.hide_variables, details), fix=fix
         )
@@ -266,7 +266,7 @@ def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
     """Note a cache that keeps no files. It is meant to start empty, but may hold sessions or queued work."""
     role = roles(plan.before)[old.name]
     if role.store == "cache" and not (old.has_volume or role.group or role.role is WorkloadRole.STATELESS):
-        message, why = f"{plan.short_name(old.name)} starts empty", "It is a cache without a volume."
+        message, why = Predicate("starts", "start", "empty"), "It is a cache without a volume."
         fix = "If it may start empty, write x-sim: {accept: empty-volume}."
         yield finding(
             plan, "note", "empty-volume", message, [old.name], [quote_restart(plan, old.name)], details=[why], fix=fix
@@ -283,7 +283,7 @@ def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
     mounts = first_mounts(data_layout(plan.before, old.name), data_layout(plan.after, old.name))
     if paths := [mount.target for mount in mounts if mount.source not in in_use]:
         shown = plan.hide_variables(join_and(paths, 3))
-        message = f"{plan.short_name(old.name)} may start without its files in {shown}"
+        message = Predicate("may start without its", "may start without their", f"files in {shown}")
         why = "The old container has no volume there, and Docker does not copy its files to the new one."
         fix = (
             "If it has written files there, stop its writes, and copy them out with `docker cp` before the deploy, and "
@@ -302,7 +302,7 @@ def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -
     for name in (name for name in plan.sent if name in plan.before.services):
         own = ServiceFacts(plan.after, name).container.mounts
         if kept := [label_of(mount) for mount in left if share_files([mount], own)]:
-            message = f"{plan.short_name(name)} still mounts {describe_sources(plan, kept)}"
+            message = Predicate("still mounts", "still mount", describe_sources(plan, kept))
             why = f"{plan.short_name(new.name)} no longer writes there."
             quotes, fix = [quote(plan, name, ("volumes",))], "If it needs the current data, change its mount too."
             yield finding(plan, "warning", "empty-volume", message, [name], quotes, details=[why], fix=fix)
@@ -315,7 +315,7 @@ def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: l
     if risk is None or plan.running.files is None:  # a real swarm does not keep `x-sim`
         return
     if "empty-volume" in origin.accepted_findings(plan.running.files, old.name):
-        message = f"{plan.short_name(new.name)} {risk.effect}"
+        message = risk.predicate
         why = f"{capitalize_first(masked_reason(risk, plan.hide_variables))}."
         fix = "The old file accepts empty-volume too. If that was meant for an earlier deploy, remove it."
         quotes = _quotes(plan, new.name, risk)
@@ -327,7 +327,7 @@ def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[F
     variables = ignored_variables(old.container, new.container, roles(plan.after)[new.name], secrets)
     if not variables or not finds_its_data(data_layout(plan.before, old.name), data_layout(plan.after, new.name)):
         return
-    message = f"{plan.short_name(new.name)} ignores the change of {join_and(variables, 4)}"
+    message = Predicate("ignores", "ignore", f"the change of {join_and(variables, 4)}")
     why = "The image reads such a variable only if its data folder is empty. Clients that need the new value fail."
     fix = "If the value differs, make the same change in the running program with its own tools when you deploy."
     quotes = [quote(plan, new.name, ("environment", variables[0]))]
@@ -337,6 +337,6 @@ def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[F
 def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Finding]:
     if old.data_mounts and not has_successor:
         sources = describe_sources(plan, list(map(label_of, old.data_mounts)))
-        message = f"{plan.short_name(old.name)} leaves its data behind"
+        message = Predicate("leaves its", "leave their", "data behind")
         why = f"Nothing uses {sources} any more. Docker does not delete the data."
         yield finding(plan, "warning", "empty-volume", message, [old.name], details=[why])

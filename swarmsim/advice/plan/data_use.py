@@ -16,7 +16,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, files_at, mount_at, share_files
 from swarmsim.scenario.workload.versions import VersionRisk, version_risk
-from swarmsim.text import capitalize_first
+from swarmsim.text import Predicate, capitalize_first
 from .locations import finding, quote
 from .planner import Plan
 
@@ -32,7 +32,8 @@ def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Find
     if roles(plan.before)[old.name].store != "database" or new.has_volume:
         return
     if any(replace(mount, read_only=True) in new.container.mounts for mount in data_mounts(old.container)):
-        message, quotes = f"{plan.short_name(new.name)} cannot write its data", [quote(plan, new.name, ("volumes",))]
+        message = Predicate("cannot write its data", "cannot write their data")
+        quotes = [quote(plan, new.name, ("volumes",))]
         why = "The deploy makes its data read-only."
         yield finding(plan, "error", "no-start", message, [new.name], quotes, details=[why], fix="Remove :ro.")
 
@@ -64,7 +65,8 @@ def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Finding |
         reason = f"{risk.reason} The service is scaled to 0, so you may have converted the data already."
         risk = VersionRisk(reason, "Otherwise, start the old version again and take a dump.")
     level: Level = "error" if risk.is_certain else "warning"
-    message = f"{plan.short_name(new.name)} {'does' if risk.is_certain else 'may'} not start on its old data"
+    one, several = ("does", "do") if risk.is_certain else ("may", "may")
+    message = Predicate(f"{one} not start on its old data", f"{several} not start on their old data")
     quotes = [quote(plan, new.name, ("image",))]
     return finding(plan, level, "no-start", message, [new.name], quotes, details=[risk.reason], fix=risk.advice)
 
@@ -112,16 +114,16 @@ def later_losses(plan: Plan, old: ServiceFacts, new: ServiceFacts, accepted: Seq
     risk = next((risk for risk in data_risks(after, after) if risk.is_certain), None)
     if risk is None or after.program is None or not new.data_mounts:
         return
-    name, why = plan.short_name(new.name), f"{capitalize_first(masked_reason(risk, plan.hide_variables))}."
+    why = f"{capitalize_first(masked_reason(risk, plan.hide_variables))}."
     level: Level = "warning"
     if risk.kind.ends_with_container:
-        message = f"{name} will lose its data at every restart"
+        message = Predicate("will lose its", "will lose their", "data at every restart")
         # If nothing about its storage changes, the file may well mean to accept this loss every time.
         if (before.container.mounts, before.program) != (after.container.mounts, after.program):
             level = "error"
         fix = " ".join(mount_hint(plan, new.name)) or _KEEP_THE_DATA[risk.kind]
     elif all(each.kind is not risk.kind for each in accepted):
-        message, fix = f"{name} {risk.effect}", f"{capitalize_first(advice(risk, new.size))}."
+        message, fix = risk.predicate, f"{capitalize_first(advice(risk, new.size))}."
     else:
         return
     quotes = [quote(plan, new.name, ("volumes",))]

@@ -17,7 +17,7 @@ from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.shapes import Shape
-from swarmsim.text import capitalize_first, join_and, shell_quote
+from swarmsim.text import Predicate, capitalize_first, join_and, shell_quote
 from .already_broken import as_repeated_failure, present_findings
 from .changes import Action
 from .data import data_findings
@@ -39,7 +39,8 @@ def all_findings(plan: Plan) -> list[Finding]:
     rules += [version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans, ignored_findings]
     findings = (finding for rule in [*rules, flaw_findings, present_findings] for finding in rule(plan))
     unsorted = {(each.code, each.message, each.details): each for each in findings}.values()
-    return worst_first(sorted(unsorted, key=lambda finding: list(RULES).index(finding.code)))
+    order: list[str] = list(RULES)
+    return worst_first(sorted(unsorted, key=lambda finding: order.index(finding.code)))
 
 
 def on_both_shapes(likely: Shape, own: list[Finding], others: list[Finding]) -> list[Finding]:
@@ -143,7 +144,7 @@ def _lost_quorums(plan: Plan) -> Iterator[Finding]:
     lost = [item for rollout in plan.rollouts for item in rollout.quorums.items()]
     worst = dict(sorted(lost, key=lambda item: item[1].rank))
     for group, impact in worst.items():
-        message = _without_quorum(plan, group, impact)
+        message = _without_quorum(group, impact)
         fix: Fix | str | None = None
         if len(group) > 1:
             restarted = [name for name in group if plan.changes[name].action is Action.REPLACED] or group
@@ -159,15 +160,12 @@ def _lost_quorums(plan: Plan) -> Iterator[Finding]:
         yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix)
 
 
-def _without_quorum(plan: Plan, group: MemberGroup, impact: Impact) -> str:
+def _without_quorum(group: MemberGroup, impact: Impact) -> Predicate:
     assert impact.down > 0, f"{group} has kept its quorum"
-    names = join_and([*map(plan.short_name, group)], 6)
     time = "for good" if impact.ends_down else f"for {format_seconds(impact.down)}"
     if isinstance(group, FailoverGroup):
-        verb = "are all" if len(group) > 1 else "is"
-        return f"{names} {verb} down {time}, so no standby can take over"
-    verb = "lose their" if len(group) > 1 else "loses its"
-    return f"{names} {verb} quorum {time}"
+        return Predicate("is", "are all", f"down {time}, so no standby can take over")
+    return Predicate("loses its", "lose their", f"quorum {time}")
 
 
 def _shrunk_clusters(plan: Plan) -> Iterator[Finding]:
@@ -223,10 +221,10 @@ def _never_finishing(plan: Plan) -> Iterator[Finding]:
         elif new.replicas is None and not new.matching and plan.changes[name].action is not Action.UNCHANGED:
             was_running = name in plan.running.services and bool(plan.possible_nodes(name))
             quotes = [quote(plan, name, ("deploy", "placement", "constraints"))]
-            message = f"{short_name} runs on no node"
+            nowhere = Predicate("runs", "run", "on no node")
             details = _unmet_constraint(plan, name) or ["No node meets its constraints."]
             yield finding(
-                plan, "error" if was_running else "warning", "no-start", message, [name], quotes, details=details
+                plan, "error" if was_running else "warning", "no-start", nowhere, [name], quotes, details=details
             )
 
 
@@ -238,7 +236,7 @@ def _unmet_constraint(plan: Plan, name: str) -> list[str]:
 
 def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
     name, action = plan.short_name(new.name), plan.changes[new.name].action
-    message = f"{name} never gets all its tasks"
+    message: str | Predicate = Predicate("never gets all its tasks", "never get all their tasks")
     if action is Action.REPLACED:
         message = f"the update of {name} never finishes"
         if plan.impact(new.name).ends_down:
@@ -302,10 +300,11 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
         return impact.down > limit and not impact.ends_down  # a service that stays down has a finding of its own
 
     above = f"which is more than the {format_duration(limit)} of --max-downtime"
+    message: str | Predicate
     too_long = [name for name in plan.sent if is_too_long(plan.impact(name))]
     for name in too_long:
         new = ServiceFacts(plan.after, name)
-        message = f"{plan.short_name(name)} is down for {format_seconds(plan.impact(name).down)}, {above}"
+        message = Predicate("is", "are", f"down for {format_seconds(plan.impact(name).down)}, {above}")
         fix = None
         has_room = new.capacity is None and not (new.uses_host_network or _reserves(new))
         if roles(plan.after)[name].may_run_twice and has_room and new.update.order is UpdateOrder.STOP_FIRST:
@@ -313,15 +312,14 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
         yield finding(plan, "error", "downtime", message, [name], [quote_restart(plan, name)], fix=fix)
     for name in (name for name in plan.with_action(Action.UNCHANGED) if plan.impact(name).ends_down):
         if plan.running.services[name].problem is None:  # otherwise `already_broken.py` reports it
-            message = f"{plan.short_name(name)} goes down for good, although the deploy does not change it"
+            despite = "down for good, although the deploy does not change"
+            message = Predicate(f"goes {despite} it", f"go {despite} them")
             why = f"The reason: {plan.hide_variables(plan.impact(name).why)}."
             yield finding(plan, "error", "downtime", message, [name], [quote(plan, name)], details=[why])
     for name in plan.with_action(Action.UPDATED):
         if plan.sent[name].mode == Replicated(0) != plan.running.services[name].spec.mode:
-            message, quotes = f"{plan.short_name(name)} is scaled to 0", [quote(plan, name, ("deploy", "replicas"))]
-            yield finding(
-                plan, "error", "downtime", f"{message}, and stays down despite --max-downtime", [name], quotes
-            )
+            message = Predicate("is scaled to 0, and stays", "are scaled to 0, and stay", "down despite --max-downtime")
+            yield finding(plan, "error", "downtime", message, [name], [quote(plan, name, ("deploy", "replicas"))])
     for entry, impact in plan.entry_points:
         services = plan.down_behind(entry)
         if services and is_too_long(impact) and set(services).isdisjoint(too_long):
@@ -351,8 +349,9 @@ def _may_not_start(plan: Plan) -> Iterator[Finding]:
             shown = plan.hide_variables(join_and(paths, 2))
             why = "Docker does not copy host paths, and a node rejects a task whose path it does not have."
             fix = "Pin the service, or use configs. If every node has the path, list it in x-sim: {shared: […]}."
-            message, quotes = f"{short_name} may move to a node without {shown}", [quote(plan, name, ("volumes",))]
-            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix)
+            moves = Predicate("may move", "may move", f"to a node without {shown}")
+            quotes = [quote(plan, name, ("volumes",))]
+            yield finding(plan, "warning", "no-start", moves, [name], quotes, details=[why], fix=fix)
 
 
 def _manual(plan: Plan) -> Iterator[Finding]:
@@ -369,7 +368,6 @@ def _manual(plan: Plan) -> Iterator[Finding]:
 def _orphans(plan: Plan) -> Iterator[Finding]:
     # For one whose data another service takes over, --prune is not enough. That has a finding of its own.
     if names := [name for name in plan.with_action(Action.ORPHANED) if not plan.successors(name)]:
-        subject = join_and([*map(plan.short_name, names)], 6)
-        verbs = "are no longer in the file, but keep" if len(names) > 1 else "is no longer in the file, but keeps"
+        message = Predicate("is no longer in the file, but keeps", "are no longer in the file, but keep", "running")
         fix = f"To remove {'them' if len(names) > 1 else 'it'}, deploy with --prune."
-        yield finding(plan, "warning", "orphaned", f"{subject} {verbs} running", names, fix=fix)
+        yield finding(plan, "warning", "orphaned", message, names, fix=fix)

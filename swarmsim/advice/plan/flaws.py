@@ -10,10 +10,11 @@ from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import Flaw, blocks_its_updates, moving_port, second_instance, split_data
-from swarmsim.text import capitalize_first
+from swarmsim.text import Predicate, capitalize_first
 from .changes import Action
 from .locations import ORDER, ORDER_KEY, finding, quote, suggest
 from .planner import Plan
+from .rules import RuleName
 
 #: Matches the commands that keep a container alive without its program, with or without `sh -c`.
 _IDLE_COMMAND = re.compile(r"(\S*sh -c )?(\S*/)?(sleep( [\w.]+)?|tail -[fF] /dev/null)")
@@ -44,7 +45,7 @@ def _only_waits(container: ContainerSpec) -> bool:
 
 
 def _idle(plan: Plan, new: ServiceFacts) -> Finding:
-    message = f"{plan.short_name(new.name)} may no longer run its program"
+    message = Predicate("may no longer run its program", "may no longer run their program")
     why = "Its new command only waits. The plan assumes that the service works."
     fix = "If that is left over from debugging, remove it."
     quotes = [quote(plan, new.name, ("entrypoint" if new.container.command else "command",))]
@@ -52,7 +53,7 @@ def _idle(plan: Plan, new: ServiceFacts) -> Finding:
 
 
 def _later_updates(plan: Plan, new: ServiceFacts) -> Finding:
-    message = f"{plan.short_name(new.name)} never finishes a later update"
+    message = Predicate("never finishes", "never finish", "a later update")
     limit = "its host port" if new.has_host_port else "max_replicas_per_node"
     why = f"With start-first, the old task keeps its place, and because of {limit} no node has another."
     fix = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
@@ -71,9 +72,9 @@ def _lost_routes(plan: Plan) -> Iterator[Finding]:
 
 
 def _finding(
-    plan: Plan, rule: str, name: str, flaw: Flaw, key: str, fix: Fix | None = None, level: Level = "error"
+    plan: Plan, rule: RuleName, name: str, flaw: Flaw, key: str, fix: Fix | None = None, level: Level = "error"
 ) -> Finding:
-    message = plan.hide_variables(f"{plan.short_name(name)} {flaw.effect}")
+    message = flaw.predicate._replace(rest=plan.hide_variables(flaw.predicate.rest))
     details = filter(None, [f"{capitalize_first(flaw.reason)}.", flaw.doubt])
     advice = Fix(f"{capitalize_first(flaw.advice)}.", label="advice")
     quotes = [quote(plan, name, tuple(key.split(".")))]

@@ -10,7 +10,7 @@ from swarmsim.advice.findings.finding import Finding, Level
 from swarmsim.api.docker_json.networks import VXLAN_IDS
 from swarmsim.api.specs import NetworkSpec, Replicated
 from swarmsim.scenario.compose import origin
-from swarmsim.text import join_and
+from swarmsim.text import Predicate, join_and
 from .changes import Action, changes_endpoint, has_manual_image
 from .locations import finding, quote
 from .planner import Plan
@@ -69,7 +69,7 @@ def _kept_image(plan: Plan, name: str) -> Iterator[Finding]:
     image = running.task.container.image.partition("@")[0]
     in_file = plan.scenario.services[name].task.container.image.partition("@")[0]
     if has_manual_image(running) and plan.sent[name].task.container.image.startswith(image) and in_file != image:
-        message = f"{plan.short_name(name)} keeps the image {plan.hide_variables(image)}, which was set by hand"
+        message = Predicate("keeps", "keep", f"the image {plan.hide_variables(image)}, which was set by hand")
         mode = plan.options.resolve_image
         why = (
             f"With --resolve-image {mode}, Docker keeps the running image while the file names the same one as before."

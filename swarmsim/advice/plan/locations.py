@@ -6,13 +6,14 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from swarmsim.advice.findings import excerpts
-from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.advice.findings.ranking import Harm, harm_of
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.reader import KeyPath
+from swarmsim.text import Predicate
 from .planner import Plan
-from .rules import DATA_RULES, RULES
+from .rules import DATA_RULES, RULES, RuleName
 from .spec_diff import Key
 
 ORDER = "deploy.update_config.order"
@@ -53,16 +54,21 @@ def suggest(plan: Plan, text: str, service: str, key: str, value: Any) -> Fix:
 def finding(
     plan: Plan,
     level: Level,
-    rule: str,
-    message: str,
+    rule: RuleName,
+    message: str | Predicate,
     services: Sequence[str],
     quotes: Iterable[Excerpt] = (),
     *,
     details: Iterable[str] = (),
     fix: Fix | str | None = None,
+    subject: str = "",
+    basis: Basis = Basis.NOT_KNOWN,
 ) -> Finding:
-    """Return a finding about services, given by full name. It is only a note if all of them accept its rule."""
-    assert rule in RULES, f"`{rule}` is not a rule of `plan`"
+    """Return a finding about services, given by full name. It is only a note if all of them accept its rule.
+
+    A `Predicate` is said of the services, and lets the report join findings that say the same about several. `subject`
+    tells apart the findings of one rule on the same services, and must not depend on a time or a level.
+    """
     names = (rule, "data") if rule in DATA_RULES else (rule,)
     accepted = [origin.accepted_findings(plan.stack, service) for service in services]
     if rule != "refused" and accepted and all(set(names) & set(listed) for listed in accepted):
@@ -78,11 +84,14 @@ def finding(
     return Finding(
         level,
         rule,
-        message,
+        message.about(short_names) if isinstance(message, Predicate) else message,
         services=short_names,
         excerpts=tuple(quotes),
         details=tuple(details),
         fixes=fixes,
         title=RULES[rule].title,
         harm=harm,
+        subject=subject,
+        basis=basis,
+        predicate=message if isinstance(message, Predicate) and len(services) == 1 else None,
     )

@@ -2,7 +2,30 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Literal, NamedTuple
+
+RuleName = Literal[
+    "refused",
+    "empty-volume",
+    "unused-volume",
+    "two-writers",
+    "split-data",
+    "two-instances",
+    "cluster-down",
+    "update-stuck",
+    "no-start",
+    "already-broken",
+    "first-start",
+    "no-route",
+    "port-moves",
+    "downtime",
+    "mixed-versions",
+    "lost-requests",
+    "killed",
+    "manual-change",
+    "orphaned",
+    "ignored",
+]
 
 
 class Rule(NamedTuple):
@@ -14,7 +37,7 @@ class Rule(NamedTuple):
 
 
 #: The rules of a plan. The names that `survive` also has mean the same there, and in `x-sim: accept`.
-RULES = {
+RULES: dict[RuleName, Rule] = {
     "refused": Rule("Docker refuses the deploy", errors=("Docker refuses a service, network, secret or config",)),
     "empty-volume": Rule(
         "a new task starts without its data",
@@ -172,4 +195,4 @@ RULES = {
         ),
     ),
 }
-DATA_RULES = ("empty-volume", "unused-volume", "two-writers", "split-data", "two-instances")
+DATA_RULES: tuple[RuleName, ...] = ("empty-volume", "unused-volume", "two-writers", "split-data", "two-instances")

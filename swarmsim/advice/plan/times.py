@@ -16,7 +16,7 @@ from swarmsim.api.values import Micros, format_duration
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.measured import TOO_LONG
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
-from swarmsim.text import count_of, format_range, join_and
+from swarmsim.text import Predicate, count_of, format_range, join_and
 from .changes import Action
 from .locations import finding, quote
 from .planner import Plan
@@ -61,7 +61,9 @@ def _passing(plan: Plan) -> list[str]:
 def _killed(plan: Plan) -> Iterator[Finding]:
     for name in (name for name in plan.sent if name in plan.running.services and plan.times[name].never_stops):
         times = plan.times[name]
-        message = f"{plan.short_name(name)} is always killed at the end of its grace period"
+        message = Predicate(
+            "is always killed at the end of its", "are always killed at the end of their", "grace period"
+        )
         details = [f"Docker waits for {format_range(times.stop)} whenever it stops one of the running containers."]
         if times.stop_source is TimeSource.MEASURED:
             details.append(f"This happened to the {count_of(times.measured_tasks('stop'), 'task')} that stopped last.")
@@ -109,7 +111,7 @@ def _discarded_starts(plan: Plan) -> Iterator[Finding]:
                 plan,
                 level,
                 "downtime",
-                _may_break(plan, name, limit),
+                _may_break(limit),
                 [name],
                 [quote(plan, name)],
                 details=[why],
@@ -132,7 +134,7 @@ def _slow_hints(plan: Plan) -> Iterator[Finding]:
         return
     for name, down in _downtimes_with(plan, hints).items():
         if down > limit:
-            message, keys = _may_break(plan, name, limit), hints[name]
+            message, keys = _may_break(limit), hints[name]
             why = f"If it needs its whole {_periods(list(keys))}, the time down is {format_range([down])}."
             key = ("healthcheck", "start_period") if "listen" in keys else ("stop_grace_period",)
             quotes = [quote(plan, name, key)]
@@ -141,8 +143,8 @@ def _slow_hints(plan: Plan) -> Iterator[Finding]:
             )
 
 
-def _may_break(plan: Plan, name: str, limit: Micros) -> str:
-    return f"{plan.short_name(name)} may break the {format_duration(limit)} of --max-downtime"
+def _may_break(limit: Micros) -> Predicate:
+    return Predicate("may break", "may break", f"the {format_duration(limit)} of --max-downtime")
 
 
 def _downtimes_with(plan: Plan, times: Mapping[str, Mapping[str, Any]]) -> dict[str, Micros]:

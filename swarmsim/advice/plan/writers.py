@@ -14,6 +14,7 @@ from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, label_of
 from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
+from swarmsim.text import Predicate
 from .changes import Action
 from .data import describe_sources
 from .data_use import risk_of_version
@@ -89,8 +90,9 @@ def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[F
     role = roles(plan.after)[new.name]
     has_one_per_slot = any(".Task.Slot" in mount.source for mount in data_mounts(new.container))  # meant to be scaled
     is_single = role.store == "database" and not (role.group or has_one_per_slot)
+    message: str | Predicate
     if old.replicas == 1 and (new.replicas or 0) > 1 and is_single:
-        message = f"{plan.short_name(new.name)} gets {new.replicas} replicas, but a database needs a single writer"
+        message = Predicate("gets", "get", f"{new.replicas} replicas, but a database needs a single writer")
         why = (
             "Swarm does not replicate data. Replicas get diverging copies of a volume, or corrupt one that they share."
         )

@@ -15,7 +15,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from swarmsim.api.specs import Mount, is_within
-from swarmsim.text import join_and
+from swarmsim.text import Predicate, join_and
 from ..loader import Scenario
 from .data_layout import CONFIG_FOLDER, DataLayout, Folder, Nodes
 from .facts import ServiceFacts, doubt_about_nodes, looks_like_network_path
@@ -84,13 +84,19 @@ class DataRisk(NamedTuple):
         return self.worth is Worth.REPLACEABLE or (self.seems_shared and self.kind is RiskKind.ANY_NODE)
 
     @property
-    def effect(self) -> str:
-        """What happens, as a sentence without its subject."""
-        if self.kind.ends_with_container:
-            return "loses its data" if self.is_certain else "may lose its data"
+    def predicate(self) -> Predicate:
+        """What happens to the service."""
         if self.kind is RiskKind.ANY_NODE:
-            return "can restart on another node, without its data"
-        return "starts without its data" if self.is_certain else "may start without its data"
+            one = several = "can restart on another node, without"
+        elif self.kind.ends_with_container:
+            one, several = ("loses", "lose") if self.is_certain else ("may lose",) * 2
+        else:
+            one, several = ("starts without", "start without") if self.is_certain else ("may start without",) * 2
+        return Predicate(f"{one} its data", f"{several} their data")
+
+    @property
+    def effect(self) -> str:
+        return self.predicate.form()
 
 
 _ACCEPT = "x-sim: {accept: empty-volume}"

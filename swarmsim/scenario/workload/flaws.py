@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from swarmsim.api.specs import PublishMode, UpdateOrder
+from swarmsim.text import Predicate
 from ..compose.findings import WorkloadRole
 from .dependencies import dependencies
 from .facts import ServiceFacts, doubt_about_nodes
@@ -20,10 +21,14 @@ _DOUBT_ABOUT_CLIENTS = "The file names no client of it. If each node needs its o
 
 
 class Flaw(NamedTuple):
-    effect: str  # a sentence without its subject
+    predicate: Predicate
     reason: str  # a sentence without capital letter and full stop
     advice: str  # an order without capital letter and full stop
     doubt: str = ""
+
+    @property
+    def effect(self) -> str:
+        return self.predicate.form()
 
 
 def doubt_about_instances(role: ServiceRole) -> str:
@@ -36,7 +41,8 @@ def second_instance(facts: ServiceFacts) -> Flaw | None:
     if role.role is not WorkloadRole.SINGLETON or facts.update.order is not UpdateOrder.START_FIRST:
         return None
     reason = "with start-first, the new container starts while the old one still works"
-    return Flaw("runs twice in an update", reason, "stop the old container first", doubt_about_instances(role))
+    predicate = Predicate("runs", "run", "twice in an update")
+    return Flaw(predicate, reason, "stop the old container first", doubt_about_instances(role))
 
 
 def blocks_its_updates(facts: ServiceFacts) -> bool:
@@ -52,7 +58,7 @@ def moving_port(facts: ServiceFacts, leaves_its_node: bool) -> Flaw | None:
     assert facts.spec.endpoint is not None
     port = next(p for p in facts.spec.endpoint.ports if p.publish_mode is PublishMode.HOST and p.published_port)
     verb = "must move" if facts.update.order is UpdateOrder.START_FIRST else "can move"
-    return Flaw(f"{verb} port {port.published_port} to another node", PORT_REASON, PORT_ADVICE)
+    return Flaw(Predicate(verb, verb, f"port {port.published_port} to another node"), PORT_REASON, PORT_ADVICE)
 
 
 def split_data(facts: ServiceFacts) -> Flaw | None:
@@ -68,7 +74,7 @@ def split_data(facts: ServiceFacts) -> Flaw | None:
     if facts.option_for_nodes:
         doubt = doubt_about_nodes(facts.option_for_nodes)
     return Flaw(
-        "is a separate database on each node",
+        Predicate("is", "are", "a separate database on each node"),
         f"each of its {facts.size} tasks has its own data, and connections to its name are spread over them",
         "merge the copies, and run one replica that is pinned to its node",
         doubt,
