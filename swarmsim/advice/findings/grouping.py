@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -10,17 +9,6 @@ from .finding import Finding
 
 #: Without `--all`, a finding names and quotes at most this many services.
 MAX_NAMES = 5
-
-
-def plural(text: str) -> str:
-    """Adapt a sentence without its subject, such as `loses its data`, to several services."""
-    verb, _, rest = text.partition(" ")
-    if verb == "never":
-        return f"never {plural(rest)}"
-    verb = {"is": "are", "has": "have", "does": "do", "finishes": "finish"}.get(verb, verb.removesuffix("s"))
-    for singular, replacement in (("its", "their"), ("it has", "they have"), ("moves it", "moves them")):
-        rest = re.sub(rf"\b{singular}\b", replacement, rest)
-    return f"{verb} {rest}".replace(" and is ", " and ")
 
 
 def groups(findings: Sequence[Finding]) -> list[list[Finding]]:

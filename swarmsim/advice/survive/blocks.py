@@ -13,9 +13,10 @@ from typing import NamedTuple
 from swarmsim.advice.findings.excerpts import as_mapping, diff, excerpt, written
 from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, counts
 from swarmsim.advice.findings.folding import folded_errors
-from swarmsim.advice.findings.grouping import MAX_NAMES, plural
+from swarmsim.advice.findings.grouping import MAX_NAMES
 from swarmsim.advice.findings.ranking import Harm
 from swarmsim.advice.findings.text import in_full
+from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
@@ -45,8 +46,6 @@ _TOOL_IMAGE = re.compile(
     "adminer|alertmanager|cadvisor|cerebro|dozzle|exporter|flower|grafana|jaeger|all-in-one|kibana|mailhog"
     "|mongo-express|otel|opentelemetry|pgadmin|phpmyadmin|portainer|prometheus|swarmpit|visualizer|zipkin"
 )
-#: Matches a measured time, such as `for 19.0 s`. The fixed times of the failures have no decimal point.
-_MEASURED_TIME = re.compile(r"(?<=for )\d+\.\d s")
 
 
 class Group(NamedTuple):
@@ -187,7 +186,7 @@ def _share_a_sentence(report: Report, worst: Symptom, other: Symptom) -> bool:
         return False
     if cause is Cause.DEPENDENCY and worst.problem.subject != other.problem.subject:
         return False
-    first, second = (_MEASURED_TIME.sub("", predicate(report, symptom)) for symptom in (worst, other))
+    first, second = (predicate(report, symptom, time=lambda _: "") for symptom in (worst, other))
     return first == second
 
 
@@ -228,14 +227,11 @@ def as_finding(report: Report, symptoms: Sequence[Symptom], everything: bool = F
 def message(report: Report, symptoms: Sequence[Symptom], everything: bool = False) -> str:
     """Say what happens to the services and when, such as `db does not come back if its node is lost`."""
     cause, service = symptoms[0].key
-    text = predicate(report, symptoms[0])
+    up_to = "up to " if len({predicate(report, symptom) for symptom in symptoms}) > 1 else ""
+    what = predicate(report, symptoms[0], time=lambda time: up_to + format_seconds(time))
     services = report.role(service).group if cause is Cause.CLUSTER_DOWN else [s.problem.service for s in symptoms]
-    if len(services) > 1:
-        text = plural(text)
-    if len({predicate(report, symptom) for symptom in symptoms}) > 1:
-        text = _MEASURED_TIME.sub(r"up to \g<0>", text)
     names = [report.short_name(name) for name in services]
-    return f"{_listed(names, len(names) if everything else MAX_NAMES) or 'the swarm'} {text}"
+    return f"{_listed(names, len(names) if everything else MAX_NAMES) or 'the swarm'} {what.form(len(names))}"
 
 
 def _listed(names: Sequence[str], limit: int = MAX_NAMES) -> str:

@@ -26,6 +26,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.images import RANDOM_NAME, ProgramFolder, is_well_known, postgres_major, version_of
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import backing_of, digest, driver_options, mount_at
+from swarmsim.text import Predicate
 from .trial import ServiceProblem
 
 #: A shorter value is not a secret, and would also match parts of names.
@@ -133,11 +134,14 @@ def moved_data(scenario: Scenario, baseline: DataPlaces) -> Iterator[ServiceProb
         details += [problem.detail for problem in other_majors[name]]
         subject = "nodes" if worst.kind.is_about_nodes else "volumes"
         accepted = origin.accepted_findings(stack.part_defining(name), name)
+        verb = f"{'would' if worst.is_certain else 'might'} not find"
+        effect = Predicate(f"{verb} its", f"{verb} their", "data after the next deploy")
         yield ServiceProblem(
             Cause.DATA_MOVED,
             name,
-            f"{'would' if worst.is_certain else 'might'} not find its data after the next deploy",
+            effect.form(),
             (),
+            predicate=effect,
             severe=True,
             detail="; ".join(details),
             subject="major-version" if other_majors[name] else subject,
@@ -165,11 +169,14 @@ def _other_major(new: _Locator, old: DataPlace) -> Iterator[ServiceProblem]:
     if not new.place.mounts:
         return
     accepted = origin.accepted_findings(new.scenario.stack.part_defining(new.name), new.name)
+    verb = f"{'would' if version.is_certain else 'might'} not start on"
+    effect = Predicate(f"{verb} its", f"{verb} their", "old data after the next deploy")
     yield ServiceProblem(
         Cause.NO_START,
         new.name,
-        f"{'would' if version.is_certain else 'might'} not start on its old data after the next deploy",
+        effect.form(),
         (),
+        predicate=effect,
         severe=True,
         detail=f"PostgreSQL {after or 'of another major version'} cannot open the files of version {before}, "
         "which the baseline has",

@@ -54,7 +54,7 @@ from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
 from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
-from swarmsim.text import join_and
+from swarmsim.text import Predicate, join_and
 from swarmsim.trace.events import ContainerExited, ContainerFailing
 from swarmsim.world.sim.shutdown import EXIT_KILLED
 from .already_broken import already_broken
@@ -104,7 +104,8 @@ def _due_to_the_broken_node(problems: list[ServiceProblem], impacts: Mapping[str
 
 
 def _from_flaw(cause: Cause, service: str, flaw: Flaw) -> ServiceProblem:
-    return ServiceProblem(cause, service, flaw.effect, (), True, flaw.reason, doubt=flaw.doubt, advice=flaw.advice)
+    problem = ServiceProblem(cause, service, flaw.effect, (), True, flaw.reason, doubt=flaw.doubt, advice=flaw.advice)
+    return problem._replace(predicate=flaw.predicate)
 
 
 def _from_writers(
@@ -449,12 +450,12 @@ class _Diagnosis:
             has_outlasted = any(service_of(wait.name) == name for wait in self.history.expired_waits)
             detail = f"its stop_grace_period is {grace // SECOND} s, but {_WAITS_A_MINUTE}"
             if role.role is WorkloadRole.SINGLETON and (may_outlast or has_outlasted):
-                effect = "runs twice in an update" if has_outlasted else "can run twice in an update"
+                verbs = ("runs", "run") if has_outlasted else ("can run", "can run")
+                twice = Predicate(*verbs, "twice in an update")
                 doubt = doubt_about_instances(role) if has_outlasted else ""
                 severe = has_outlasted and not doubt
-                yield ServiceProblem(
-                    Cause.TWO_INSTANCES, name, effect, (), severe, detail, subject="slow-stop", doubt=doubt
-                )
+                problem = ServiceProblem(Cause.TWO_INSTANCES, name, twice.form(), (), severe, detail, "slow-stop")
+                yield problem._replace(doubt=doubt, predicate=twice)
             elif may_outlast and facts.data_mounts and role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER):
                 effect = f"can have two writers for about {(grace - OLD_TASK_TIMEOUT) // SECOND} s"
                 risk = WriterRisk(WriterCause.LONG_GRACE, role)

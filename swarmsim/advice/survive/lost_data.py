@@ -16,7 +16,7 @@ from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, data_risks, sparing_minorities
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
-from swarmsim.text import join_and
+from swarmsim.text import Predicate, join_and
 from .trial import ServiceProblem
 
 
@@ -106,8 +106,9 @@ def _apart_from_its_data(facts: ServiceFacts, history: History) -> Iterator[Serv
             data_nodes = sorted({node for stored, node in stored_on if stored == source})
             elsewhere = task_nodes.difference(data_nodes)
             if data_nodes and elsewhere:
-                effect = f"does not see the data of {facts.scenario.stack.short_name(other.name)}"
+                effect = f"not see the data of {facts.scenario.stack.short_name(other.name)}"
                 if source not in facts.local_volumes:
                     effect += f" unless {source} is shared"
                 detail = f"it runs on {min(elsewhere)}, and {source} is on {join_and(data_nodes)}"
-                yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, effect, (), detail=detail)
+                apart = Predicate("does", "do", effect)
+                yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, apart.form(), (), detail=detail, predicate=apart)

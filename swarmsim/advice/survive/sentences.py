@@ -5,6 +5,8 @@ A *predicate* is a sentence without its subject, such as `does not come back if 
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.specs import RestartCondition
@@ -13,7 +15,7 @@ from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS, kind_of
 from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.text import capitalize_first, join_and
+from swarmsim.text import Predicate, capitalize_first, join_and
 from .findings import Symptom
 from .fixes import Candidate
 from .remedies import Remedy
@@ -21,7 +23,7 @@ from .report import Report
 from .trial import is_timed
 from .wordings import WORDINGS
 
-#: When each kind of failure happens. `{node}` is "its node" or "a node", and `{subject}` is the zone or node.
+#: When each kind of failure happens. `{node}` is a phrase such as "its node", and `{subject}` is the zone or node.
 _WHEN = {
     "": "when the stack is first deployed",
     "off": f"if {{node}} loses power for {DURATION_TEXT}",
@@ -84,72 +86,88 @@ def sentence(text: str) -> str:
 # ---- what happens ----------------------------------------------------------------------------------------
 
 
-def predicate(report: Report, symptom: Symptom) -> str:
-    """Say what happens and when, for a subject in the singular."""
+def predicate(report: Report, symptom: Symptom, time: Callable[[Micros], str] = format_seconds) -> Predicate:
+    """Say what happens and when. `time` formats the measured times."""
     problem, cause = symptom.problem, symptom.problem.cause
-    node = "its node" if cause in _ON_ITS_NODE else "a node"
-    failure = symptom.trial.failure
-    when = _WHEN.get(symptom.kind, "in {failure}").format(node=node, subject=failure.partition(":")[2], failure=failure)
+    if problem.predicate is not None:
+        return problem.predicate
     if cause is Cause.QUORUM_LOST:
         if len(report.survey.scenario.hosts) == 1:
-            return "stops if its only node is lost"
-        return "loses its quorum if one manager is lost"
-    if cause.category is Category.QUORUM:
-        return f"loses its quorum {when}"
+            return Predicate("stops if its only node is lost", "stop if their only node is lost")
+        return Predicate("loses its", "lose their", "quorum if one manager is lost")
     if problem.risk is not None and problem.risk.kind.ends_with_container:
-        return f"{problem.risk.effect} whenever its container is replaced"
+        loses = problem.risk.predicate
+        return Predicate(f"{loses.form(1)} whenever its", f"{loses.form(2)} whenever their", "container is replaced")
     if problem.risk is not None:
-        return problem.risk._replace(kind=RiskKind.ANY_NODE).effect
-    if cause is Cause.EMPTY_VOLUME and problem.weight:
-        return "leaves its files behind if Swarm moves it to another node"
-    if cause in (Cause.EMPTY_VOLUME, Cause.DATA_MOVED) or problem.advice:
-        return problem.effect
-    if cause is Cause.TWO_INSTANCES and problem.subject == "slow-stop":
-        return problem.effect
-    if cause is Cause.TWO_INSTANCES:
-        return f"runs twice for a moment {when}"
+        return problem.risk._replace(kind=RiskKind.ANY_NODE).predicate
+    if cause is Cause.EMPTY_VOLUME:
+        one, several = "leaves its files behind if Swarm moves it", "leave their files behind if Swarm moves them"
+        return Predicate(one, several, "to another node")
     if cause is Cause.KILLED:
-        return "is killed before it has shut down"
+        return Predicate("is killed before it has", "are killed before they have", "shut down")
+    if cause is Cause.ALREADY_BROKEN or (is_timed(cause) and not problem.weight):  # no failure has shown it
+        return Predicate(problem.effect, problem.effect)
+    if is_timed(cause) and not symptom.trial.failure and not symptom.impact.recovers:
+        if symptom.impact.ends_down:
+            return Predicate("does", "do", "not start")
+        return Predicate("does not start all its", "do not start all their", "replicas")
+    what = _outage(report, symptom, time) if is_timed(cause) else _other_effect(symptom, time)
+    return Predicate(*(f"{what.form(count)} {_when(symptom, count)}" for count in (1, 2)))
+
+
+def _when(symptom: Symptom, count: int) -> str:
+    """Say in which failure the symptom occurs, for a sentence about `count` services."""
+    node, failure = "a node", symptom.trial.failure
+    if symptom.problem.cause in _ON_ITS_NODE:
+        node = "their node" if count > 1 else "its node"
+    return _WHEN.get(symptom.kind, "in {failure}").format(node=node, subject=failure.partition(":")[2], failure=failure)
+
+
+def _other_effect(symptom: Symptom, time: Callable[[Micros], str]) -> Predicate:
+    problem, cause = symptom.problem, symptom.problem.cause
+    if cause.category is Category.QUORUM:
+        return Predicate("loses its", "lose their", "quorum")
+    if cause is Cause.TWO_INSTANCES:
+        return Predicate("runs", "run", "twice for a moment")
     if cause is Cause.PORT_MOVES:
-        return f"gets another address {when}"
+        return Predicate("gets", "get", "another address")
     if cause is Cause.CLUSTER_DOWN:
-        return f"is {problem.effect} {when}"
-    if not is_timed(cause):
-        return f"{problem.effect} {when}"
-    if not problem.weight:  # a risk that no run has shown
-        return problem.effect
-    return _outage(report, symptom, when)
+        return Predicate("is", "are", problem.effect)
+    if cause in (Cause.TWO_WRITERS, Cause.STALE_WRITER) and problem.weight:
+        return Predicate("has", "have", f"two writers for {time(problem.weight[-1])}")
+    return Predicate(problem.effect, problem.effect)  # a risk, such as `can have two writers`
 
 
-def _outage(report: Report, symptom: Symptom, when: str) -> str:
+def _outage(report: Report, symptom: Symptom, time: Callable[[Micros], str]) -> Predicate:
     cause, impact = symptom.problem.cause, symptom.impact
-    if not symptom.trial.failure and not impact.recovers:
-        return "does not start" if impact.ends_down else "does not start all its replicas"
     if cause is Cause.ROLLBACK_FAILS and impact.paused and impact.recovers:
-        return f"is left in a paused rollback {when}"
+        return Predicate("is", "are", "left in a paused rollback")
     if cause is Cause.NO_ROLLBACK and impact.ends_down:
-        return f"stays down {when}"
+        return Predicate("stays", "stay", "down")
     if cause in (Cause.NO_ROLLBACK, Cause.SHORT_MONITOR) and impact.crashing:
         if not impact.longest:  # with start-first and a health check
-            return f"serves the old version while new tasks keep crashing {when}"
-        return f"stays on the broken version {when}"
-    return f"{_state(impact, report.policy.within)} {when}"
+            return Predicate("serves", "serve", "the old version while new tasks keep crashing")
+        return Predicate("stays", "stay", "on the broken version")
+    return _state(impact, report.policy.within, time)
 
 
-def _state(impact: Impact, within: Micros | None = None) -> str:
+def _state(impact: Impact, within: Micros | None = None, time: Callable[[Micros], str] = format_seconds) -> Predicate:
+    if impact.ends_down and not impact.recovers:
+        return Predicate("does", "do", "not come back")
     if not impact.recovers:
-        return "does not come back" if impact.ends_down else "stays short of replicas"
+        return Predicate("stays", "stay", "short of replicas")
     if impact.crashing:
-        return "keeps crashing"
+        return Predicate("keeps", "keep", "crashing")
     if impact.stuck:
-        return "never finishes updating"
-    degraded = f"is short of replicas for {format_seconds(impact.degraded)}"
+        return Predicate("never finishes", "never finish", "updating")
+    down, degraded = f"down for {time(impact.down)}", f"short of replicas for {time(impact.degraded)}"
+    if within is not None and 0 < impact.down <= within < impact.longest and impact.degraded:
+        return Predicate(f"is {down} and is", f"are {down} and", degraded)
     if impact.down:
-        is_degraded_too_long = within is not None and impact.down <= within < impact.longest and impact.degraded
-        return f"is down for {format_seconds(impact.down)}" + (f" and {degraded}" if is_degraded_too_long else "")
+        return Predicate("is", "are", down)
     if impact.paused:
-        return "is left in a paused update"
-    return degraded if impact.degraded else "keeps serving"
+        return Predicate("is", "are", "left in a paused update")
+    return Predicate("is", "are", degraded) if impact.degraded else Predicate("keeps", "keep", "serving")
 
 
 def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
@@ -258,7 +276,7 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
 
 def _outage_after(before: Impact, after: Impact) -> str:
     if after.is_permanent or (after.paused and not after.down):
-        return _state(after)
+        return _state(after).form()
     if not after.down:
         if after.degraded:
             return f"keeps serving, with fewer replicas for {format_seconds(after.degraded)}"

@@ -16,6 +16,7 @@ from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import FailureCase
 from swarmsim.scenario.workload.data_risks import DataRisk
 from swarmsim.scenario.workload.shapes import Shape
+from swarmsim.text import Predicate
 
 #: Identifies a symptom, the effect of one cause on one service, by that cause and service.
 SymptomKey = tuple[Cause, str]
@@ -47,6 +48,7 @@ class ServiceProblem(NamedTuple):
     doubt: str = ""
     risk: DataRisk | None = None  # for a problem with data
     advice: str = ""  # for a flaw of the file, which no run has to show: what to do
+    predicate: Predicate | None = None  # the `effect` as the sentence of a finding, if that needs no failure or time
 
     @property
     def is_error(self) -> bool:

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from swarmsim.advice.findings.grouping import plural
 from swarmsim.advice.survive import sentences, wordings
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.survival.failure_cases import KINDS
@@ -20,17 +19,14 @@ def test_every_cause_and_every_kind_of_failure_has_its_words() -> None:
     assert {kind.prefix for kind in KINDS} <= set(sentences._WHEN)
 
 
-@pytest.mark.parametrize(
-    ("one", "several"),
-    [
-        ("does not come back if its node is lost", "do not come back if their node is lost"),
-        ("leaves its data behind if Swarm moves it", "leave their data behind if Swarm moves them"),
-        ("is down for 1.0 s and is short of replicas", "are down for 1.0 s and short of replicas"),
-        ("never finishes updating", "never finish updating"),
-    ],
-)
-def test_a_sentence_about_several_services_is_in_the_plural(one: str, several: str) -> None:
-    assert plural(one) == several
+def test_services_that_differ_only_in_their_times_share_a_sentence_in_the_plural(survive: Survive) -> None:
+    pinned = {"volumes": ["store:/data"], **on("node.hostname == w1")}
+
+    lost = survive({"a": pinned, "b": pinned | {"volumes": ["/srv/data:/data"]}}, f"{SMALL} --failure gone:w1")
+    updated = survive({"a": {}, "b": {"x-sim": {"start": "9s"}}}, f"{SMALL} --failure update")
+
+    assert lost.headlines == ["warning[pinned]: a and b do not come back if their node is lost"]
+    assert "warning[stop-first]: a and b are down for up to " in updated.text
 
 
 def test_a_finding_says_what_happens_quotes_the_line_and_measures_the_fix(survive: Survive) -> None:
