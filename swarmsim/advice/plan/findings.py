@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from dataclasses import replace
 
 from swarmsim.advice.findings import excerpts
-from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, worst_first
+from swarmsim.advice.findings.finding import LEVELS, Basis, Finding, Fix, Level, worst_first
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.specs import NO_RESOURCES, Replicated, UpdateOrder
@@ -15,6 +16,7 @@ from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
+from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import Predicate, capitalize_first, join_and, shell_quote
@@ -38,7 +40,7 @@ def all_findings(plan: Plan) -> list[Finding]:
     rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _downtime]
     rules += [version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans, ignored_findings]
     findings = (finding for rule in [*rules, flaw_findings, present_findings] for finding in rule(plan))
-    unsorted = {(each.code, each.message, each.details): each for each in findings}.values()
+    unsorted = {(each.identity, each.message): each for each in findings}.values()
     order: list[str] = list(RULES)
     return worst_first(sorted(unsorted, key=lambda finding: order.index(finding.code)))
 
@@ -48,11 +50,11 @@ def on_both_shapes(likely: Shape, own: list[Finding], others: list[Finding]) -> 
 
     The latter are folded, except that `--max-downtime` always holds on several nodes.
     """
-    worst = {(each.code, each.services): LEVELS.index(each.level) for each in reversed(own)}
-    elsewhere = {(each.code, each.services) for each in others}
-    merged = [replace(d, shapes=tuple(Shape) if (d.code, d.services) in elsewhere else (likely,)) for d in own]
+    worst = {each.identity: LEVELS.index(each.level) for each in reversed(own)}
+    elsewhere = {each.identity for each in others}
+    merged = [replace(each, shapes=tuple(Shape) if each.identity in elsewhere else (likely,)) for each in own]
     for each in others:
-        if LEVELS.index(each.level) < worst.get((each.code, each.services), len(LEVELS)):
+        if LEVELS.index(each.level) < worst.get(each.identity, len(LEVELS)):
             breaks_limit = each.code == "downtime" and each.level == "error" and likely is Shape.ONE_NODE
             merged.append(replace(each, shapes=(likely.other,), is_folded=not breaks_limit))
     return worst_first(merged)
@@ -68,15 +70,15 @@ def _refused(plan: Plan) -> Iterator[Finding]:
             details.append("In another order, Docker accepts this service.")
         fix: Fix | str | None
         if refusal.kind in ("service", "reference"):
-            message = f"Docker refuses the service {plan.short_name(refusal.name)}"
+            names, kind, key = [refusal.name], "service", plan.short_name(refusal.name)
             quoted, fix = _refused_service(plan, refusal)
-            yield finding(plan, "error", "refused", message, [refusal.name], [quoted], details=details, fix=fix)
         else:
+            names, kind = [], refusal.kind
+            key = origin.object_key(plan.stack, f"{refusal.kind}s", refusal.name)
             quoted, fix = _refused_object(plan, refusal)
-            message = (
-                f"Docker refuses the {refusal.kind} {origin.object_key(plan.stack, f'{refusal.kind}s', refusal.name)}"
-            )
-            yield finding(plan, "error", "refused", message, [], [quoted], details=details, fix=fix)
+        subject = f"{kind} {key}"
+        message = f"Docker refuses the {subject}"
+        yield finding(plan, "error", "refused", message, names, [quoted], details=details, fix=fix, subject=subject)
 
 
 def _already_applied(plan: Plan, refusal: Refusal) -> str:
@@ -157,7 +159,10 @@ def _lost_quorums(plan: Plan) -> Iterator[Finding]:
             why, quotes = "Too many replicas are down at once.", [quote(plan, group[0], ("deploy", "update_config"))]
             if ServiceFacts(plan.after, group[0]).update.parallelism != 1:
                 fix = suggest(plan, "Replace one replica at a time.", group[0], "deploy.update_config.parallelism", 1)
-        yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix)
+        details = [why]
+        if impact.ends_down:
+            details.append(plan.describe_seeds(sum(other == group and each.ends_down for other, each in lost)))
+        yield finding(plan, "error", "cluster-down", message, group, quotes, details=details, fix=fix)
 
 
 def _without_quorum(group: MemberGroup, impact: Impact) -> Predicate:
@@ -185,7 +190,7 @@ def _shrunk_clusters(plan: Plan) -> Iterator[Finding]:
             why = "The cluster still counts the members that are gone, so it has no quorum."
             fix = "Take one member at a time out of the cluster with its own tools, and then out of the file."
             quotes = [quote(plan, name, ("deploy", "replicas")) for name in kept if is_changed[name]]
-            yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix)
+            yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix, subject="size")
             continue
         replaced = [name for name in kept if actions[name] is Action.REPLACED and ServiceFacts(plan.after, name).size]
         if len(group) > 1 and after < before and replaced and after - len(replaced) < needed:
@@ -193,9 +198,8 @@ def _shrunk_clusters(plan: Plan) -> Iterator[Finding]:
             message = f"{names} lose their quorum while {join_and([*map(plan.short_name, replaced)])} restarts"
             why = "The deploy also takes members away, and the cluster still counts them."
             fix = "Remove a member and restart another in separate deploys."
-            yield finding(
-                plan, "error", "cluster-down", message, group, [quote(plan, replaced[0])], details=[why], fix=fix
-            )
+            quotes = [quote(plan, replaced[0])]
+            yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix, subject="size")
 
 
 def _never_finishing(plan: Plan) -> Iterator[Finding]:
@@ -214,8 +218,9 @@ def _never_finishing(plan: Plan) -> Iterator[Finding]:
             if why := plan.impact(name).why:
                 details.append(f"The reason: {why}.")
             seen, check = what_a_pipeline_sees(plan, name)
+            details, quotes = [*details, *seen], [quote(plan, name)]
             error = finding(
-                plan, "error", "no-start", message, [name], [quote(plan, name)], details=[*details, *seen], fix=check
+                plan, "error", "no-start", message, [name], quotes, details=details, fix=check, basis=Basis.SIMULATED
             )
             yield as_repeated_failure(plan, name, error)
         elif new.replicas is None and not new.matching and plan.changes[name].action is not Action.UNCHANGED:
@@ -223,8 +228,9 @@ def _never_finishing(plan: Plan) -> Iterator[Finding]:
             quotes = [quote(plan, name, ("deploy", "placement", "constraints"))]
             nowhere = Predicate("runs", "run", "on no node")
             details = _unmet_constraint(plan, name) or ["No node meets its constraints."]
+            level: Level = "error" if was_running else "warning"
             yield finding(
-                plan, "error" if was_running else "warning", "no-start", nowhere, [name], quotes, details=details
+                plan, level, "no-start", nowhere, [name], quotes, details=details, subject="node", basis=Basis.DOCKER
             )
 
 
@@ -243,9 +249,10 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
             message += ", and the service stays down"
     details = [f"A new task waits: {plan.why_blocked(new.name)}.", *_unmet_constraint(plan, new.name)]
     count = sum(new.name in rollout.blocked for rollout in plan.rollouts)
-    assert count > 0, f"{new.name} is blocked with none of {len(plan.rollouts)} seeds"
-    if count < len(plan.rollouts):
-        details.append(f"Docker's choices are random. This happens with {count} of {len(plan.rollouts)} seeds.")
+    has_no_room = not new.eligible or blocks_its_updates(new) or (new.replicas or 0) > (new.capacity or math.inf)
+    basis = Basis.DOCKER if has_no_room and count == len(plan.rollouts) else Basis.SIMULATED
+    if basis is Basis.SIMULATED:
+        details.append(plan.describe_seeds(count))
 
     fix: Fix | str | None = None
     key = ""  # the key to blame
@@ -272,7 +279,7 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
     if new.option_for_nodes and new.replicas is not None and new.eligible and key:
         level = "warning"
         details.append(doubt_about_nodes(new.option_for_nodes))
-    return finding(plan, level, "update-stuck", message, [new.name], quotes, details=details, fix=fix)
+    return finding(plan, level, "update-stuck", message, [new.name], quotes, details=details, fix=fix, basis=basis)
 
 
 def _waits_for_old_task(plan: Plan, new: ServiceFacts) -> bool:
@@ -314,18 +321,21 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
         if plan.running.services[name].problem is None:  # otherwise `already_broken.py` reports it
             despite = "down for good, although the deploy does not change"
             message = Predicate(f"goes {despite} it", f"go {despite} them")
-            why = f"The reason: {plan.hide_variables(plan.impact(name).why)}."
+            seeds = plan.describe_seeds(sum(impact.ends_down for impact in plan.impacts_by_seed(name)))
+            why = f"The reason: {plan.hide_variables(plan.impact(name).why)}. {seeds}"
             yield finding(plan, "error", "downtime", message, [name], [quote(plan, name)], details=[why])
     for name in plan.with_action(Action.UPDATED):
         if plan.sent[name].mode == Replicated(0) != plan.running.services[name].spec.mode:
             message = Predicate("is scaled to 0, and stays", "are scaled to 0, and stay", "down despite --max-downtime")
-            yield finding(plan, "error", "downtime", message, [name], [quote(plan, name, ("deploy", "replicas"))])
+            quotes = [quote(plan, name, ("deploy", "replicas"))]
+            yield finding(plan, "error", "downtime", message, [name], quotes, basis=Basis.DOCKER)
     for entry, impact in plan.entry_points:
         services = plan.down_behind(entry)
         if services and is_too_long(impact) and set(services).isdisjoint(too_long):
             message = f"{plan.hide_variables(entry.name)} is down for {format_seconds(impact.down)}, {above}"
             why = f"It needs {join_and([*map(plan.short_name, services)], 6)}, which the deploy restarts or creates."
-            yield finding(plan, "error", "downtime", message, services, [quote(plan, services[0])], details=[why])
+            quotes = [quote(plan, services[0])]
+            yield finding(plan, "error", "downtime", message, services, quotes, details=[why], subject=entry.name)
 
 
 # ---- surprises ----------------------------------------------------------------------------------------------
@@ -340,9 +350,9 @@ def _may_not_start(plan: Plan) -> Iterator[Finding]:
         is_replaced = plan.changes[name].action is Action.REPLACED
         if is_replaced and new.uses_host_network and new.update.order is UpdateOrder.START_FIRST:
             why = "On the host network, it cannot open a port that the old container on its node still has."
-            stop_first = suggest(plan, "Stop the old task first.", name, ORDER, "stop-first")
+            fix: Fix | str = suggest(plan, "Stop the old task first.", name, ORDER, "stop-first")
             message, quotes = f"a new container of {short_name} may not start", [quote(plan, name, ORDER_KEY)]
-            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=stop_first)
+            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix, subject="port")
         # A path that holds data has a finding of its own.
         paths = [path for path in new.assumed_host_paths if path not in new.data_sources]
         if is_replaced and paths and new.replicas == 1:
@@ -351,7 +361,7 @@ def _may_not_start(plan: Plan) -> Iterator[Finding]:
             fix = "Pin the service, or use configs. If every node has the path, list it in x-sim: {shared: […]}."
             moves = Predicate("may move", "may move", f"to a node without {shown}")
             quotes = [quote(plan, name, ("volumes",))]
-            yield finding(plan, "warning", "no-start", moves, [name], quotes, details=[why], fix=fix)
+            yield finding(plan, "warning", "no-start", moves, [name], quotes, details=[why], fix=fix, subject="paths")
 
 
 def _manual(plan: Plan) -> Iterator[Finding]:

@@ -49,7 +49,7 @@ def _idle(plan: Plan, new: ServiceFacts) -> Finding:
     why = "Its new command only waits. The plan assumes that the service works."
     fix = "If that is left over from debugging, remove it."
     quotes = [quote(plan, new.name, ("entrypoint" if new.container.command else "command",))]
-    return finding(plan, "warning", "no-start", message, [new.name], quotes, details=[why], fix=fix)
+    return finding(plan, "warning", "no-start", message, [new.name], quotes, details=[why], fix=fix, subject="command")
 
 
 def _later_updates(plan: Plan, new: ServiceFacts) -> Finding:
@@ -58,7 +58,9 @@ def _later_updates(plan: Plan, new: ServiceFacts) -> Finding:
     why = f"With start-first, the old task keeps its place, and because of {limit} no node has another."
     fix = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
     quotes = [quote(plan, new.name, ORDER_KEY)]
-    return finding(plan, "warning", "update-stuck", message, [new.name], quotes, details=[why], fix=fix)
+    return finding(
+        plan, "warning", "update-stuck", message, [new.name], quotes, details=[why], fix=fix, subject="later"
+    )
 
 
 def _lost_routes(plan: Plan) -> Iterator[Finding]:

@@ -29,25 +29,24 @@ def ignored_findings(plan: Plan) -> Iterator[Finding]:
     yield from _unsupported_keys(plan)
 
 
+def _ignored(
+    plan: Plan, message: str | Predicate, name: str, key: str, why: str, fix: str = "", item: str = ""
+) -> Finding:
+    """Warn about a dotted key of a service. `item` tells apart the entries of a list."""
+    quotes, subject = [quote(plan, name, tuple(key.split(".")))], f"{key} {item}"
+    return finding(plan, "warning", "ignored", message, [name], quotes, details=[why], fix=fix, subject=subject)
+
+
 def _networks(plan: Plan) -> Iterator[Finding]:
     stack = plan.stack
     for new in stack.networks:
         old, declared = plan.running.networks.get(new.name), origin.network_keys(stack, new.name)
         if old is not None and declared is not None and (keys := _changed_network_keys(old, new)):
-            message = f"the network {declared[0]} keeps its old {join_and(keys)}"
+            message = f"the network {declared[0]} keeps its old {join_and(keys)} setting{'s' * (len(keys) > 1)}"
             quotes = [excerpts.excerpt(stack, ("networks", declared[0], keys[0]))]
             fix = "Give the network a new name. That restarts the services that use it."
             why = "Docker never changes a network that exists."
-            yield finding(
-                plan,
-                "warning",
-                "ignored",
-                message + " setting" + "s" * (len(keys) > 1),
-                [],
-                quotes,
-                details=[why],
-                fix=fix,
-            )
+            yield finding(plan, "warning", "ignored", message, [], quotes, details=[why], fix=fix, subject=new.name)
 
 
 def _changed_network_keys(old: NetworkSpec, new: NetworkSpec) -> list[str]:
@@ -75,9 +74,7 @@ def _kept_image(plan: Plan, name: str) -> Iterator[Finding]:
             f"With --resolve-image {mode}, Docker keeps the running image while the file names the same one as before."
         )
         fix = "To go back to the file's image, deploy with --resolve-image always."
-        yield finding(
-            plan, "warning", "ignored", message, [name], [quote(plan, name, ("image",))], details=[why], fix=fix
-        )
+        yield _ignored(plan, message, name, "image", why, fix)
 
 
 def _volumes(plan: Plan, name: str) -> Iterator[Finding]:
@@ -90,8 +87,7 @@ def _volumes(plan: Plan, name: str) -> Iterator[Finding]:
         if new.source and "labels" in new.options and settings[0] != settings[1]:  # an external volume has no labels
             message = f"the volume {plan.hide_variables(new.source)} keeps its old settings"
             why = "A node that already has a volume ignores its new driver, options and labels. Other nodes use them."
-            level: Level = "warning"
-            yield finding(plan, level, "ignored", message, [name], [quote(plan, name, ("volumes",))], details=[why])
+            yield _ignored(plan, message, name, "volumes", why, item=new.source)
 
 
 def _host_ports(plan: Plan, name: str) -> Iterator[Finding]:
@@ -101,9 +97,7 @@ def _host_ports(plan: Plan, name: str) -> Iterator[Finding]:
         message = f"the containers of {plan.short_name(name)} keep their old ports"
         why = "Docker does not replace a task for new ports if its placement changes too, and still fits its node."
         fix = f"After the deploy, run `docker service update --force {name}`."
-        yield finding(
-            plan, "warning", "ignored", message, [name], [quote(plan, name, ("ports",))], details=[why], fix=fix
-        )
+        yield _ignored(plan, message, name, "ports", why, fix)
 
 
 def _unsupported_keys(plan: Plan) -> Iterator[Finding]:
@@ -122,6 +116,5 @@ def _unsupported_keys(plan: Plan) -> Iterator[Finding]:
         services, keys_text = [name for name, _ in changed], join_and([key for _, key in changed], 8)
         message = f"docker stack deploy ignores {keys_text}, in {join_and(list(map(plan.short_name, services)))}"
         quotes = [quote(plan, name, (key,)) for name, key in changed[:4]]
-        yield finding(
-            plan, "warning" if old_stack else "note", "ignored", message, list(dict.fromkeys(services)), quotes
-        )
+        level: Level = "warning" if old_stack else "note"
+        yield finding(plan, level, "ignored", message, list(dict.fromkeys(services)), quotes)

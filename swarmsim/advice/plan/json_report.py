@@ -23,6 +23,8 @@ unreachable only while it is down.
 - `entry_points`: each has a `name`, `down`, `longest_unreachable` and `total_unreachable`.
 - `findings`: each has a `level`, `rule`, `message`, `services`, `locations`, `details` and `fixes`. If both
   shapes were judged, `holds_on` lists `one node`, `several nodes` or both. A `folded` error does not fail the plan.
+  Its `basis` is `simulated` (with these seeds), `docker` (by Docker's rules), `catalogue` (what is recorded about the
+  program, also in `x-sim`) or `not-known` (the input does not show whether it happens).
 - `shape`: unless the nodes were given, the shape that was `assumed`, `why`, and those that were `judged`.
 - `one_node`: if both shapes were judged, the other keys describe several nodes. This one then has `nodes`, `duration`,
   `services`, `refused`, `entry_points`, `requests`, `undo` and `docker_exit_code` for one node.
@@ -130,6 +132,7 @@ def _finding(finding: Finding) -> dict[str, Any]:
         "level": finding.level,
         "rule": finding.code,
         "message": finding.message,
+        "basis": str(finding.basis),
         "services": list(finding.services),
         "locations": [{"file": excerpt.file, "line": excerpt.line} for excerpt in finding.excerpts],
         "details": list(finding.details),

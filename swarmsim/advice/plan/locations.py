@@ -62,12 +62,13 @@ def finding(
     details: Iterable[str] = (),
     fix: Fix | str | None = None,
     subject: str = "",
-    basis: Basis = Basis.NOT_KNOWN,
+    basis: Basis | None = None,
 ) -> Finding:
     """Return a finding about services, given by full name. It is only a note if all of them accept its rule.
 
     A `Predicate` is said of the services, and lets the report join findings that say the same about several. `subject`
-    tells apart the findings of one rule on the same services, and must not depend on a time or a level.
+    tells apart the findings of one rule on the same services, and must not depend on a time or a level. The
+    `basis` is by default that of the rule.
     """
     names = (rule, "data") if rule in DATA_RULES else (rule,)
     accepted = [origin.accepted_findings(plan.stack, service) for service in services]
@@ -92,6 +93,6 @@ def finding(
         title=RULES[rule].title,
         harm=harm,
         subject=subject,
-        basis=basis,
+        basis=basis or RULES[rule].basis,
         predicate=message if isinstance(message, Predicate) and len(services) == 1 else None,
     )

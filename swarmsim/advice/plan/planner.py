@@ -10,6 +10,7 @@ from swarmsim.advice.impact.services import Impact
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.roles import roles
+from swarmsim.text import count_of
 from .changes import Action, ServiceChange
 from .comparison import Comparison, published_ports
 from .rollout import Refusal, Rollout, simulate
@@ -54,6 +55,11 @@ class Plan(Comparison):
     @property
     def duration(self) -> Micros:
         return max(rollout.duration for rollout in self.rollouts)
+
+    def describe_seeds(self, count: int) -> str:
+        """Say what was tried, for a lasting effect that only the simulation shows, with `count` of the seeds."""
+        assert count > 0, f"it happens with none of {len(self.rollouts)} seeds"
+        return f"Docker's choices are random. This happens with {count} of {count_of(len(self.rollouts), 'seed')}."
 
     def impact(self, name: str) -> Impact:
         """Return the worst effect on a service."""

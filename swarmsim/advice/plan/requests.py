@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.advice.impact.request_counts import RequestCount, describe_assumed_needs
 from swarmsim.analysis.report.requests import describe_client
 from swarmsim.scenario.steps.proxy import Forwarding, forwarding
@@ -53,16 +53,8 @@ def _counted(plan: Plan, requests: RequestCount, stale: StaleList | None) -> Fin
     message = f"{requests.lost} of {count_of(requests.sent, 'request')} to {plan.short_name(name)} are lost"
     quotes = [quote(plan, name)] if name in plan.sent else []
     details, fix = _explain(plan, requests, stale)
-    return finding(
-        plan,
-        "warning",
-        "lost-requests",
-        message + _assumptions(plan, requests),
-        [name],
-        quotes,
-        details=details,
-        fix=fix,
-    )
+    message, subject = message + _assumptions(plan, requests), describe_client(requests.client)
+    return finding(plan, "warning", "lost-requests", message, [name], quotes, details=details, fix=fix, subject=subject)
 
 
 def _explain(plan: Plan, requests: RequestCount, stale: StaleList | None) -> tuple[list[str], Fix | str | None]:
@@ -109,6 +101,7 @@ def _about(
     names = join_and(list(dict.fromkeys(plan.hide_variables(stale.entry.name) for stale in lists)))
     services = [stale.service for stale in lists]
     quotes = [quote(plan, name, ("deploy", "labels")) for name in services[:3]]
+    message, basis = f"requests to {names} {effect}", Basis.CATALOGUE if lists[0].is_likely else Basis.NOT_KNOWN
     return finding(
-        plan, level, "lost-requests", f"requests to {names} {effect}", services, quotes, details=details, fix=fix
+        plan, level, "lost-requests", message, services, quotes, details=details, fix=fix, subject=effect, basis=basis
     )

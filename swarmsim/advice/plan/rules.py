@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Literal, NamedTuple
 
+from swarmsim.advice.findings.finding import Basis
+
 RuleName = Literal[
     "refused",
     "empty-volume",
@@ -34,11 +36,14 @@ class Rule(NamedTuple):
     title: str
     errors: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
+    basis: Basis = Basis.NOT_KNOWN  # of its findings, unless they state another
 
 
 #: The rules of a plan. The names that `survive` also has mean the same there, and in `x-sim: accept`.
 RULES: dict[RuleName, Rule] = {
-    "refused": Rule("Docker refuses the deploy", errors=("Docker refuses a service, network, secret or config",)),
+    "refused": Rule(
+        "Docker refuses the deploy", basis=Basis.DOCKER, errors=("Docker refuses a service, network, secret or config",)
+    ),
     "empty-volume": Rule(
         "a new task starts without its data",
         errors=(
@@ -70,6 +75,7 @@ RULES: dict[RuleName, Rule] = {
     ),
     "two-writers": Rule(
         "two containers write the same data",
+        basis=Basis.DOCKER,
         errors=(
             "the old and the new container, two replicas or two databases write the same data",
             "a renamed service and its predecessor write the same data",
@@ -83,19 +89,24 @@ RULES: dict[RuleName, Rule] = {
     ),
     "split-data": Rule(
         "each node has a database of its own",
+        basis=Basis.CATALOGUE,
         errors=("the deploy creates or changes a global database that is no cluster, and another service uses it",),
         warnings=("the file names no client of that database",),
     ),
     "two-instances": Rule(
         "a singleton runs twice",
+        basis=Basis.CATALOGUE,
         errors=("a declared singleton is replaced with `start-first`",),
         warnings=("its role is a guess",),
     ),
     "cluster-down": Rule(
-        "a cluster loses its quorum", errors=("a cluster such as etcd loses its quorum, or keeps too few members",)
+        "a cluster loses its quorum",
+        basis=Basis.CATALOGUE,
+        errors=("a cluster such as etcd loses its quorum, or keeps too few members",),
     ),
     "update-stuck": Rule(
         "the deploy never finishes",
+        basis=Basis.DOCKER,
         errors=("a task never gets a node, a port or an address", "a task may stay pending, and a limit is given"),
         warnings=(
             "that happens only for lack of made-up nodes",
@@ -138,19 +149,23 @@ RULES: dict[RuleName, Rule] = {
     ),
     "first-start": Rule(
         "an image ignores a variable after its first start",
+        basis=Basis.CATALOGUE,
         warnings=("a variable such as `POSTGRES_PASSWORD`, or its secret, changes for a service that keeps its data",),
     ),
     "no-route": Rule(
         "Traefik does not route to a service",
+        basis=Basis.CATALOGUE,
         errors=("the deploy gives a service labels with which its Traefik leaves it out",),
         warnings=("that depends on a version of Traefik that is not known, or was so before the deploy",),
     ),
     "port-moves": Rule(
         "a host-mode port changes its address",
+        basis=Basis.DOCKER,
         warnings=("a replaced service has a port in host mode, and its new task can go to another node",),
     ),
     "downtime": Rule(
         "down for longer than --max-downtime",
+        basis=Basis.SIMULATED,
         errors=(
             "a service or entry point is down for longer than `--max-downtime`",
             "that option is given, and a service is down already or is scaled to 0",
@@ -164,10 +179,12 @@ RULES: dict[RuleName, Rule] = {
     ),
     "mixed-versions": Rule(
         "a failed deploy leaves a part of its changes in place",
+        basis=Basis.SIMULATED,
         warnings=("the new tasks of a service fail, and Docker does not roll back every service that has changed",),
     ),
     "lost-requests": Rule(
         "clients get errors during the deploy",
+        basis=Basis.SIMULATED,
         warnings=(
             "a client of `--request` loses requests",
             "a replaced service that is never down has a route through Traefik, which does not use its virtual IP",
@@ -175,18 +192,22 @@ RULES: dict[RuleName, Rule] = {
     ),
     "killed": Rule(
         "a container is always killed at the end of its grace period",
+        basis=Basis.CATALOGUE,
         warnings=("the last stop in every slot of a restarted service took its whole grace period",),
     ),
     "manual-change": Rule(
         "the deploy undoes a manual change",
+        basis=Basis.DOCKER,
         warnings=("the deploy undoes a change that seems to have been made by hand, such as a `docker service scale`",),
     ),
     "orphaned": Rule(
         "a service that left the file keeps running",
+        basis=Basis.DOCKER,
         warnings=("a service has left the file, but keeps running because `--prune` is not given",),
     ),
     "ignored": Rule(
         "Docker ignores a change",
+        basis=Basis.DOCKER,
         warnings=(
             "Docker ignores new settings of a network or volume that exists",
             "a key has changed that `docker stack deploy` does not support",

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from swarmsim.advice.findings.finding import Finding, Level
+from swarmsim.advice.findings.finding import Basis, Finding, Level
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.behaviour import NEVER
 from swarmsim.api.health import first_verdict, health_check
@@ -22,6 +22,7 @@ from .locations import finding, quote
 from .planner import Plan
 from .rollout import simulate, with_behaviours
 from .setup import setup_of
+from .spec_diff import Key
 
 
 def time_findings(plan: Plan) -> Iterator[Finding]:
@@ -88,7 +89,9 @@ def _stricter_checks(plan: Plan) -> Iterator[Finding]:
             )
             fix = f"Set start_period to at least {format_duration(max(ready))}."
             quotes = [quote(plan, name, ("healthcheck",))]
-            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix)
+            yield finding(
+                plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix, subject="health"
+            )
 
 
 def _discarded_starts(plan: Plan) -> Iterator[Finding]:
@@ -107,16 +110,7 @@ def _discarded_starts(plan: Plan) -> Iterator[Finding]:
             level: Level = "error" if starts[name].key == TOO_LONG else "warning"
             why = f"The swarm had {starts[name].describe(plan.short_name(name))}."
             fix = "If you know how long a start takes without a pull or a wait, give that with x-sim: {start: 20s}."
-            yield finding(
-                plan,
-                level,
-                "downtime",
-                _may_break(limit),
-                [name],
-                [quote(plan, name)],
-                details=[why],
-                fix=fix,
-            )
+            yield _may_break(plan, level, name, (), why, fix)
 
 
 def _starting_in(times: ContainerTimes, time: Micros) -> dict[str, Any]:
@@ -134,17 +128,19 @@ def _slow_hints(plan: Plan) -> Iterator[Finding]:
         return
     for name, down in _downtimes_with(plan, hints).items():
         if down > limit:
-            message, keys = _may_break(limit), hints[name]
+            keys = hints[name]
             why = f"If it needs its whole {_periods(list(keys))}, the time down is {format_range([down])}."
             key = ("healthcheck", "start_period") if "listen" in keys else ("stop_grace_period",)
-            quotes = [quote(plan, name, key)]
-            yield finding(
-                plan, "warning", "downtime", message, [name], quotes, details=[why], fix=how_to_know_times(plan, keys)
-            )
+            yield _may_break(plan, "warning", name, key, why, how_to_know_times(plan, keys))
 
 
-def _may_break(limit: Micros) -> Predicate:
-    return Predicate("may break", "may break", f"the {format_duration(limit)} of --max-downtime")
+def _may_break(plan: Plan, level: Level, name: str, key: Key, why: str, fix: str) -> Finding:
+    assert plan.options.max_downtime is not None
+    message = Predicate("may break", "may break", f"the {format_duration(plan.options.max_downtime)} of --max-downtime")
+    quotes, subject, basis = [quote(plan, name, key)], ".".join(key) or "start", Basis.NOT_KNOWN
+    return finding(
+        plan, level, "downtime", message, [name], quotes, details=[why], fix=fix, subject=subject, basis=basis
+    )
 
 
 def _downtimes_with(plan: Plan, times: Mapping[str, Mapping[str, Any]]) -> dict[str, Micros]:

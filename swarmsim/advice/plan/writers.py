@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
-from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history.writers import TwoWriters
 from swarmsim.api.specs import UpdateOrder
@@ -57,16 +58,8 @@ def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
         if action is Action.REMOVED:
             why = f"--prune does not wait for {plan.short_name(other)} to stop before {name} starts."
         message = f"{name} and {plan.short_name(other)} write the same data"
-        yield finding(
-            plan,
-            "error",
-            "two-writers",
-            message,
-            [new.name],
-            [quote(plan, new.name, ("volumes",))],
-            details=[why],
-            fix=fix,
-        )
+        quotes = [quote(plan, new.name, ("volumes",))]
+        yield finding(plan, "error", "two-writers", message, [new.name], quotes, details=[why], fix=fix, subject=other)
 
 
 def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
@@ -83,28 +76,33 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
     details = filter(None, [_START_FIRST, WriterRisk(WriterCause.START_FIRST, roles(plan.after)[new.name]).doubt])
     fix = suggest(plan, "Stop the old container first.", new.name, ORDER, "stop-first")
     quotes = [quote(plan, new.name, ORDER_KEY)]
-    yield finding(plan, "warning", "two-writers", message, [new.name], quotes, details=details, fix=fix)
+    yield finding(
+        plan, "warning", "two-writers", message, [new.name], quotes, details=details, fix=fix, subject="later"
+    )
 
 
 def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
     role = roles(plan.after)[new.name]
     has_one_per_slot = any(".Task.Slot" in mount.source for mount in data_mounts(new.container))  # meant to be scaled
     is_single = role.store == "database" and not (role.group or has_one_per_slot)
+    if old.replicas != 1 or (new.replicas or 0) < 2:
+        return
+    quotes = [quote(plan, new.name, ("deploy", "replicas"))]
+    about = partial(finding, plan, services=[new.name], quotes=quotes, subject="replicas")
     message: str | Predicate
-    if old.replicas == 1 and (new.replicas or 0) > 1 and is_single:
+    if is_single:
         message = Predicate("gets", "get", f"{new.replicas} replicas, but a database needs a single writer")
         why = (
             "Swarm does not replicate data. Replicas get diverging copies of a volume, or corrupt one that they share."
         )
         fix = suggest(plan, "Keep one replica.", new.name, "deploy.replicas", 1)
-        quotes = [quote(plan, new.name, ("deploy", "replicas"))]
-        yield finding(plan, "error", "two-writers", message, [new.name], quotes, details=[why], fix=fix)
-    elif old.replicas == 1 and (new.replicas or 0) > 1 and len(new.eligible) > 1 and not role.needs_one_writer:
+        yield about("error", "two-writers", message, details=[why], fix=fix, basis=Basis.CATALOGUE)
+    elif len(new.eligible) > 1 and not role.needs_one_writer:
         if (volumes := [source for source in old.data_sources if source in new.local_volumes]) and not role.group:
             message = f"the further replicas of {plan.short_name(new.name)} may not see its data"
             why = f"Each node has its own copy of {describe_sources(plan, volumes)}."
-            quotes, advice = [quote(plan, new.name, ("deploy", "replicas"))], "Keep one replica, or use shared storage."
-            yield finding(plan, "warning", "empty-volume", message, [new.name], quotes, details=[why], fix=advice)
+            advice = "Keep one replica, or use shared storage."
+            yield about("warning", "empty-volume", message, details=[why], fix=advice, basis=Basis.DOCKER)
 
 
 def _two_writers(plan: Plan) -> Iterator[Finding]:
@@ -160,10 +158,11 @@ def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWrite
         fix = "Scale the service to 0, and wait until its container has stopped, before you deploy."
 
     message = f"two containers of {plan.short_name(name)} write {data}"
+    basis = Basis.DOCKER if overlap is None else Basis.SIMULATED
     if risk.cause is WriterCause.LONG_GRACE:
-        message += ", if the old one is slow to stop"
+        message, basis = f"{message}, if the old one is slow to stop", Basis.NOT_KNOWN
     elif risk.role.locks_data and new.local_volumes:
-        message = f"two containers of {plan.short_name(name)} need {data} at once"
+        message, basis = f"two containers of {plan.short_name(name)} need {data} at once", Basis.CATALOGUE
         why += " The second one fails, because the first has locked the files."
     elif overlap is not None and not _are_replicas(overlap):
         message += f" for {format_seconds(overlap.length)}"
@@ -176,16 +175,8 @@ def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWrite
         if plan.fails_on_its_lock(name):
             details += what_a_pipeline_sees(plan, name)[0]
     level: Level = "error" if risk.is_error else "warning"
-    return finding(
-        plan,
-        level,
-        "two-writers",
-        message,
-        [name],
-        [quote(plan, name, tuple(key.split(".")))],
-        details=details,
-        fix=fix,
-    )
+    quotes = [quote(plan, name, tuple(key.split(".")))]
+    return finding(plan, level, "two-writers", message, [name], quotes, details=details, fix=fix, basis=basis)
 
 
 def _may_overlap(plan: Plan, new: ServiceFacts) -> bool:
