@@ -8,14 +8,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.health import health_check
 from swarmsim.api.present import Activity, FailureKind
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import format_size
+from swarmsim.scenario.docker_import.error_text import MASK, safe_error
 from swarmsim.scenario.docker_import.present import PresentService
-from swarmsim.scenario.docker_import.redaction import safe_error
 from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.text import count_of, format_range, join_and, shell_path
 from .addresses import FREE_ADDRESSES
@@ -34,7 +35,15 @@ def logs(service: PresentService, purpose: str = "It shows why the program ends.
 
 
 def error_of(service: PresentService, task: RealTask) -> str:
-    return safe_error(task.error, service.specs[task.spec].task)
+    return safe_error(task.error, *service.specs.values(), *filter(None, [service.previous]))
+
+
+def with_full_error(service: PresentService, problem: LiveFinding) -> LiveFinding:
+    """Add the command that shows Docker's error, if a part of that is masked."""
+    step = _full_error(service)
+    if MASK not in problem.docker_error or any(each.command == step.command for each in problem.steps):
+        return problem
+    return replace(problem, steps=(*problem.steps, step))
 
 
 def crash_problem(service: PresentService, crashes: Sequence[RealTask], outlook: str) -> LiveFinding:

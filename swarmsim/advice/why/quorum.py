@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.docker_json.shapes import Json
+from swarmsim.scenario.docker_import.error_text import MASK, safe_error
 from swarmsim.text import count_of, join_and
 from .diagnosis import Certainty, LiveFinding, docker
 
@@ -17,7 +18,8 @@ _NO_LEADER = ("does not have a leader", "context deadline exceeded", "DeadlineEx
 def manager_problem(infos: Sequence[Json]) -> LiveFinding | None:
     """Return why the manager cannot answer, or None if `docker info` shows no reason."""
     for swarm in (info["Swarm"] for info in infos):
-        error = str(swarm.get("Error") or "")
+        error = safe_error(str(swarm.get("Error") or ""))
+        error += " (`docker info` shows all of it)" if MASK in error else ""
         if swarm.get("LocalNodeState") == "locked":
             step = Fix.run(docker("swarm unlock"), "It asks for the unlock key, and changes nothing else.")
             cause = "This manager is locked, so it takes no part in the swarm."

@@ -16,7 +16,7 @@ from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, sl
 from swarmsim.text import count_of, format_range, join_and
 from .addresses import unallocated
 from .diagnosis import Certainty, LiveFinding, docker
-from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted
+from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted, with_full_error
 from .pending import pending, without_nodes
 from .swarm import ExaminedSwarm
 
@@ -45,6 +45,7 @@ def diagnose(swarm: ExaminedSwarm, service: PresentService) -> Diagnosis:
     elif not problems and (problem := _other_problem(swarm, service)):
         is_failing_update = problem.code == "may-be-failing" and service.now.is_mid_update
         problems.append(_in_update(service, problem) if is_failing_update else problem)
+    problems = [with_full_error(service, problem) for problem in problems]
     runs = _what_runs(swarm, service) if swarm.present.has_tasks else ()
     return Diagnosis(service, tuple(runs), tuple(problems), tuple(_history(service)))
 

@@ -96,7 +96,10 @@ def _docker(*command: str, ids: Sequence[str] = ()) -> str:
     errors = [line for line in lines if not _WARNING.match(line)]
     objects_were_removed = errors and all(_names_a_removed_object(line, ids) for line in errors)
     if process.returncode and not objects_were_removed:
-        raise SwarmsimError(f"{name} failed: {' '.join(errors or lines)[:500] or f'exit code {process.returncode}'}")
+        from swarmsim.scenario.docker_import.error_text import safe_error
+
+        error = safe_error(" ".join(errors or lines)) or f"exit code {process.returncode}"
+        raise SwarmsimError(f"{name} failed: {error}")
     return process.stdout.decode(errors="replace")
 
 

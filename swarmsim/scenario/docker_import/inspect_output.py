@@ -21,9 +21,10 @@ from swarmsim.api.docker_json import responses
 from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.text import describe_value
-from ..compose.reader import MAX_BYTES, KeyPath, line_in, parse_yaml, read_text
+from ..compose.reader import MAX_BYTES, STANDARD_INPUT, KeyPath, line_in, parse_yaml, read_text
 from ..language.problems import MAX_PROBLEMS
 from ..steps.deploy import NAMESPACE_LABEL
+from .error_text import safe_error
 from .pasted import is_pasted_output
 
 #: The command that saves each kind of object.
@@ -122,12 +123,16 @@ def stack_of(service: Json) -> str:
 
 def is_dump(path: str) -> bool:
     """Return whether the path is a folder, or a file with Docker's JSON objects."""
+    from swarmsim.trace.reader import is_trace_file
+
     if Path(path).is_dir():
         return True
     try:
         text = read_text(path, MAX_JSON_BYTES)
-    except ScenarioError:  # it is reported when the file is read as something else
-        return False
+    except ScenarioError:
+        # Reading it as a dump repeats the error, with a dump's limit. A missing file may be a shipped scenario.
+        is_there = path == STANDARD_INPUT or Path(path).exists()
+        return is_there and not is_trace_file(path)
     return bool(re.search(r'"(Spec|LocalNodeState|CurrentState|Replicas)"\s*:', text))
 
 
@@ -208,6 +213,8 @@ def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
         kind = "a scenario" if "cluster" in data else "a stack file"
         hint = "`swarmsim run` and `swarmsim survive` read it as it is"
         _fail(file, f"this is {kind}, not output of `docker ... inspect`; {hint}")
+    if isinstance(error, RecursionError):
+        _fail(file, "the JSON is nested too deeply to be output of Docker")
     reject_pasted_output(text, file)
     message, line = "this is not JSON", 0
     if isinstance(error, json.JSONDecodeError):
@@ -218,7 +225,7 @@ def _as_yaml(text: str, file: str, error: Exception | None) -> Any:
         if ends_in_string or not rest.strip():
             message = "the JSON ends too early, so the file is incomplete"
     elif text.lstrip().startswith(("Error", "Cannot connect")):
-        message = f"this is an error message from Docker: {text.strip().splitlines()[0][:200]}"
+        message = f"this is an error message from Docker: {safe_error(text.strip().splitlines()[0])}"
     _fail(file, f"{message}; save it again, for example with: {NODES_COMMAND}", line)
 
 
@@ -251,7 +258,7 @@ def _kind(item: Any, file: str) -> str | None:
         return None
     fields = {str(key).lower(): value for key, value in item.items()}
     if set(fields) == {"message"}:
-        _fail(file, f"this is an error response from Docker: {str(item.get('message'))[:300]}")
+        _fail(file, f"this is an error response from Docker: {safe_error(str(item.get('message')))}")
     for kind, key in _SUMMARY_FIELDS.items():
         if key in item and not {"spec", "ipam"} & set(fields):
             command = "service ps" if kind == "task" else f"{kind} ls"
@@ -293,7 +300,7 @@ def _describe_mismatch(kind: str, mismatch: Mismatch) -> str:
     actual = describe_value(value)
     if isinstance(value, str):
         actual = f"the string {json.dumps(value[:60], ensure_ascii=False)}"
-    if "Env" in path or (isinstance(value, str) and {"Command", "Args", "Test", "Options"}.intersection(path)):
+    if {"Env", "Command", "Args", "Test", "Options", "Labels"}.intersection(path):
         actual = "of the wrong type"  # the value may be a password
     if isinstance(shape, set):
         return f"is {actual}; expected one of {', '.join(sorted(shape))}"

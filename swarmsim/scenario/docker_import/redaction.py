@@ -14,8 +14,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 
-from swarmsim.api.specs import TaskSpec
-
 REDACTED = "REDACTED"
 
 #: Matches the end of the name of a variable, option or label whose value is a credential.
@@ -56,9 +54,6 @@ _PROXY_LABEL = (
     r"caddy(_\d+)?|com\.df\.service(Domain|Path)(\.\d+)?"
 )
 _HARMLESS = r"(?i:true|false)|\d{1,5}|Host\(`[a-z0-9.-]+`\)"
-#: Quoted text other than a plain word or path, everything after `data:` in a mount's error, settings and URLs.
-_QUOTED_IN_ERROR = r"""(?<=data: ).*(?=: )|\S*=\S*|\S+://\S+|(?<=[\s(])(["'])(?![\w./-]*\1).*?\1"""
-_MAX_ERROR_LENGTH = 400
 
 
 def needed_labels(labels: Mapping[str, str]) -> dict[str, str]:
@@ -76,19 +71,6 @@ def is_plain(name: str, text: str) -> bool:
 def needed_options(options: Mapping[str, str]) -> dict[str, str]:
     """Return the network driver options that belong to Docker's own drivers."""
     return {name: text for name, text in options.items() if name.startswith(("encrypted", "com.docker.network."))}
-
-
-def safe_error(error: str, task: TaskSpec) -> str:
-    """Return Docker's error for a task without the parts that may quote a command, a variable or a driver's options."""
-    container = task.container
-    arguments = (text for text in (*container.command, *container.args) if not re.fullmatch(r"[\w./-]*", text))
-    values = [variable.partition("=")[2] for variable in container.env]
-    values += [*container.labels.values(), *(task.log_driver.options.values() if task.log_driver else ())]
-    for text in sorted((*arguments, *(value for value in values if len(value) >= 6)), key=len, reverse=True):
-        error = error.replace(text, "…")
-    error = Redactor(container.env).text(re.sub(r"(?<=template: ).*", "…", error))
-    error, half = re.sub(_QUOTED_IN_ERROR, "…", error), _MAX_ERROR_LENGTH // 2
-    return error if len(error) <= _MAX_ERROR_LENGTH else f"{error[:half]} … {error[-half:]}"  # the reason comes last
 
 
 class Redactor:

@@ -12,9 +12,9 @@ import pytest
 
 from swarmsim.advice.why.report import answer
 from swarmsim.api.specs import ContainerSpec, Driver, TaskSpec
+from swarmsim.scenario.docker_import.error_text import safe_error
 from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
 from swarmsim.scenario.docker_import.present import read_present
-from swarmsim.scenario.docker_import.redaction import safe_error
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.scripts.testing import ServedSwarm
 from tests import nightly
