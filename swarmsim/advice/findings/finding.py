@@ -10,7 +10,7 @@ from typing import Any, Literal, NamedTuple, get_args
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.workload.shapes import Shape
-from swarmsim.text import Predicate, count_of
+from swarmsim.text import Predicate, count_of, join_and
 from .ranking import Harm
 
 #: An error makes the command exit with 1, unless it is folded. A note is shown only with `--all`.
@@ -60,8 +60,10 @@ class Finding:
     tags: tuple[str, ...] = ()  # the categories of the rule, for SARIF
     baseline: str = ""  # `new`, `worse` or `unchanged`, if the findings were compared with a baseline
     harm: Harm = Harm.SURPRISE
-    shapes: tuple[Shape, ...] = ()  # where it holds; empty unless both shapes were judged
-    is_folded: bool = False  # it holds only on the less likely shape, and does not fail the command
+    shapes: tuple[Shape, ...] = ()  # which of the two main shapes have it; empty unless both were judged
+    #: If several shapes were judged: the nodes of each on which it was looked for, with its level there or else None.
+    tried_on: tuple[tuple[str, Level | None], ...] = ()
+    is_folded: bool = False  # it holds only on a less likely shape, and does not fail the command
     subject: str = ""  # tells apart the findings of one rule on the same services, such as by a volume's name
     basis: Basis = Basis.NOT_KNOWN
     predicate: Predicate | None = None  # the message without its one service, if it can be said of several at once
@@ -76,13 +78,17 @@ class Finding:
 
     @property
     def explanation(self) -> tuple[str, ...]:
-        """The details, and a sentence that says where the finding holds."""
-        if not self.shapes:
+        """The details, and a sentence that says on which of the nodes that were tried the finding holds."""
+        if not self.tried_on:
             return self.details
-        where = "on one node and on several" if len(self.shapes) > 1 else f"only on {self.shapes[0]}"
-        if self.code == "two-writers" and self.shapes == (Shape.ONE_NODE,):  # the made-up nodes share no storage
-            where = "on one node, and on several if they share the storage"
-        return (*self.details, f"This holds {where}.")
+        levels = ((nodes, level) for nodes, level in self.tried_on if level)
+        found = [f"on {nodes}" + ("" if level == self.level else f" ({level})") for nodes, level in levels]
+        where = f"This was found {join_and(found)}"
+        if spared := " or ".join(nodes for nodes, level in self.tried_on if level is None):
+            where += f", but not on {spared}"
+            if self.code == "two-writers" and self.shapes == (Shape.ONE_NODE,):
+                where += ", which are assumed not to share the storage"
+        return (*self.details, f"{where}.")
 
 
 def worst_first(findings: Iterable[Finding]) -> list[Finding]:

@@ -1,31 +1,47 @@
-"""Sums up the findings that hold only on the less likely shape of the swarm (`scenario/workload/shapes.py`)."""
+"""Sums up the findings that hold only on a less likely shape of the swarm (`scenario/workload/shapes.py`).
+
+`others` describes the nodes of each such shape, as in `Finding.tried_on`. No heading claims more than those nodes.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import join_and
 from .finding import Finding, counts
 
-#: The words that introduce the findings of each shape when it is folded.
-HEADINGS = {Shape.SEVERAL: "If you add nodes", Shape.ONE_NODE: "If you have only one node"}
+
+def sections(others: Sequence[str], folded: Sequence[Finding]) -> dict[str, list[Finding]]:
+    """Sort the findings under headings such as `If you have one node`. Without findings, one heading names all."""
+    by_nodes: dict[tuple[str, ...], list[Finding]] = {} if folded or not others else {tuple(others): []}
+    for each in folded:
+        by_nodes.setdefault(tuple(nodes for nodes in others if (nodes, each.level) in each.tried_on), []).append(each)
+    return {f"If you have {' or '.join(nodes)}": findings for nodes, findings in by_nodes.items()}
 
 
-def folded_line(shape: Shape, folded: Sequence[Finding]) -> str:
+def folded_line(heading: str, others: Sequence[str], folded: Sequence[Finding]) -> str:
     """Name every finding that would be an error, or else the worst warning, and count the other warnings."""
     if not folded:
-        return f"{HEADINGS[shape]}: no further findings."
+        return f"{heading}: no further findings."
     if folded[0].level == "note":
-        return f"{HEADINGS[shape]}: only {counts(folded)}: {join_and([finding.code for finding in folded], 4)}."
+        return f"{heading}: only {counts(folded)}: {join_and([finding.code for finding in folded], 4)}."
     named = [finding for finding in folded if finding.level == "error"] or folded[:1]
-    parts = [f"{finding.message} ({finding.level}[{finding.code}])" for finding in named]
-    if others := [finding for finding in folded[len(named) :] if finding.level == "warning"]:
-        parts.append(f"also {counts(others)}: {join_and([finding.code for finding in others], 4)}")
-    return f"{HEADINGS[shape]}: {'; '.join(parts)}. --all has the details."
+    parts = [_summary(finding, others) for finding in named]
+    if rest := [finding for finding in folded[len(named) :] if finding.level == "warning"]:
+        parts.append(f"also {counts(rest)}: {join_and([finding.code for finding in rest], 4)}")
+    return f"{heading}: {'; '.join(parts)}. --all has the details."
 
 
-def folded_errors(shape: Shape, folded: Sequence[Finding]) -> str:
-    """Return a remark for the verdict, such as `1 error if you add nodes`, or ""."""
-    errors = counts(finding for finding in folded if finding.level == "error")
-    return f"{errors} {HEADINGS[shape].lower()}" if errors else ""
+def _summary(finding: Finding, others: Sequence[str]) -> str:
+    """State a finding, unless the report already warns of it for the likely shape."""
+    spared = " or ".join(nodes for nodes in others if (nodes, None) in finding.tried_on)
+    label = f"{finding.level}[{finding.code}]" + (f", but not on {spared}" if spared else "")
+    if any(nodes not in others and level == "warning" for nodes, level in finding.tried_on):
+        return f"the warning about {join_and(finding.services) or 'the swarm'} becomes an error ({label})"
+    return f"{finding.message} ({label})"
+
+
+def folded_errors(others: Sequence[str], folded: Sequence[Finding]) -> str:
+    """Return a remark for the verdict, such as `1 error if you have one node`, or ""."""
+    errors = sections(others, [finding for finding in folded if finding.level == "error"])
+    return "; ".join(f"{counts(own)} {heading.lower()}" for heading, own in errors.items() if own)

@@ -15,7 +15,7 @@ def groups(findings: Sequence[Finding]) -> list[list[Finding]]:
     """Collect the findings whose sentences differ only in their subject. A group takes the place of its first."""
     by_sentence: dict[object, list[Finding]] = {}
     for index, each in enumerate(findings):
-        key = (each.level, each.code, each.shapes, each.is_folded, each.predicate) if each.predicate else index
+        key = (each.level, each.code, each.tried_on, each.is_folded, each.predicate) if each.predicate else index
         by_sentence.setdefault(key, []).append(each)
     return list(by_sentence.values())
 

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from swarmsim.blocks import one_line
-from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import capitalize_first, printable
 from .finding import Finding, counts
-from .folding import HEADINGS, folded_line
+from .folding import folded_line, sections
 from .text import MAX_WARNINGS
 
 #: GitHub limits a comment to 65,536 characters. The rest is left for the caller's headings and tables.
@@ -40,11 +39,14 @@ def lines(findings: Sequence[Finding], room: int = MAX_CHARACTERS) -> list[str]:
     return shown
 
 
-def folded_lines(shape: Shape, folded: Sequence[Finding]) -> list[str]:
-    """Return the sentence on the less likely shape, and as many of its findings as the remaining room allows."""
-    sections = lines(folded, MAX_FOLDED_CHARACTERS)
-    details = [f"<details><summary>{HEADINGS[shape]}</summary>", "", *sections, "</details>", ""] if folded else []
-    return [escape(folded_line(shape, folded)), "", *details]
+def folded_lines(others: Sequence[str], folded: Sequence[Finding]) -> Iterator[str]:
+    """Yield the sentences on the less likely shapes, and as many of their findings as the remaining room allows."""
+    by_heading = sections(others, folded)
+    for heading, own in by_heading.items():
+        yield from (escape(folded_line(heading, others, own)), "")
+        if own:
+            details = lines(own, MAX_FOLDED_CHARACTERS // len(by_heading))
+            yield from (f"<details><summary>{heading}</summary>", "", *details, "</details>", "")
 
 
 def _section(finding: Finding) -> list[str]:

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.blocks import block_lines, margin_of, one_line, paragraph
-from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import join_and
 from .finding import Finding, counts
-from .folding import HEADINGS, folded_line
+from .folding import folded_line, sections
 
 #: Without `--all`, further errors get one line each, and further warnings are only counted.
 MAX_ERRORS, MAX_WARNINGS = 5, 3
@@ -48,11 +47,12 @@ def lines(findings: Sequence[Finding], everything: bool = False) -> list[str]:
     return [line for lines in blocks for line in ("", *lines)][1:]
 
 
-def folded_lines(shape: Shape, folded: Sequence[Finding], everything: bool = False) -> list[str]:
-    """Return the findings of the less likely shape: as one sentence or, with `everything`, in full."""
+def folded_lines(others: Sequence[str], folded: Sequence[Finding], everything: bool = False) -> list[str]:
+    """Return the findings of the less likely shapes: in a sentence for each or, with `everything`, in full."""
+    by_heading = sections(others, folded).items()
     if everything and folded:
-        return [f"{HEADINGS[shape]}:", "", *lines(folded, everything)]
-    return paragraph(folded_line(shape, folded))
+        return [line for heading, own in by_heading for line in ("", f"{heading}:", "", *lines(own, everything))][1:]
+    return [line for heading, own in by_heading for line in paragraph(folded_line(heading, others, own))]
 
 
 def block(finding: Finding) -> list[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from swarmsim.advice.findings import excerpts
@@ -18,7 +18,7 @@ from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
-from swarmsim.scenario.workload.shapes import Shape
+from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, describe_nodes
 from swarmsim.text import Predicate, capitalize_first, join_and, shell_quote
 from .already_broken import as_repeated_failure, present_findings
 from .changes import Action
@@ -45,18 +45,28 @@ def all_findings(plan: Plan) -> list[Finding]:
     return worst_first(sorted(unsorted, key=lambda finding: order.index(finding.code)))
 
 
-def on_both_shapes(likely: Shape, own: list[Finding], others: list[Finding]) -> list[Finding]:
-    """Merge the findings on the likely shape with those that only the other shape has, or has at a higher level.
+def on_all_shapes(plans: Sequence[Plan], by_shape: Sequence[list[Finding]]) -> list[Finding]:
+    """Merge the findings on the likely shape, which is the first, with those that are new or worse on a later one.
 
     The latter are folded, except that `--max-downtime` always holds on several nodes.
     """
-    worst = {each.identity: LEVELS.index(each.level) for each in reversed(own)}
-    elsewhere = {each.identity for each in others}
-    merged = [replace(each, shapes=tuple(Shape) if each.identity in elsewhere else (likely,)) for each in own]
-    for each in others:
-        if LEVELS.index(each.level) < worst.get(each.identity, len(LEVELS)):
-            breaks_limit = each.code == "downtime" and each.level == "error" and likely is Shape.ONE_NODE
-            merged.append(replace(each, shapes=(likely.other,), is_folded=not breaks_limit))
+    shapes = [Shape.of(plan.scenario) for plan in plans]
+    nodes = [describe_nodes(plan.scenario, "with") for plan in plans]
+    worst = [{each.identity: each.level for each in reversed(own)} for own in by_shape]
+    merged = []
+    for index, own in enumerate(by_shape):
+        for each in own:
+            levels = [known.get(each.identity) for known in worst]
+            if any(level and LEVELS.index(level) <= LEVELS.index(each.level) for level in levels[:index]):
+                continue
+            levels[index] = each.level
+            found = [shape for shape, level in zip(shapes, levels, strict=True) if level]
+            holds_on = [shape for shape in MAIN_SHAPES if shape in found and Shape.ONE_NODE in shapes]
+            if index > 0:  # it is milder on the earlier shapes
+                holds_on = [shape for shape in holds_on if shape is shapes[index]]
+            breaks_limit = each.code == "downtime" and each.level == "error" and shapes[index] is Shape.SEVERAL
+            tried_on, is_folded = tuple(zip(nodes, levels, strict=True)), index > 0 and not breaks_limit
+            merged.append(replace(each, shapes=tuple(holds_on), tried_on=tried_on, is_folded=is_folded))
     return worst_first(merged)
 
 

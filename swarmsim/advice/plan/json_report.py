@@ -25,9 +25,11 @@ unreachable only while it is down.
   shapes were judged, `holds_on` lists `one node`, `several nodes` or both. A `folded` error does not fail the plan.
   Its `basis` is `simulated` (with these seeds), `docker` (by Docker's rules), `catalogue` (what is recorded about the
   program, also in `x-sim`) or `not-known` (the input does not show whether it happens).
+  `tried_on` gives its level, or `null`, on the nodes of each shape that was tried.
 - `shape`: unless the nodes were given, the shape that was `assumed`, `why`, and those that were `judged`.
 - `one_node`: if both shapes were judged, the other keys describe several nodes. This one then has `nodes`, `duration`,
   `services`, `refused`, `entry_points`, `requests`, `undo` and `docker_exit_code` for one node.
+- `one_manager`: the same for one manager with workers, if a service is tied to managers.
 - `assumptions`, `warnings`: sentences. `not_checked`: phrases.
 """
 
@@ -39,6 +41,7 @@ from swarmsim.advice.findings.finding import Finding
 from swarmsim.advice.impact.request_counts import RequestCount
 from swarmsim.advice.impact.services import Impact, unreachable_as_json
 from swarmsim.api.values import Micros
+from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .assumptions import notes_on_times
@@ -48,8 +51,9 @@ from .versions import client_exit_code, end_versions, undo_commands
 
 
 def as_json(report: Report) -> dict[str, Any]:
-    by_size = sorted((Report(plan, report.command) for plan in report.plans), key=lambda r: len(r.plan.scenario.hosts))
-    main = by_size[-1]
+    by_shape = {Shape.of(plan.scenario): Report(plan, report.command) for plan in report.plans}
+    main = by_shape[Shape.SEVERAL] if report.others else Report(report.plan, report.command)
+    smaller = {shape: _rollout(own) for shape, own in by_shape.items() if own.plan is not main.plan}
     plan = main.plan
     return {
         "file": plan.scenario.file,
@@ -60,7 +64,8 @@ def as_json(report: Report) -> dict[str, Any]:
         "state": "FAIL" if report.exit_code else "PASS",
         "shape": report.guess.as_json() if report.guess else None,
         **_rollout(main),
-        "one_node": _rollout(by_size[0]) if len(by_size) > 1 else None,
+        "one_node": smaller.get(Shape.ONE_NODE),
+        "one_manager": smaller.get(Shape.ONE_MANAGER),
         "findings": list(map(_finding, report.tested(report.findings))),
         "assumptions": [*(assumption.text for assumption in main.assumptions), *notes_on_times(plan)],
         "not_checked": report.unchecked,
@@ -138,6 +143,7 @@ def _finding(finding: Finding) -> dict[str, Any]:
         "details": list(finding.details),
         "fixes": [{"text": fix.text, "diff": list(fix.diff)} for fix in finding.fixes],
         "holds_on": list(map(str, finding.shapes)),
+        "tried_on": dict(finding.tried_on),
         "folded": finding.is_folded,
     }
 

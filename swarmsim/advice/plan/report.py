@@ -24,7 +24,7 @@ from swarmsim.scenario.workload.unchecked import not_checked, unchecked, uncheck
 from swarmsim.text import align_table, capitalize_first, count_of, format_range, join_and
 from .assumptions import Assumption, assumptions, decisive, notes_on_times
 from .changes import Action
-from .findings import all_findings, on_both_shapes
+from .findings import all_findings, on_all_shapes
 from .fix_check import FixCheck
 from .locations import key_path, quote
 from .planner import Plan
@@ -69,26 +69,25 @@ class KeyChange(NamedTuple):
 
 @dataclass
 class Report:
-    """The report of `plan`, which is on the likely shape. `other` is the plan on the other shape, if there is one."""
+    """The report of `plan`, which is on the likely shape. `others` has the plans on the other shapes."""
 
     plan: Plan
     command: str  # repeats the plan
     guess: ShapeGuess | None = None
-    other: Plan | None = None
+    others: Sequence[Plan] = ()
 
     @classmethod
     def of(cls, plan: Plan, command: str, guess: ShapeGuess | None) -> Report:
-        """Return the report for a plan on the given nodes, or else on the default cluster and on one node."""
-        if guess is None or guess.one_node is None:
-            return cls(plan, command, guess)
-        on_one_node = Plan(plan.running, guess.one_node, plan.options)
-        if guess.likely is Shape.ONE_NODE:
-            return cls(on_one_node, command, guess, plan)
-        return cls(plan, command, guess, on_one_node)
+        """Return the report for a plan on the given nodes, or else on the default cluster and the smaller shapes."""
+        if guess is None:
+            return cls(plan, command)
+        smaller = [Plan(plan.running, each, plan.options) for each in (guess.one_node, guess.one_manager) if each]
+        likely, *others = sorted([plan, *smaller], key=lambda each: Shape.of(each.scenario) is not guess.likely)
+        return cls(likely, command, guess, others)
 
     @property
     def plans(self) -> list[Plan]:
-        return [self.plan] if self.other is None else [self.plan, self.other]
+        return [self.plan, *self.others]
 
     @cached_property
     def _untested(self) -> list[list[Finding]]:
@@ -96,10 +95,8 @@ class Report:
 
     @cached_property
     def findings(self) -> list[Finding]:
-        """The findings on both shapes, one for each service. Pass those whose fixes are shown through `tested`."""
-        if self.guess is None or self.other is None:
-            return self._untested[0]
-        return on_both_shapes(self.guess.likely, *self._untested)
+        """The findings on all shapes, one for each service. Pass those whose fixes are shown through `tested`."""
+        return on_all_shapes(self.plans, self._untested) if self.others else self._untested[0]
 
     @cached_property
     def _fix_check(self) -> FixCheck:
@@ -124,8 +121,8 @@ class Report:
         return self.tested([finding for finding in self.findings if finding.is_folded is is_folded])
 
     @property
-    def folded_shape(self) -> Shape | None:
-        return None if self.guess is None or self.other is None else self.guess.likely.other
+    def other_nodes(self) -> list[str]:
+        return [describe_nodes(plan.scenario, "with") for plan in self.others]
 
     @cached_property
     def assumptions(self) -> list[Assumption]:
@@ -180,8 +177,7 @@ class Report:
             parts.append(f"done after {format_range([rollout.duration for rollout in plan.rollouts])}")
         heads = [group[0] for group in groups(self.findings)]
         parts.append(counts(each for each in heads if each.level != "note" and not each.is_folded))
-        if self.folded_shape is not None:
-            parts.append(folded_errors(self.folded_shape, [each for each in heads if each.is_folded]))
+        parts.append(folded_errors(self.other_nodes, [each for each in heads if each.is_folded]))
         if not any(each.code == "downtime" and each.level == "error" for each in heads):
             parts.append(self.caveat)
         return f"{'FAIL' if self.exit_code else 'PASS'}: {'; '.join(filter(None, parts))}"
@@ -375,9 +371,7 @@ def _head(report: Report, everything: bool) -> list[str]:
 
 
 def _folded(report: Report, everything: bool) -> list[str]:
-    if report.folded_shape is None:
-        return []
-    return text.folded_lines(report.folded_shape, report.listed(everything, is_folded=True), everything)
+    return text.folded_lines(report.other_nodes, report.listed(everything, is_folded=True), everything)
 
 
 def _footer(report: Report) -> list[str]:
@@ -443,8 +437,7 @@ def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
     if rows := version_rows(plan)[:MAX_MARKDOWN_SERVICES]:
         yield from (*markdown.table([["service", "version at the end", "image", "reason"], *rows]), "")
     yield from markdown.lines(report.listed(everything=True))
-    if report.folded_shape is not None:
-        yield from markdown.folded_lines(report.folded_shape, report.listed(everything=True, is_folded=True))
+    yield from markdown.folded_lines(report.other_nodes, report.listed(everything=True, is_folded=True))
     if report.unchecked:
         yield from (escape(not_checked(report.unchecked)), "")
     if rows := report.time_rows()[:MAX_MARKDOWN_SERVICES]:

@@ -60,7 +60,7 @@ class Group(NamedTuple):
 
 
 def all_groups(report: Report) -> list[Group]:
-    """Return the groups of the likely shape, and those that the other shape adds. The folded ones come last."""
+    """Return the groups of the likely shape, and those that the other shapes add. The folded ones come last."""
     groups = [Group(own, symptoms) for own in report.all_shapes for symptoms in symptom_groups(own)]
 
     def rank(group: Group) -> tuple[bool, int, int]:
@@ -104,7 +104,7 @@ def verdict(report: Report) -> str:
     )
     if remark:
         summary += f" ({remark})"
-    if report.other and (folded := folded_errors(report.other.shape, findings(report, is_folded=True))):
+    if folded := folded_errors(report.other_nodes, findings(report, is_folded=True)):
         summary += f"; {folded}"
     if report.caveat:
         summary += f"; {report.caveat}"
@@ -154,11 +154,24 @@ def _states_its_replicas(report: Report, service: str) -> bool:
 
 
 def is_repeated(report: Report, symptom: Symptom) -> bool:
-    """Return whether a symptom of the less likely shape is no worse than the same one on the likely shape."""
-    likely = report.other
-    if likely is None or not report.is_folded or symptom.key not in likely.survey.symptoms:
-        return False
-    return LEVELS.index(level(report, symptom)) >= LEVELS.index(level(likely, likely.survey.symptoms[symptom.key]))
+    """Return whether a symptom is no worse than the same one on a more likely shape."""
+    own = level(report, symptom)
+    if report.linked and report.shape is Shape.ONE_MANAGER and own == "note":
+        return True  # only what matters is worth a line on a third shape
+    earlier = takewhile(lambda other: other.shape is not report.shape, report.linked)
+    levels = (level(other, same) for other in earlier if (same := other.survey.symptoms.get(symptom.key)))
+    return any(LEVELS.index(own) >= LEVELS.index(other) for other in levels)
+
+
+def tried_on(report: Report, symptom: Symptom) -> tuple[tuple[str, Level | None], ...]:
+    """Return the value of `Finding.tried_on`. It omits a shape that neither shows the symptom nor rules it out."""
+    levels: dict[str, Level | None] = {}
+    for other in report.linked:
+        if same := other.survey.symptoms.get(symptom.key):
+            levels[other.where] = level(other, same)
+        elif symptom.trial is not report.survey.comparison and other.survey.rules_out(symptom):
+            levels[other.where] = None
+    return tuple(levels.items())
 
 
 def symptom_groups(report: Report) -> list[list[Symptom]]:
@@ -182,17 +195,12 @@ def _share_a_sentence(report: Report, worst: Symptom, other: Symptom) -> bool:
         return False
     if cause in (Cause.CLUSTER_DOWN, Cause.ALREADY_BROKEN):  # each has reasons of its own
         return False
-    if (worst.fails, _shapes(report, worst)) != (other.fails, _shapes(report, other)):
+    if (worst.fails, tried_on(report, worst)) != (other.fails, tried_on(report, other)):
         return False
     if cause is Cause.DEPENDENCY and worst.problem.subject != other.problem.subject:
         return False
     first, second = (predicate(report, symptom, time=lambda _: "") for symptom in (worst, other))
     return first == second
-
-
-def _shapes(report: Report, symptom: Symptom) -> tuple[Shape, ...]:
-    """Return the shapes on which the symptom is as its finding says."""
-    return (report.shape,) if report.is_folded and not is_repeated(report, symptom) else report.shapes_of(symptom)
 
 
 def as_finding(report: Report, symptoms: Sequence[Symptom], everything: bool = False) -> Finding:
@@ -219,7 +227,8 @@ def as_finding(report: Report, symptoms: Sequence[Symptom], everything: bool = F
         tags=(str(cause.category),),
         baseline=worst.baseline,
         harm=worst.harm(report.survey.scenario),
-        shapes=_shapes(report, worst),
+        shapes=report.shapes_of(worst),
+        tried_on=tried_on(report, worst),
         is_folded=report.is_folded and not worst.fails,
     )
 
@@ -330,12 +339,12 @@ def _effect_elsewhere(report: Report, symptom: Symptom, remedy: Remedy) -> list[
     if other is None or there is None:
         return []
     if there.leaves_finding:
-        return [f"On {other.shape}, this alone does not remove the finding."]
+        return [f"On {other.where}, this alone does not remove the finding."]
     states = [each.impact and (each.impact.recovers, each.impact.down > 0) for each in (remedy, there)]
     if states[0] == states[1] or not is_timed(symptom.problem.cause):
         return []
     text = outcome(report.subject(symptom), other.survey.symptoms[symptom.key], there).removeprefix("Then ")
-    return [f"On {other.shape}, {text}"]
+    return [f"On {other.where}, {text}"]
 
 
 def _action(report: Report, symptom: Symptom, fix: Candidate) -> str:

@@ -1,4 +1,4 @@
-"""Runs `survive` from the stack file to the report: on the given nodes, or else on one node and on several."""
+"""Runs `survive` from the stack file to the report: on the given nodes, or else on each shape of swarm."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, cases_by_name, default_cases, kind_of
-from swarmsim.scenario.workload.shapes import Shape, guess_shape, one_node_options
+from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, guess_shape, one_node_options
 from .bench import Bench
-from .blocks import symptoms_with_fixes
+from .blocks import is_repeated, symptoms_with_fixes
 from .findings import Survey, Surveyor, Symptom
 from .fixes import proposals
 from .remedies import Remedy
@@ -50,11 +50,10 @@ class Examination:
         guess = None if names_nodes else guess_shape(scenario, self._spec.overrides)
         self._benches = [self._bench(self._surveyor, scenario)]
         if guess is not None and guess.one_node is not None:
-            surveyor = replace(self._surveyor, choose=partial(_on_one_node, self._surveyor))
-            one_node = self._bench(surveyor, None, **one_node_options(guess.one_node))
-            for trial in (one_node.before.start, *one_node.before.trials):
-                trial.shape = Shape.ONE_NODE
+            one_node = self._smaller_bench(Shape.ONE_NODE, **one_node_options(guess.one_node))
             self._benches.insert(0 if guess.likely is Shape.ONE_NODE else 1, one_node)
+        if guess is not None and guess.one_manager is not None:
+            self._benches.append(self._smaller_bench(Shape.ONE_MANAGER, managers="1"))
         for bench in self._benches:
             self._searches.append(RemedySearch(bench, [other for other in self._benches if other is not bench]))
         reports = [
@@ -78,6 +77,12 @@ class Examination:
             surveyor.survey(spec.load, partial(self.spec_of, **nodes), scenario), surveyor, partial(_load_fixed, spec)
         )
 
+    def _smaller_bench(self, shape: Shape, **nodes: str) -> Bench:
+        bench = self._bench(replace(self._surveyor, choose=partial(_keeping_nodes, self._surveyor)), None, **nodes)
+        for trial in (bench.before.start, *bench.before.trials):
+            trial.shape = shape
+        return bench
+
     # -- fixes --
     def find_remedies(self, report: Report, everything: bool) -> None:
         """Find the remedies that the shortened report shows, or all. The former are the same in both cases."""
@@ -87,6 +92,8 @@ class Examination:
             self._search(own, search, [*first, *filter(own.has, with_them)], alone=len(first))
         for own, search in zip(report.all_shapes, self._searches, strict=True):
             rest = list(own.survey.symptoms.values()) if everything else []
+            if own.linked and own.shape is Shape.ONE_MANAGER:
+                rest = [symptom for symptom in rest if not is_repeated(own, symptom)]
             self._search(own, search, rest, alone=len(rest) if len(own.services) <= FEW_SERVICES else 0)
         report.repair.runs = sum(bench.runs for bench in self._benches)
 
@@ -110,7 +117,7 @@ class Examination:
         (main, bench), others = pairs[0], pairs[1:]
         # The search runs on several nodes, so it has to be given the fixes for what happens only on one.
         keys = [(own, key) for own, _ in others for key in own.survey.symptoms if key not in main.survey.symptoms]
-        remedies = (remedy for own, key in keys for remedy in own.repair.remedies[key])
+        remedies = (remedy for own, key in keys for remedy in own.repair.remedies.get(key, ()))
         first = [fix for remedy in remedies if remedy.after and remedy.is_written for fix in remedy.fixes]
         rejected = {identity for search in self._searches for identity in search.rejected}
         try:
@@ -143,10 +150,13 @@ def _finish(after: Survey, before: Survey, repair: Repair) -> None:
         after.add_comparison(before.comparison, moved)
 
 
-def _linked(report: Report, other: Report | None = None) -> Report:
-    if other is not None:
-        report.other, other.other = other, report
-    return report
+def _linked(*reports: Report) -> Report:
+    if len(reports) > 1:
+        for report in reports:
+            report.linked = reports
+        if reports[1].shape in MAIN_SHAPES:
+            reports[0].other, reports[1].other = reports[1], reports[0]
+    return reports[0]
 
 
 def fold(report: Report) -> None:
@@ -154,6 +164,8 @@ def fold(report: Report) -> None:
 
     `--fail-on` counts the findings of both shapes. `--within` and a baseline always hold on several nodes too.
     """
+    if report.linked and report.linked[-1].shape is Shape.ONE_MANAGER:
+        _never_fail(report.linked[-1].survey, report.linked[:-1])
     folded = report.other
     if folded is None or report.policy.fail_on is not None:
         return
@@ -167,8 +179,18 @@ def fold(report: Report) -> None:
     survey.pass_unless_failing()
 
 
-def _on_one_node(surveyor: Surveyor, scenario: Scenario, placement: Placement) -> list[FailureCase]:
-    """Leave out the failures of the node itself, in which every stack is down. `power` stands for them."""
+def _never_fail(survey: Survey, judged: Sequence[Report]) -> None:
+    """Fold every error. No baseline is compared with this survey, so it follows the comparison of the `judged`."""
+    for key, symptom in survey.symptoms.items():
+        same = [report.survey.symptoms[key] for report in judged if key in report.survey.symptoms]
+        if any(other.baseline == "unchanged" for other in same):
+            symptom.baseline = "unchanged"
+        symptom.fails, symptom.would_fail = False, symptom.is_error and not symptom.baseline
+    survey.pass_unless_failing()
+
+
+def _keeping_nodes(surveyor: Surveyor, scenario: Scenario, placement: Placement) -> list[FailureCase]:
+    """Leave out the failures of nodes, since no stack can do without its only manager. `power` stands for them."""
     cases = (case for case in surveyor.choose(scenario, placement) if not kind_of(case.name).needs_other_nodes)
     # No stack on one node can meet a limit while that node fails every task.
     return [case for case in cases if not kind_of(case.name).fails_new_tasks or surveyor.policy.within is None]

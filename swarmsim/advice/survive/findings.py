@@ -140,6 +140,17 @@ class Survey:
                 trial.state, trial.reasons = "PASS", []
         self.findings[:] = group_by_cause(self.symptoms.values(), self.scenario)
 
+    def rules_out(self, symptom: Symptom) -> bool:
+        """Return whether the failure of another survey's symptom was tried, and did no such harm with any cause."""
+        cause, service = symptom.key
+        trials = [trial for trial in (self.start, *self.trials) if kind_of(trial.failure).prefix == symptom.kind]
+        own = (p for trial in trials for p in trial.problems if p.service == service)
+        is_similar = any(
+            p.cause is cause or (p.cause.category is cause.category and p.severe >= symptom.problem.severe) for p in own
+        )
+        was_tried = self.ready_after is not None and bool(trials) and all(trial.is_judged for trial in trials)
+        return was_tried and not is_similar
+
     def warn(self, text: str) -> None:
         """Add a warning. It comes before those about the stack file, of which a report may show only some."""
         self.scenario = self.scenario.copy_with(warnings=[text, *self.scenario.warnings])

@@ -9,11 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from html import escape
-from itertools import groupby
 from urllib.parse import quote
 
 from swarmsim.advice.findings.finding import Finding
-from swarmsim.advice.findings.folding import HEADINGS
+from swarmsim.advice.findings.folding import sections
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.web.html import bundle_script, live_page
 from swarmsim.scenario.run_spec import RunSpec
@@ -100,11 +99,14 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     if report.with_override is not None:
         yield f"<p>With <code>{_escape(report.override)}</code>: {total_counts(report.with_override)}</p>"
     yield from (f'<p class="soft">Role {_escape(line)}</p>' for line in report.role_lines())
-    for is_folded, groups in groupby(all_groups(report), key=lambda group: group.is_folded):
-        yield f"<h2>{HEADINGS[report.shape.other] if is_folded else 'Findings'}</h2>"
-        for own, symptoms in groups:
-            link = _link(symptoms[0].trial, pages) if own is report.largest else ""
-            yield from _finding(as_finding(own, symptoms, everything=True), link)
+    previous = ""
+    for own, symptoms in all_groups(report):
+        finding = as_finding(own, symptoms, everything=True)
+        [heading] = sections(report.other_nodes, [finding]) if finding.is_folded else ["Findings"]
+        if heading != previous:
+            yield f"<h2>{heading}</h2>"
+        yield from _finding(finding, _link(symptoms[0].trial, pages) if own is report.largest else "")
+        previous = heading
     yield f"<p>{_escape(report.not_checked)}</p>" if report.not_checked else ""
     yield from _tables(report.largest, pages)
     yield "</html>"
@@ -154,7 +156,7 @@ def _entry_points(table: list[list[str]]) -> Iterator[str]:
 
 
 def _matrix(report: Report, pages: Pages) -> Iterator[str]:
-    where = f", on {describe_nodes(report.survey.scenario)}" if report.other else ""
+    where = f", on {describe_nodes(report.survey.scenario)}" if report.linked else ""
     yield f"<h2>What each failure does to each service{where}</h2>"
     yield '<p class="key"><span class="never">does not recover, or risks data</span>'
     yield '<span class="down">down: nothing serves; unreachable: other nodes get no answer</span>'

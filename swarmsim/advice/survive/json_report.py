@@ -9,9 +9,11 @@ Times are in seconds, and `null` means never.
   `effect`, the worst `failure` and `seed`, the command that repeats that run (`again`), and its `fixes`.
   `doubt` says why it only warns although the harm would be serious. If both shapes were judged, `holds_on` lists
   `one node`, `several nodes` or both, and `folded` says that the report has it only in its line on the other shape.
+  `tried_on` gives its level, or `null`, on the nodes of each shape on which its failure was tried.
 - `shape`: unless the nodes were given, the shape that was `assumed`, `why`, and those that were `judged`.
 - `one_node`: if both shapes were judged, the other keys describe several nodes, and `findings` adds what happens only
   on one. This key then has `nodes`, `assumed`, `comes_up`, `failures`, `findings`, `counts` and `entry_points`.
+- `one_manager`: the same keys for one manager with workers, if a service is tied to managers.
 - `counts`: the number of findings in each category.
 - `failures`: each failure case with its `name`, `state`, `median` and `worst` recovery time, `requests` and affected
   `services`. A service has `down`, `degraded`, `back_after`, `longest_unreachable` and `total_unreachable`. The last
@@ -39,12 +41,13 @@ from swarmsim.advice.impact.services import Impact, unreachable_as_json
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import KINDS
+from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.scenario.workload.unchecked import unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .assumptions import assumptions
-from .blocks import is_repeated
+from .blocks import is_repeated, tried_on
 from .data_places import data_places
 from .findings import Survey, SurveyFinding, Symptom
 from .remedies import Remedy
@@ -75,7 +78,10 @@ def report_as_json(report: Report) -> dict[str, Any]:
     main = report.largest
     data = _on_its_shape(main)
     data |= {"state": "FAIL" if report.exit_code else "PASS", "warnings": list(report.survey.scenario.warnings)}
-    data |= {"shape": report.guess.as_json() if report.guess else None, "one_node": None}
+    data |= {"shape": report.guess.as_json() if report.guess else None, "one_node": None, "one_manager": None}
+    if report.linked and report.linked[-1].shape is Shape.ONE_MANAGER:
+        one_manager = _on_its_shape(report.linked[-1])
+        data["one_manager"] = {key: one_manager[key] for key in _ONE_NODE_KEYS}
     if main.other is not None:
         one_node = _on_its_shape(main.other)
         data["one_node"] = {key: one_node[key] for key in _ONE_NODE_KEYS}
@@ -192,6 +198,7 @@ def _finding(report: Report, finding: SurveyFinding, with_override: bool) -> dic
             return data | {"status": report.status_after(symptom)}
         return data | {
             "holds_on": list(map(str, report.shapes_of(symptom))),
+            "tried_on": dict(tried_on(report, symptom)),
             "folded": report.is_folded and not symptom.fails and not is_repeated(report, symptom),
             "again": symptom.trial.command,
             "fixes": [_remedy(report, each) for each in report.remedies(symptom)],

@@ -17,7 +17,7 @@ from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.shapes import Shape
+from swarmsim.scenario.workload.shapes import describe_nodes
 from .bench import LACK_OF_ROOM, Bench
 from .findings import Survey, Symptom
 from .fixes import Candidate, proposals
@@ -47,7 +47,7 @@ class _Attempt:
 
 
 class RemedySearch:
-    """The search for the symptoms of `bench`. `others` has the bench of the other shape, if that is judged."""
+    """The search for the symptoms of `bench`. `others` has the benches of the other shapes that are judged."""
 
     def __init__(self, bench: Bench, others: Sequence[Bench] = ()) -> None:
         self.bench, self.others = bench, others
@@ -172,7 +172,7 @@ class RemedySearch:
                     attempt.testing = [as_manual(f, own.condition) if f.is_written else f for f in attempt.testing]
                     remaining.append(attempt)
                 elif attempt.fallback is None:
-                    where = "" if bench is self.bench else f" (on {Shape.of(bench.before.scenario)})"
+                    where = "" if bench is self.bench else f" (on {describe_nodes(bench.before.scenario, 'with')})"
                     confirm = "; ".join(filter(None, (own.fix.confirm, f"{own.condition}{where}")))
                     attempt.fallback = Remedy((replace(own.fix, confirm=confirm),), attempt.symptom.problem.effect)
             attempts = remaining
@@ -256,7 +256,7 @@ class RemedySearch:
     def _conclude(self, attempt: _Attempt, remedy: Remedy, surveys: Sequence[Survey]) -> None:
         """Take the remedy if it works. Otherwise keep its fixes, and go on with what is left of the symptom."""
         after, last = surveys[0], attempt.testing[-1]
-        for bench, survey in zip(self.others, surveys[1:], strict=True):
+        for bench, survey in zip(self.others[:1], surveys[1:2], strict=True):  # the other main shape
             if survey is not bench.before and (same := bench.before.symptoms.get(attempt.symptom.key)):
                 remedy = remedy._replace(elsewhere=measure_remedy(remedy.fixes, same, survey))
         revealed = self._revealed(attempt.symptom, after)

@@ -23,7 +23,7 @@ from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import ServiceRole, roles
-from swarmsim.scenario.workload.shapes import Shape, ShapeGuess, describe_nodes
+from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, describe_nodes
 from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_service
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
@@ -51,7 +51,9 @@ class Report:
     repair: Repair = field(default_factory=Repair)
     override: str = ""  # the path of the file that `--fix` names
     guess: ShapeGuess | None = None  # unless the user gave the nodes
-    other: Report | None = field(default=None, repr=False, compare=False)  # the report on the other shape
+    other: Report | None = field(default=None, repr=False, compare=False)  # the report on the other main shape
+    #: The reports on all shapes, if several were tried: the likely one first, and one manager with workers last.
+    linked: Sequence[Report] = field(default=(), repr=False, compare=False)
     with_override: Report | None = None  # the report of the stack with the override, without fixes
 
     # -- shapes --
@@ -65,11 +67,19 @@ class Report:
 
     @property
     def is_folded(self) -> bool:
-        return self.guess is not None and self.other is not None and self.shape is not self.guess.likely
+        return self.guess is not None and bool(self.linked) and self.shape is not self.guess.likely
 
     @property
     def all_shapes(self) -> list[Report]:
-        return [self] if self.other is None else [self, self.other]
+        return [self, *(report for report in self.linked if report.shape is not self.shape)]
+
+    @property
+    def where(self) -> str:
+        return describe_nodes(self.survey.scenario, "with")
+
+    @property
+    def other_nodes(self) -> list[str]:
+        return [report.where for report in self.linked[1:]]
 
     @property
     def largest(self) -> Report:
@@ -84,7 +94,7 @@ class Report:
         if self.other is None:
             return ()
         if symptom.key in self.other.survey.symptoms:
-            return tuple(Shape)
+            return MAIN_SHAPES
         return (self.shape,) if self.other.survey.ready_after is not None else ()
 
     @property
@@ -362,6 +372,8 @@ class Report:
         if lossiest is not None and lossiest.lost:
             # The note reads "most requests lost: ...".
             notes.append(f"most {format_requests(lossiest)} ({lossiest.failure})")
+        if self.survey.rows and self.linked and self.linked[-1].shape is Shape.ONE_MANAGER:
+            notes.append(f"the loss of a node was not tried on {self.linked[-1].where}; --managers 1 tries it")
         if self.jobs and self.survey.rows:
             notes.append("jobs must complete when the stack is deployed; no failure is tried while they run")
         if one_off := self._never_restarted():

@@ -76,17 +76,14 @@ def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[
 
 
 def _folded(report: Report, everything: bool) -> list[str]:
-    if report.other is None:
-        return []
-    folded = findings(report, everything, is_folded=True)
-    if report.other.survey.ready_after is None and not report.other.survey.findings:
+    if all(own.survey.ready_after is None and not own.survey.findings for own in report.linked[1:]):
         return []  # Docker refuses the stack on any nodes
-    return findings_text.folded_lines(report.other.shape, folded, everything)
+    return findings_text.folded_lines(report.other_nodes, findings(report, everything, is_folded=True), everything)
 
 
 def _tables(report: Report, everything: bool, has_failures: bool) -> list[list[str]]:
     return [
-        [f"Results on {report.shape}:"] if everything and report.other is not None and report.survey.rows else [],
+        [f"Results on {report.where}:"] if everything and report.linked and report.survey.rows else [],
         _failures(report) if (everything or has_failures) and report.survey.rows else [],
         _services(report, everything),
         _entry_points(report, everything),
@@ -300,7 +297,7 @@ def _override_summary(report: Report) -> list[str]:
         out += wrap(f"also written: {text}", WIDTH, "  ", "    ")
     for own, group in all_groups(fixed):
         original = next(each for each in report.all_shapes if each.shape is own.shape)
-        where = f", on {own.shape}" if own.is_folded else ""
+        where = f", on {own.where}" if own.is_folded else ""
         by_status: dict[str, list[Symptom]] = {}
         for symptom in group:
             by_status.setdefault(original.status_after(symptom), []).append(symptom)

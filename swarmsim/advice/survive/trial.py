@@ -87,7 +87,7 @@ class Trial(RunRecord):
     """The result of one failure with one seed. Times are in seconds."""
 
     failure: str = ""  # "" for the deployment without a failure
-    shape: Shape | None = None  # set for the runs on one node, if both shapes are judged
+    shape: Shape | None = None  # set for the runs on the smaller shapes, if several are judged
     outages: dict[str, float] = field(default_factory=dict)  # the longest outage of each affected service
     service: str = ""  # the worst affected service; the next five fields describe it
     longest_outage: float | None = None

@@ -1,7 +1,8 @@
 """Guesses whether a stack runs on one node or on several, unless the user gives the nodes (docs/survive.md).
 
 About half of the public stacks that reveal their size run on one node, so that is the guess unless the files show a
-sign of several. `plan` and `survive` judge both shapes, and lead with the likely one.
+sign of several. `plan` and `survive` judge both shapes, and lead with the likely one. A service that is tied
+to managers has a single node in some swarms of several, so for such a stack they also try one manager with workers.
 """
 
 from __future__ import annotations
@@ -28,34 +29,38 @@ _CLUSTER_FILE_SYSTEM = re.compile(r"(?<![a-z])(ceph|gluster|moose|seaweed)(fs)?(
 class Shape(StrEnum):
     ONE_NODE = "one node"
     SEVERAL = "several nodes"
+    ONE_MANAGER = "one manager with workers"  # never the likely shape, and its findings never fail a command
 
     @staticmethod
     def of(scenario: Scenario) -> Shape:
-        return Shape.ONE_NODE if len(scenario.hosts) == 1 else Shape.SEVERAL
+        if len(scenario.hosts) == 1:
+            return Shape.ONE_NODE
+        return Shape.ONE_MANAGER if len(scenario.managers) == 1 else Shape.SEVERAL
 
-    @property
-    def other(self) -> Shape:
-        return Shape.SEVERAL if self is Shape.ONE_NODE else Shape.ONE_NODE
+
+#: The shapes that `holds_on` can list in a JSON report.
+MAIN_SHAPES = (Shape.ONE_NODE, Shape.SEVERAL)
 
 
 class ShapeGuess(NamedTuple):
     likely: Shape
     reason: str  # a clause that follows "as"
     one_node: Scenario | None  # the stack on one node, or None if it cannot run there
+    one_manager: Scenario | None = None  # the stack on one manager with workers, if that is worth trying
 
     @property
     def sentence(self) -> str:
         return f"assumed: {self.likely}, as {self.reason}; give yours with --managers and --workers, or --nodes"
 
     def as_json(self) -> dict[str, Any]:
-        judged = [Shape.SEVERAL] if self.one_node is None else list(Shape)
+        judged = [Shape.SEVERAL] if self.one_node is None else MAIN_SHAPES
         return {"assumed": str(self.likely), "why": self.reason, "judged": list(map(str, judged))}
 
 
-def describe_nodes(scenario: Scenario) -> str:
+def describe_nodes(scenario: Scenario, conjunction: str = "and") -> str:
     if len(scenario.hosts) == 1:
         return "one node"
-    return f"{count_of(len(scenario.managers), 'manager')} and {count_of(len(scenario.workers), 'worker')}"
+    return f"{count_of(len(scenario.managers), 'manager')} {conjunction} {count_of(len(scenario.workers), 'worker')}"
 
 
 def guess_shape(scenario: Scenario, options: Overrides, running: Stack | None = None) -> ShapeGuess | None:
@@ -71,17 +76,28 @@ def guess_shape(scenario: Scenario, options: Overrides, running: Stack | None = 
     deployed = running.services if running is not None and running.services else scenario.stack.services
     services = [spec for stack in stacks for spec in stack.services]
     obstacle = next(_obstacles(scenario, deployed), "") or next(_named_nodes(scenario, services), "")
-    one_node = None if obstacle else _on_one_node(scenario, stacks, deployed)
+    one_node = None if obstacle else _with_one_manager(scenario, stacks, deployed, workers=0)
+    one_manager = None
+    if any(map(_needs_manager, services)) and not any(_named_nodes(scenario, services)):
+        fits = not any(_obstacles(scenario, list(filter(_needs_manager, deployed))))
+        one_manager = _with_one_manager(scenario, stacks, deployed, workers=None) if fits else None
     sign = obstacle or next(_signs(scenario, services), "") or next(_obstacles(scenario, scenario.stack.services), "")
     if one_node is None:
-        return ShapeGuess(Shape.SEVERAL, sign or "no node meets the constraints of all services", None)
+        return ShapeGuess(Shape.SEVERAL, sign or "no node meets the constraints of all services", None, one_manager)
     if sign:
-        return ShapeGuess(Shape.SEVERAL, sign, one_node)
-    return ShapeGuess(Shape.ONE_NODE, "the files need no more", one_node)
+        return ShapeGuess(Shape.SEVERAL, sign, one_node, one_manager)
+    return ShapeGuess(Shape.ONE_NODE, "the files need no more", one_node, one_manager)
 
 
 def _constraints(spec: ServiceSpec) -> list[Constraint]:
     return [constraint._replace(key=constraint.key.lower()) for constraint in constraints_of(spec) or ()]
+
+
+def _needs_manager(spec: ServiceSpec) -> bool:
+    """Return whether the service may run on any of several managers, but on no worker."""
+    constraints = _constraints(spec)
+    has_own_node = any(c.key in ("node.hostname", "node.id") and c.equal for c in constraints)
+    return not has_own_node and any(c.key == "node.role" and not c.matches("worker") for c in constraints)
 
 
 def _obstacles(scenario: Scenario, services: Sequence[ServiceSpec]) -> Iterator[str]:
@@ -123,22 +139,24 @@ def _signs(scenario: Scenario, services: Sequence[ServiceSpec]) -> Iterator[str]
         yield "the constraints name different labels"
 
 
-def _on_one_node(scenario: Scenario, stacks: Sequence[Stack], deployed: Sequence[ServiceSpec]) -> Scenario | None:
-    """Return the scenario as with `--managers 1 --workers 0`, or None if that leaves a service without its node."""
+def _with_one_manager(
+    scenario: Scenario, stacks: Sequence[Stack], deployed: Sequence[ServiceSpec], workers: int | None
+) -> Scenario | None:
+    """Return the scenario as with `--managers 1 --workers N`, or None if that leaves a service without its node."""
     hosts = (c.value for spec in deployed for c in _constraints(spec) if c.key == "node.hostname" and c.equal)
-    name = next(filter(is_valid_hostname, hosts), "m1")
-    cluster, assumed = assume_cluster(stacks, ClusterSize([name], 0), {})
+    managers = [next(filter(is_valid_hostname, hosts), "m1")] if workers == 0 else 1
+    cluster, assumed = assume_cluster(stacks, ClusterSize(managers, workers), {})
     data = {**scenario.data, "cluster": {**scenario.data["cluster"], **cluster}}
-    one_node = Scenario.from_parsed(data, scenario.file, stack=scenario.stack).copy_with(
+    smaller = Scenario.from_parsed(data, scenario.file, stack=scenario.stack).copy_with(
         assumed=assumed, is_name_assumed=scenario.is_name_assumed, warnings=scenario.warnings
     )
     # The user would give her only node a new label, as she would one of several.
     relabelled = (spec for spec in scenario.stack.services if any(".labels." in c.key for c in _constraints(spec)))
     for spec in (*deployed, *relabelled):
-        facts = [ServiceFacts(each.copy_with(services={spec.name: spec}), spec.name) for each in (scenario, one_node)]
+        facts = [ServiceFacts(each.copy_with(services={spec.name: spec}), spec.name) for each in (scenario, smaller)]
         if facts[0].matching and not facts[1].matching:
             return None
-    return one_node
+    return smaller
 
 
 def one_node_options(one_node: Scenario) -> dict[str, str]:

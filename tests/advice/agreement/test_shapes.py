@@ -21,6 +21,7 @@ PROXY = HOST_PORT | on("node.role == manager", **START_FIRST)
 RESTART = {"environment": {"RELEASE": "2"}}
 UPDATE = "--failure update"
 ONE, SEVERAL = ["one node"], ["several nodes"]
+FOUR, SIX = "1 manager with 3 workers", "3 managers with 3 workers"
 
 
 @pytest.mark.parametrize(
@@ -59,7 +60,7 @@ def test_a_command_that_says_anything_about_nodes_judges_only_those(survive: Sur
     out = survive({"db": DATABASE}, options)
 
     assert (out.data["shape"], out.data["one_node"], len(out.data["nodes"])) == (None, None, 6)
-    assert "If you add nodes" not in out.text and "This holds" not in out.text
+    assert "If you have" not in out.text and "This was found" not in out.text
 
 
 # ---- folding ------------------------------------------------------------------------------------------------
@@ -71,8 +72,8 @@ def test_an_error_of_the_other_shape_is_named_but_does_not_fail(plan: PlanChange
     for out in (planned, surveyed):
         assert out.code == 0
         assert "assumed: one node, as the files need no more" in out.text
-        assert "If you add nodes: db can restart on another node, without its data (error[empty-volume])" in out.text
-        assert "1 error if you add nodes" in out.text
+        assert f"If you have {SIX}: db can restart on another node, without its data (error[empty-volume])" in out.text
+        assert f"1 error if you have {SIX}" in out.text
     for finding in (planned.data["findings"][0], surveyed.findings["empty-volume", "db"]):
         assert (finding["holds_on"], finding["folded"]) == (SEVERAL, True)
 
@@ -81,7 +82,7 @@ def test_a_quiet_report_still_names_a_folded_error(plan: PlanChange, survive: Su
     planned = plan({"db": POSTGRES}, {"db": POSTGRES | RESTART}, "--quiet")
 
     for out in (planned, survive({"db": DATABASE}, f"{UPDATE} --quiet")):
-        assert "If you add nodes: db can restart" in out.text
+        assert f"If you have {SIX}: db can restart" in out.text
 
 
 def test_a_host_port_with_start_first_is_stuck_on_one_node_and_moves_on_several(plan: PlanChange) -> None:
@@ -89,7 +90,7 @@ def test_a_host_port_with_start_first_is_stuck_on_one_node_and_moves_on_several(
 
     found = {finding["rule"]: finding["holds_on"] for finding in planned.data["findings"]}
     assert (planned.code, found) == (1, {"update-stuck": ONE, "port-moves": SEVERAL})
-    assert "This holds only on one node." in planned.text
+    assert f"This was found on one node and on {FOUR}, but not on {SIX}." in planned.text
     assert (planned.data["one_node"]["services"]["proxy"]["hangs"], planned.data["services"]["proxy"]["hangs"]) == (
         True,
         False,
@@ -104,13 +105,13 @@ def test_with_a_sign_of_several_nodes_the_findings_of_one_are_folded(plan: PlanC
 
     for out in (planned, surveyed):
         assert (out.code, "warning[port-moves]: proxy" in out.text) == (0, True)
-        assert "error[update-stuck]" in out.text.partition("If you have only one node:")[2]
+        assert "error[update-stuck]" in out.text.partition(f"If you have one node or {FOUR}:")[2]
 
 
 def test_a_new_need_for_workers_is_named_for_a_stack_that_fitted_on_one_node(plan: PlanChange) -> None:
     planned = plan({"web": {}}, {"web": on("node.role == worker")}, "")
 
-    assert "If you have only one node: the update of web never finishes" in planned.text
+    assert "If you have one node: the update of web never finishes" in planned.text
 
 
 @pytest.mark.parametrize(("options", "code"), [("--fail-on data", 1), ("--fail-on release", 0), ("--within 1m", 0)])
@@ -151,7 +152,65 @@ def test_the_exit_code_and_every_output_agree_whichever_outputs_are_asked_for(
     assert (plain, out.code, out.data["state"]) == (code, code, ["PASS", "FAIL"][code])
     assert {result["ruleId"] for result in results} == {cause for cause, _ in out.findings}
     assert any(result["level"] == "error" for result in results) == ("<failure" in Path("out.xml").read_text()) == code
-    assert all("If you add nodes" in Path(name).read_text() for name in ("out.md", "out.html"))
+    assert all(f"If you have {SIX}" in Path(name).read_text() for name in ("out.md", "out.html"))
+
+
+# ---- one manager with workers -------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("services", "is_tried"),
+    [
+        ({"a": on("node.role == manager")}, True),
+        ({"a": on("node.role != worker"), "b": on("node.role == worker")}, True),
+        ({"a": on("node.role == manager", "node.labels.a == yes"), "b": on("node.hostname == nas")}, True),
+        ({"a": {}, "b": on("node.role == worker")}, False),
+        ({"a": on("node.role == manager", "node.hostname == nas")}, False),
+        ({"a": HOST_PORT | on("node.role == manager", replicas=2)}, False),
+    ],
+)
+def test_one_manager_with_workers_is_tried_if_a_service_is_tied_to_managers_and_fits(
+    survive: Survive, services: dict[str, Any], is_tried: bool
+) -> None:
+    spec = RunSpec(write_stack(services))
+
+    guess = guess_shape(spec.load(), spec.overrides)
+
+    assert guess is not None
+    assert (guess.one_manager is not None) == is_tried
+
+
+def test_a_finding_says_on_which_nodes_it_was_found(plan: PlanChange, survive: Survive) -> None:
+    db = on("node.role == manager")
+    old = {"proxy": PROXY, "db": POSTGRES | db}
+
+    planned = plan(old, {name: keys | RESTART for name, keys in old.items()}, "")
+    surveyed = survive({"proxy": PROXY, "db": DATABASE | db}, UPDATE)
+
+    by_rule = {finding["rule"]: finding for finding in planned.data["findings"]}
+    for stuck in (by_rule["update-stuck"], surveyed.findings["update-stuck", "proxy"]):
+        assert stuck["tried_on"] == {"one node": "error", FOUR: "error", SIX: None}
+    for moves in (by_rule["empty-volume"], surveyed.findings["empty-volume", "db"]):
+        assert moves["tried_on"] == {"one node": None, FOUR: None, SIX: "warning"}
+
+
+def test_what_happens_only_with_one_manager_is_named_but_does_not_fail(plan: PlanChange, survive: Survive) -> None:
+    others = {"web": on("node.role == worker")}
+
+    planned = plan({"proxy": PROXY, **others}, {"proxy": PROXY | RESTART, **others}, "")
+    surveyed = survive({"proxy": PROXY, **others}, f"{UPDATE} --fix fixes.yml --html out.html")
+
+    for out in (planned, surveyed):
+        assert (out.code, out.data["one_node"], len(out.data["one_manager"]["nodes"])) == (0, None, 4)
+        assert "error[update-stuck]" in out.text.partition(f"If you have {FOUR}:")[2]
+
+
+def test_a_warning_that_is_an_error_on_other_nodes_is_not_repeated(survive: Survive) -> None:
+    out = survive({"web": {"deploy": {"restart_policy": {"max_attempts": 3}}}}, "--failure fail-tasks")
+
+    assert out.findings["restart-policy", "web"]["tried_on"] == {"one node": "warning", SIX: "error"}
+    assert out.text.count("does not come back") == 1
+    assert f"1 error if you have {SIX}" in out.text
 
 
 # ---- baselines ----------------------------------------------------------------------------------------------
