@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from swarmsim.advice.plan.rules import RULES
 from swarmsim.advice.survive.blocks import BRIEF_CAUSES, CHOSEN_CAUSES, UNAVOIDABLE_CAUSES
@@ -11,9 +11,18 @@ from swarmsim.advice.survive.findings import SurveyFinding
 from swarmsim.advice.survive.wordings import WORDINGS
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import KINDS, MAX_SAMPLED_NODES, FailureKind
-from swarmsim.scenario.workload.images import IMAGES, KnownImage
+from swarmsim.scenario.workload.catalogue import Keeps, KnownImage, catalogue
 from swarmsim.scenario.workload.roles import DESCRIPTIONS
 from ..markdown import table
+
+_KEEPS = {
+    Keeps.DATABASE: "always, unless it runs as a client",
+    Keeps.ALWAYS: "always",
+    Keeps.IF_PERSISTENT: "if it is told to, as with `--appendonly yes`",
+    Keeps.BY_DEFAULT: "if it has a volume for data, unless it is told not to",
+    Keeps.EMBEDDED: "possibly, unless it uses another database",
+    Keeps.USUALLY: "possibly",
+}
 
 
 def page() -> Iterator[str]:
@@ -78,18 +87,20 @@ def _data() -> Iterator[str]:
         "keep its data on the volumes that it has, and the report lists it as not checked."
     )
     headings = ("image", "data folder", "declared volume", "moved by", "keeps data")
-    yield table(headings, map(_image_row, IMAGES))
+    yield table(headings, map(_image_row, catalogue()))
+
+
+def _codes(words: Iterable[str]) -> str:
+    return ", ".join(f"`{word}`" for word in words if word)
 
 
 def _image_row(image: KnownImage) -> tuple[str, ...]:
-    def codes(text: str) -> str:
-        return ", ".join(f"`{word}`" for word in text.split())
-
-    names = codes(image.names) + (f" from version {image.since}" if image.since else "")
-    parts = [image, image.also] if image.also else [image]
-    folders = codes(" ".join(part.folder.format(major="MAJOR") for part in parts))
-    settings = codes(" ".join(part.settings for part in parts)) + (", and the host name" * image.is_named_by_host)
-    return names, folders, codes(" ".join(part.volume for part in parts)), settings, str(image.keeps)
+    name = f"`{image.repository}`" + (f" from version {image.since}" if image.since else "")
+    parts = [image, *(KnownImage(**keys) for keys in image.also)]
+    folders = _codes(part.folder.format(major="MAJOR") for part in parts)
+    settings = _codes(each for part in parts for each in part.settings)
+    settings += ", and the host name" * image.is_named_by_host
+    return name, folders, _codes(part.volume for part in parts), settings, _KEEPS[image.role]
 
 
 def _in_survive(cause: Cause) -> str:

@@ -8,7 +8,9 @@ data_risks.py     decides whether a new container finds the old one's data, from
 writers.py        decides why two containers write the same data, and whether that is an error
 flaws.py          decides the other findings that `plan` and `survive` share
 shapes.py         guesses whether the swarm has one node or several
-storage.py        which files a mount shows, and whether they matter; `images.py` has the folders of well-known images
+storage.py        which files a mount shows, and whether they matter
+catalogue.py      reads `catalogue.toml`, which has the facts about other software
+images.py         applies the catalogue to a container: its program, version and data folders
 versions.py       whether a database's new version opens the old files
 first_start.py    the variables that an image reads only when it has no data yet
 unchecked.py      the data folders and versions that are not known

@@ -15,8 +15,9 @@ from swarmsim.api.specs import ContainerSpec, Mount, is_within
 from ..compose.findings import WorkloadRole
 from ..deployment.placement_check import constraints_of, tasks_per_node
 from ..loader import Scenario
+from .catalogue import Keeps
 from .facts import ServiceFacts
-from .images import RANDOM_NAME, Keeps, ProgramFolder, is_persistent, program_folder, settings_of
+from .images import RANDOM_NAME, ProgramFolder, is_persistent, program_folder, settings_of
 from .roles import ServiceRole, roles
 from .storage import CONFIG_FILES, Worth, backing_of, data_mounts, digest, image_name, mount_at, worth_by_name
 

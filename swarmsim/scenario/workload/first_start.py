@@ -12,30 +12,10 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from swarmsim.api.specs import ContainerSpec
-from .images import is_well_known, name_and_tag
+from .catalogue import catalogue
+from .images import is_well_known, known_image, name_and_tag
 from .roles import ServiceRole
 from .storage import files_at, mount_at
-
-#: By a pattern for the image's repository: a pattern for the variables. The first row that matches applies.
-_VARIABLES = {
-    "postgres|postgis|pgvector|timescale": (
-        "POSTGRES(QL)?_((POSTGRES_)?PASSWORD|USER(NAME)?|DB|DATABASE|INITDB_(ARGS|WALDIR))|POSTGRES_HOST_AUTH_METHOD"
-    ),
-    "mongo": "MONGO_INITDB_(ROOT_USERNAME|ROOT_PASSWORD|DATABASE)|MONGODB_((ROOT_)?(USER(NAME)?|PASSWORD)|DATABASE)",
-    "mysql|mariadb|percona": "(MYSQL|MARIADB)_((ROOT_)?(USER|PASSWORD(_HASH)?)|ROOT_HOST|DATABASE)",
-    "bitnami/rabbitmq": "RABBITMQ_(USERNAME|PASSWORD)",
-    "rabbitmq": "RABBITMQ_DEFAULT_(USER|PASS|VHOST)",
-    "influxdb": (
-        "DOCKER_INFLUXDB_INIT_(USERNAME|PASSWORD|ORG|BUCKET|RETENTION|ADMIN_TOKEN)|"
-        "INFLUXDB_(DB|(ADMIN_)?USER|(ADMIN|USER)_PASSWORD)"
-    ),
-    "mssql": "(MSSQL_)?SA_PASSWORD",
-    "neo4j": "NEO4J_AUTH",
-    "grafana(-oss|-enterprise)?$": "GF_SECURITY_ADMIN_(USER|PASSWORD)",
-}
-#: The parts of names that mean the same, so that a variable can be renamed.
-_SYNONYMS = {"MARIADB_": "MYSQL_", "POSTGRESQL_": "POSTGRES_", "MSSQL_SA_": "SA_"}
-_DEFAULTS = {"POSTGRES_USER": "postgres", "RABBITMQ_DEFAULT_USER": "guest", "RABBITMQ_DEFAULT_PASS": "guest"}
 
 
 class _Value(NamedTuple):
@@ -50,10 +30,11 @@ def ignored_variables(
     """Return the names of the variables whose new values have no effect. `secrets` has the known new contents."""
     pattern = _pattern(new, role)
     before, after = _values(old, pattern), _values(new, pattern)
-    defaults = {**_DEFAULTS, "POSTGRES_DB": before["POSTGRES_USER"].text if "POSTGRES_USER" in before else "postgres"}
+    defaults = {key: text for row in catalogue() for key, text in row.defaults.items()}
     changed = []
     for key, value in after.items():
-        previous = before.get(key, _Value("", defaults.get(key, "")))
+        default = defaults.get(key, "")
+        previous = before.get(key) or before.get(default) or _Value("", defaults.get(default, default))
         if value.is_file and not previous.is_file and value.text in secrets:
             value = _Value(value.variable, secrets[value.text].decode(errors="replace").rstrip("\n"))
         if (value.text, value.is_file) != (previous.text, previous.is_file):
@@ -65,11 +46,11 @@ def _pattern(container: ContainerSpec, role: ServiceRole) -> str:
     """Return the pattern for the variables of the service's program. Its clients often have the same variables."""
     if role.store != "database" and not role.embeds_database:
         return ""
-    name, _ = name_and_tag(container)
-    if own := next((variables for image, variables in _VARIABLES.items() if re.search(image, name)), ""):
-        return own
+    guesses = (row for row in catalogue() if row.keywords and re.search(row.keywords, name_and_tag(container)[0]))
+    if own := known_image(container).first_start or next((row.first_start for row in guesses), ()):
+        return "|".join(own)
     is_own_build = role.store and not role.family and not is_well_known(container)
-    return "|".join(_VARIABLES.values()) if is_own_build else ""
+    return "|".join(sorted({each for row in catalogue() for each in row.first_start})) if is_own_build else ""
 
 
 def _values(container: ContainerSpec, pattern: str) -> dict[str, _Value]:
@@ -79,7 +60,7 @@ def _values(container: ContainerSpec, pattern: str) -> dict[str, _Value]:
         if not (pattern and text and re.fullmatch(pattern, key)):
             continue
         value = _Value(variable, text) if key == variable else _Value(variable, _source(container, text), True)
-        for synonym, usual in _SYNONYMS.items():
+        for synonym, usual in (pair for row in catalogue() for pair in row.synonyms.items()):
             key = key.replace(synonym, usual)
         values[key] = value
     return values

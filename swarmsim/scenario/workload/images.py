@@ -1,6 +1,4 @@
-"""Lists where well-known images keep their data (docs/reference/findings.md#well-known-images).
-
-The folders and volumes are those in each image's own documentation or Dockerfile. A flag is that of its program.
+"""Applies the catalogue to a container: which program it runs, in which version, and where that keeps its data.
 
 In a registry that is not a public one, a tag such as `17` may be a build number. Such a tag, like `latest`, is assumed
 to be a version that suits the mounts.
@@ -10,129 +8,19 @@ from __future__ import annotations
 
 import posixpath
 import re
-from enum import StrEnum
 from typing import NamedTuple
 
 from swarmsim.api.image_names import split_tag
 from swarmsim.api.specs import ContainerSpec, is_within
+from .catalogue import Keeps, KnownImage, rows_for
 from .storage import PER_TASK, Worth, data_mounts, image_name, mount_at, worth_by_name
-
-
-class Keeps(StrEnum):
-    """When an image keeps data in its folder."""
-
-    DATABASE = "always, unless it runs as a client"
-    ALWAYS = "always"
-    IF_PERSISTENT = "if it is told to, as with `--appendonly yes`"
-    BY_DEFAULT = "if it has a volume for data, unless it is told not to"
-    EMBEDDED = "possibly, unless it uses another database"
-    USUALLY = "possibly"
-
-    @property
-    def is_cache(self) -> bool:
-        return self in (Keeps.IF_PERSISTENT, Keeps.BY_DEFAULT)
-
-
-class KnownImage(NamedTuple):
-    """A data folder of an image. Of several rows for the same version, the one whose folder is mounted applies."""
-
-    names: str  # repositories, separated by spaces
-    folder: str  # `{major}` stands for the image's major version
-    #: The folder that the image declares with VOLUME. It gets an anonymous volume, even inside another mount.
-    volume: str = ""
-    settings: str = ""  # the flags and variables that move the folder, separated by spaces; the first that is set wins
-    keeps: Keeps = Keeps.DATABASE
-    since: int = 0  # the first major version with this folder
-    is_named_by_host: bool = False
-    also: KnownImage | None = None  # a second folder that the program needs as well
-
 
 #: Stands for the folders after `server` in MinIO's command.
 SERVER_ARGUMENT = "server"
 #: The `setting` of a folder that is such an argument.
 COMMAND = "the command"
-_POSTGRES, _PGDATA = "postgres postgis/postgis pgvector/pgvector timescale/timescaledb", "-D data_directory PGDATA"
-_TIMESCALE_HA, _PERCONA_POSTGRES = "timescale/timescaledb-ha", "percona/percona-distribution-postgresql"
-_BITNAMI_POSTGRES = "bitnami/postgresql bitnami/postgresql-repmgr"
-_PERCONA_MONGO = "percona/percona-server-mongodb"
-_MYSQL = "mysql mysql/mysql-server percona percona/percona-server percona/percona-xtradb-cluster"
-_KAFKA, _KAFKA_VOLUME, _LOG_DIRS = (
-    "apache/kafka apache/kafka-native",
-    "/var/lib/kafka/data",
-    "KAFKA_LOG_DIRS KAFKA_LOG_DIR",
-)
-_MNESIA = "RABBITMQ_MNESIA_DIR RABBITMQ_MNESIA_BASE"
-#: The repositories of the programs whose files depend on their version, separated by spaces.
-_VERSIONED = {
-    "PostgreSQL": f"{_POSTGRES} {_TIMESCALE_HA} {_PERCONA_POSTGRES} {_BITNAMI_POSTGRES}",
-    "MySQL": f"{_MYSQL} bitnami/mysql",
-    "MongoDB": f"mongo {_PERCONA_MONGO} bitnami/mongodb",
-}
-IMAGES = (
-    KnownImage(_POSTGRES, "/var/lib/postgresql/data", "/var/lib/postgresql/data", _PGDATA),
-    KnownImage(_POSTGRES, "/var/lib/postgresql/{major}/docker", "/var/lib/postgresql", _PGDATA, since=18),
-    KnownImage(_TIMESCALE_HA, "/home/postgres/pgdata/data", "", _PGDATA),
-    KnownImage(_PERCONA_POSTGRES, "/data/db", "/data/db", _PGDATA),
-    KnownImage(f"{_MYSQL} mariadb", "/var/lib/mysql", "/var/lib/mysql", "--datadir"),
-    KnownImage(f"mongo {_PERCONA_MONGO}", "/data/db", "/data/db", "--dbpath"),
-    KnownImage("redis valkey/valkey", "/data", "/data", "--dir", Keeps.IF_PERSISTENT),
-    KnownImage("rabbitmq", "/var/lib/rabbitmq/mnesia", "/var/lib/rabbitmq", _MNESIA, is_named_by_host=True),
-    KnownImage("cassandra", "/var/lib/cassandra", "/var/lib/cassandra"),
-    KnownImage("couchdb", "/opt/couchdb/data", "/opt/couchdb/data"),
-    KnownImage("influxdb", "/var/lib/influxdb", "/var/lib/influxdb"),
-    KnownImage("influxdb", "/var/lib/influxdb2", "/var/lib/influxdb2", "--engine-path INFLUXD_ENGINE_PATH", since=2),
-    KnownImage("influxdb", "/var/lib/influxdb3/data", "", "--data-dir", since=3),
-    KnownImage("elasticsearch elasticsearch/elasticsearch", "/usr/share/elasticsearch/data", "", "path.data"),
-    KnownImage("opensearchproject/opensearch", "/usr/share/opensearch/data", "", "path.data"),
-    KnownImage(
-        "zookeeper", "/data", "/data", "ZOO_DATA_DIR", also=KnownImage("", "/datalog", "/datalog", "ZOO_DATA_LOG_DIR")
-    ),
-    KnownImage(
-        "confluentinc/cp-zookeeper",
-        "/var/lib/zookeeper/data",
-        "/var/lib/zookeeper/data",
-        "ZOOKEEPER_DATA_DIR",
-        also=KnownImage("", "/var/lib/zookeeper/log", "/var/lib/zookeeper/log", "ZOOKEEPER_DATA_LOG_DIR"),
-    ),
-    KnownImage("minio/minio", "", "/data", f"{SERVER_ARGUMENT} MINIO_VOLUMES"),
-    KnownImage("neo4j", "/data", "/data"),
-    KnownImage("solr", "/var/solr/data", "/var/solr", "SOLR_HOME"),
-    KnownImage("clickhouse clickhouse/clickhouse-server", "/var/lib/clickhouse", "/var/lib/clickhouse"),
-    KnownImage("arangodb", "/var/lib/arangodb3", "/var/lib/arangodb3"),
-    KnownImage("mssql/server", "/var/opt/mssql/data", "", "MSSQL_DATA_DIR"),
-    KnownImage("prom/prometheus", "/prometheus", "/prometheus", "--storage.tsdb.path -storage.local.path"),
-    KnownImage("confluentinc/cp-kafka", _KAFKA_VOLUME, _KAFKA_VOLUME, "KAFKA_LOG_DIRS"),
-    KnownImage(_KAFKA, "/tmp/kafka-logs", _KAFKA_VOLUME, _LOG_DIRS),
-    KnownImage(_KAFKA, "/tmp/kraft-combined-logs", _KAFKA_VOLUME, _LOG_DIRS),
-    KnownImage("qdrant/qdrant", "/qdrant/storage", "", "QDRANT__STORAGE__STORAGE_PATH"),
-    KnownImage("getmeili/meilisearch", "/meili_data/data.ms", "", "--db-path MEILI_DB_PATH"),
-    KnownImage(_BITNAMI_POSTGRES, "/bitnami/postgresql/data", "/bitnami/postgresql", "POSTGRESQL_DATA_DIR PGDATA"),
-    KnownImage("bitnami/mysql", "/bitnami/mysql/data"),
-    KnownImage("bitnami/mariadb bitnami/mariadb-galera", "/bitnami/mariadb"),
-    KnownImage("bitnami/mongodb", "/bitnami/mongodb/data"),
-    KnownImage(
-        "bitnami/redis bitnami/redis-cluster", "/bitnami/redis/data", "", "--dir REDIS_DATA_DIR", Keeps.BY_DEFAULT
-    ),
-    KnownImage("bitnami/valkey", "/bitnami/valkey/data", "", "--dir VALKEY_DATA_DIR", Keeps.BY_DEFAULT),
-    KnownImage("bitnami/rabbitmq", "/bitnami/rabbitmq/mnesia", "", _MNESIA),
-    KnownImage("bitnami/kafka", "/bitnami/kafka/data", "", "KAFKA_CFG_LOG_DIRS"),
-    KnownImage("bitnami/zookeeper", "/bitnami/zookeeper/data", also=KnownImage("", "", "", "ZOO_DATA_LOG_DIR")),
-    KnownImage("bitnami/etcd", "/bitnami/etcd/data", "", "--data-dir ETCD_DATA_DIR"),
-    KnownImage("bitnami/elasticsearch", "/bitnami/elasticsearch/data", "", "path.data ELASTICSEARCH_DATA_DIR_LIST"),
-    KnownImage("bitnami/cassandra", "/bitnami/cassandra/data", "", "CASSANDRA_DATA_DIR"),
-    KnownImage("bitnami/clickhouse", "/bitnami/clickhouse/data"),
-    KnownImage("gitea/gitea", "/data", "/data", keeps=Keeps.ALWAYS),
-    KnownImage("louislam/uptime-kuma", "/app/data", "", "--data-dir DATA_DIR", Keeps.ALWAYS),
-    KnownImage("vaultwarden/server", "/data", "/data", "DATA_FOLDER", Keeps.ALWAYS),
-    KnownImage("jenkins/jenkins", "/var/jenkins_home", "/var/jenkins_home", "JENKINS_HOME", Keeps.USUALLY),
-    KnownImage("nextcloud", "/var/www/html/data", "/var/www/html", "NEXTCLOUD_DATA_DIR", Keeps.USUALLY),
-    KnownImage("ghost", "/var/lib/ghost/content", "/var/lib/ghost/content", keeps=Keeps.USUALLY),
-    KnownImage("wordpress", "/var/www/html/wp-content/uploads", "/var/www/html", keeps=Keeps.USUALLY),
-    KnownImage("grafana/grafana grafana/grafana-oss", "/var/lib/grafana", "", "GF_PATHS_DATA", Keeps.EMBEDDED),
-    KnownImage("portainer/portainer portainer/portainer-ce", "/data", "/data", "--data -d", Keeps.EMBEDDED),
-)
 #: Stands for any other database. Its folder is known only if one of these settings gives it.
-_OTHER_DATABASE = KnownImage("", "", "", "--data-dir --datadir --dbpath PGDATA ETCD_DATA_DIR path.data")
+_OTHER_DATABASE = KnownImage(settings=("--data-dir", "--datadir", "--dbpath", "PGDATA", "ETCD_DATA_DIR", "path.data"))
 #: The node name of a program that takes it from a host name which differs in every container.
 RANDOM_NAME = "random"
 _PERSISTS = re.compile(r"""appendonly[= ]["']?yes|--save[= ]["']?\d|AOF_ENABLED=yes""", re.IGNORECASE)
@@ -172,8 +60,8 @@ class ProgramFolder(NamedTuple):
 class Version(NamedTuple):
     """The version that the tag of an image shows."""
 
-    program: str  # such as `PostgreSQL`, if its files depend on its version; otherwise ""
-    numbers: tuple[int, ...]  # the major version, and the minor one if the tag has it; empty for a tag like `latest`
+    program: str  # such as `PostgreSQL`, or "" if it is not known
+    numbers: tuple[int, ...]  # as many as the tag has, up to three; empty for a tag like `latest`
     is_certain: bool  # the tag has numbers, and they are not a build number
 
 
@@ -189,26 +77,31 @@ def is_persistent(container: ContainerSpec) -> bool:
 
 def _persists_by_default(container: ContainerSpec) -> bool:
     """Only a volume for data shows that the user wants what such an image does by default."""
-    if not any(image.keeps is Keeps.BY_DEFAULT for image in _rows_of(container)):
+    if not any(image.role is Keeps.BY_DEFAULT for image in _rows_of(container)):
         return False
     worths = (worth_by_name(mount, image_name(container)) for mount in data_mounts(container) if mount.source)
     return Worth.IMPORTANT in worths and not _DOES_NOT_PERSIST.search(settings_of(container))
 
 
 def name_and_tag(container: ContainerSpec) -> tuple[str, str]:
-    """Return the image's repository as `IMAGES` spells it, and its tag."""
+    """Return the image's repository as the catalogue spells it, and its tag."""
     name, _, tag = split_tag(container.image.partition("@")[0])
     name = _REGISTRY.sub("", name).replace("bitnamilegacy/", "bitnami/")
     if name == "percona":  # the start of its tag selects the program
-        return _PERCONA_MONGO if tag.startswith("psmdb") else name, re.sub(r"^ps(mdb)?-", "", tag)
+        return "percona/percona-server-mongodb" if tag.startswith("psmdb") else name, re.sub(r"^ps(mdb)?-", "", tag)
     return name, tag
 
 
+def known_image(container: ContainerSpec) -> KnownImage:
+    """Return the image's first row, for the facts that all its versions share, or else an empty row."""
+    return next(iter(rows_for(name_and_tag(container)[0])), KnownImage())
+
+
 def _rows_of(container: ContainerSpec) -> list[KnownImage]:
+    """Return the rows that may describe the container's folders."""
     name, tag = name_and_tag(container)
-    if "rootless" in tag or "--configsvr" in settings_of(container):  # these variants have other folders
-        return []
-    return [image for image in IMAGES if name in image.names.split()]
+    words = f"{tag} {settings_of(container)}"
+    return [row for row in rows_for(name) if not (row.other_variants and row.other_variants in words)]
 
 
 def is_well_known(container: ContainerSpec) -> bool:
@@ -216,18 +109,12 @@ def is_well_known(container: ContainerSpec) -> bool:
 
 
 def version_of(container: ContainerSpec) -> Version:
-    name, tag = name_and_tag(container)
-    program = next((program for program, names in _VERSIONED.items() if name in names.split()), "")
-    if program != "PostgreSQL":
-        match = re.match(r"v?(\d{1,4})(?![\da-z])(?:\.(\d{1,4}))?", tag)
-    elif name.startswith(("pgvector/", "timescale/")):  # the tag starts with the version of the extension
-        match = re.search(r"pg(\d\d)", tag)
-    else:  # before version 10, a major version had two numbers
-        match = re.match(r"(9)(?![\da-z])(?:\.(\d))?|([12]\d)(?![\da-z])", tag)
+    image, tag = known_image(container), name_and_tag(container)[1]
+    match = re.match(image.tag, tag)
     numbers = tuple(int(number) for number in match.groups() if number) if match else ()
     has_registry = re.match(r"[^/]*[.:][^/]*/|localhost/", container.image)
     is_makers = not has_registry or _PUBLIC.match(container.image) or _NO_BUILD_NUMBER.match(tag)
-    return Version(program, numbers, bool(numbers and is_makers))
+    return Version(image.program, numbers, bool(numbers and is_makers))
 
 
 def postgres_major(container: ContainerSpec) -> str:
@@ -261,8 +148,8 @@ def _is_mounted(container: ContainerSpec, folder: ProgramFolder) -> bool:
 
 def _folder_of(container: ContainerSpec, image: KnownImage, major: int) -> ProgramFolder | None:
     """Return None if the folder is not known, as when a setting gives a relative path."""
-    paths, setting = [image.folder.format(major=major)], ""
-    for name in image.settings.split():
+    paths, setting = [image.folder.replace("{major}", str(major))], ""
+    for name in image.settings:
         if given := _given_paths(container, name):
             paths, setting = given, COMMAND if name == SERVER_ARGUMENT else name
             break
@@ -270,10 +157,9 @@ def _folder_of(container: ContainerSpec, image: KnownImage, major: int) -> Progr
         return None
     node_name = _node_name(container) if image.is_named_by_host else ""
     first, *others = (
-        ProgramFolder(posixpath.normpath(path), setting, node_name, image.volume, image.keeps) for path in paths
+        ProgramFolder(posixpath.normpath(path), setting, node_name, image.volume, image.role) for path in paths
     )
-    if image.also is not None and (second := _folder_of(container, image.also, major)):
-        others.append(second)
+    others += filter(None, (_folder_of(container, KnownImage(**keys), major) for keys in image.also))
     return first._replace(others=tuple(others))
 
 

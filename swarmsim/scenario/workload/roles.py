@@ -1,8 +1,8 @@
 """Infers each service's role from the stack file: stateless, singleton, stateful, cluster member or job.
 
 The role decides which fixes are safe (docs/survive.md#roles). Wrongly inferring `stateless` does harm, and wrongly
-inferring `member` hides an outage, so these two need the most evidence. The keyword lists only add evidence: a service
-that matches no rule is `unknown`.
+inferring `member` hides an outage, so these two need the most evidence. The keywords are guesses that go beyond the
+catalogue, and only add evidence: a service that matches no rule is `unknown`.
 
 - `stateless`: it has no data, and the file already runs two containers (replicas, `global`, `start-first`); or it has a
   plain server image such as nginx. If `start-first` is the only evidence, more replicas are a manual fix, unless it has
@@ -32,7 +32,9 @@ from ..compose import origin
 from ..compose.findings import WorkloadRole
 from ..compose.loader import Stack
 from ..loader import Scenario
+from .catalogue import Keeps
 from .facts import LONG_DELAY, ServiceFacts, under_another_stack_name
+from .images import known_image
 
 #: What each role means for a service, as docs/reference/findings.md#roles shows it.
 DESCRIPTIONS = {
@@ -219,6 +221,7 @@ class _Evidence(ServiceFacts):
         self.short_name = name.removeprefix(f"{self.stack.name}_") if self.stack.name else name
         self.declared = origin.declared_role(self.stack, name)
         self.repository = repository(self.container.image)
+        self.known = known_image(self.container)
         self.command = " ".join((*self.container.command, *self.container.args))
         self.env = {key: value for key, _, value in (text.partition("=") for text in self.container.env)}
         self.labels = {**self.container.labels, **self.spec.labels}
@@ -311,6 +314,8 @@ class _Evidence(ServiceFacts):
             return ""
         if _CLIENT_MODE.match(f"{self.image} {self.command}") or _ONLY_FORWARDS.search(self._settings):
             return ""
+        if self.known.repository and (self.known.role is Keeps.DATABASE or self.known.role.is_cache):
+            return "cache" if self.known.role.is_cache else "database"
         names = (self.image, "/".join(self.repository.split("/")[-2:]))
         match = next(filter(None, map(_STORE_IMAGE.fullmatch, names)), None)
         if match and not _CLIENT.search(self.image):
@@ -322,7 +327,7 @@ class _Evidence(ServiceFacts):
     @property
     def embeds_database(self) -> bool:
         may_have_none = any(map(_OTHER_DATABASE.search, self.env)) or _ONE_COMPONENT.search(self.command)
-        return bool(_EMBEDS_A_DATABASE.fullmatch(self.image)) and not may_have_none
+        return bool(self.known.role is Keeps.EMBEDDED or _EMBEDS_A_DATABASE.fullmatch(self.image)) and not may_have_none
 
     @property
     def _prepares_a_store(self) -> bool:

@@ -11,10 +11,10 @@ from swarmsim.text import join_and
 from ..compose.findings import WorkloadRole
 from ..loader import Scenario
 from .data_layout import DataLayout, data_layout
-from .images import is_well_known, name_and_tag, postgres_major, version_of
+from .images import is_well_known, known_image, name_and_tag, version_of
 from .roles import is_named_after_a_database, roles
 from .storage import Worth, data_mounts, files_at, image_name
-from .versions import is_downgrade, version_risk
+from .versions import dotted, is_earlier, series_of, version_risk
 
 _MAX_NAMES = 4
 #: Matches the name of a service or an image that is probably a database, such as `orders-db` or `surrealdb`.
@@ -105,17 +105,24 @@ def _is_other_release(old: ContainerSpec, new: ContainerSpec, is_database: bool)
     For a database, the rest of the tag counts too: on another base system, it may sort text differently.
     """
     (old_name, old_tag), (new_name, new_tag) = name_and_tag(old), name_and_tag(new)
-    # All versions of one major version of PostgreSQL have the same files. That is not true for its extensions.
-    major = postgres_major(new)
-    is_plain_postgres = bool(major) and new_tag.startswith(major)
-    if old_name != new_name or (is_downgrade(old, new) and not is_plain_postgres):
+    image = known_image(new)
+    # All versions of one major version then have the same files. That is not true if the tag starts with another one,
+    # such as that of an extension.
+    major = dotted(series_of(image, version_of(new).numbers)) if image.upgrade == "same-major" else ""
+    has_one_format = bool(major) and new_tag.startswith(major)
+    if old_name != new_name or (is_earlier(_tag_numbers(new_tag), _tag_numbers(old_tag)) and not has_one_format):
         return True
-    if image_name(new) == "meilisearch":  # it refuses the files of any other version, even of an earlier patch
+    if image.upgrade == "unknown":
         return old_tag != new_tag
     if not is_database:
         return re.findall(r"\d+", old_tag)[:1] != re.findall(r"\d+", new_tag)[:1]
-    version = re.compile(r"^(\d+)[.\d]*" if is_plain_postgres else r"^(v?\d+\.\d+)[.\d]*")
+    version = re.compile(r"^(\d+)[.\d]*" if has_one_format else r"^(v?\d+\.\d+)[.\d]*")
     return version.sub(r"\1", old_tag) != version.sub(r"\1", new_tag)
+
+
+def _tag_numbers(tag: str) -> tuple[int, ...]:
+    match = re.match(r"v?(\d+(?:\.\d+)*)(?!\w)", tag)
+    return tuple(map(int, match[1].split("."))) if match else ()
 
 
 def not_checked(phrases: Sequence[str]) -> str:
@@ -136,6 +143,7 @@ def _unknowns(scenario: Scenario, name: str) -> Iterator[tuple[str, str]]:
         yield _IMAGE
     elif program is None and role.store == "database":
         yield _SETTINGS
-    version = version_of(container)
-    if role.store and not version.is_certain and (version.program or (program and not program.is_version_known)):
+    depends_on_version = known_image(container).upgrade in ("same-major", "next-series")
+    has_other_folders = program is not None and not program.is_version_known
+    if role.store and not version_of(container).is_certain and (depends_on_version or has_other_folders):
         yield _TAG

@@ -1,28 +1,22 @@
-"""Decides whether the version in a database's new image can open the files of the old one.
+"""Decides whether the version in a store's new image can open the files of the old one, by its upgrade policy.
 
-- PostgreSQL opens only the files of its own major version.
-- MySQL has no downgrade in place to an earlier release series, or within 8.0 to a version before 8.0.35 (its manual,
-  "Downgrading MySQL"). It has no upgrade that skips a series ("Upgrade Paths").
-- MongoDB opens the files of its own release series and the one before (its manual, `setFeatureCompatibilityVersion`).
-- Any other store is assumed to change its files with its minor version, so going back to an earlier one is a risk.
+- `same-major`: it opens only the files of its own major version.
+- `next-series`: it opens the files of its own release series and of the one before.
+- `no-downgrade`: it is assumed to change its files with its minor version, so going back to an earlier one is a risk.
+- `unknown`: the same, but even a patch is listed as not checked.
 
-Except in PostgreSQL, a downgrade is never certain to fail: the later version may not have converted the files.
+Except with `same-major`, a downgrade is never certain to fail: the later version may not have converted the files.
 """
 
 from __future__ import annotations
 
-import re
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from swarmsim.api.specs import ContainerSpec
-from .images import is_well_known, name_and_tag, postgres_major, version_of
+from .catalogue import KnownImage, catalogue
+from .images import Version, known_image, version_of
 
-#: MongoDB's release series before 5.0. Since then, each major version is one series.
-_EARLY_MONGO_SERIES = ((3, 0), (3, 2), (3, 4), (3, 6), (4, 0), (4, 2), (4, 4))
-#: The release series of MySQL that an upgrade cannot skip.
-_MYSQL_SERIES = ((5, 6), (5, 7), (8, 0), (8, 4))
-_ONE_MAJOR = "PostgreSQL cannot open the files of another major version."
-_FIRST_MYSQL_DOWNGRADE = (8, 0, 35)
 #: Unlike a conversion of the files, this also works for a downgrade.
 TAKE_A_DUMP = (
     "take a dump first, while the old version runs, and restore it to a new, empty volume; write "
@@ -41,87 +35,79 @@ class VersionRisk(NamedTuple):
 
 
 def version_risk(old: ContainerSpec, new: ContainerSpec) -> VersionRisk | None:
-    before, after = version_of(old), version_of(new)
     digest = old.image.partition("@")[2]
-    if _is_fork(old, new) or _is_fork(new, old):
-        return VersionRisk("Only early versions of MySQL and MariaDB can open each other's files.", RESTORE_A_DUMP)
-    if before.program != after.program or (digest and new.image.endswith(digest)):
+    return None if digest and new.image.endswith(digest) else risk_since(version_of(old), new)
+
+
+def risk_since(before: Version, new: ContainerSpec) -> VersionRisk | None:
+    """Return the risk for files that this version has written."""
+    image, after = known_image(new), version_of(new)
+    if before.program != after.program:
+        return _fork_risk({before.program, after.program})
+    if image.upgrade == "same-major":
+        return _other_major(image, before, after)
+    if not (image.program and before.is_certain and after.is_certain):
         return None
-    if before.program == "PostgreSQL":
-        return _postgres_risk(postgres_major(old), postgres_major(new), before.is_certain and after.is_certain)
-    if not (before.is_certain and after.is_certain):
-        return None
-    shared = min(len(before.numbers), len(after.numbers))
-    if before.program == "MySQL" and after.numbers[:shared] < before.numbers[:shared]:
-        return VersionRisk("MySQL does not support the files of a later release series.", RESTORE_A_DUMP)
-    if before.program == "MySQL" and (8, 0) < _tag_numbers(new) < _FIRST_MYSQL_DOWNGRADE:
-        if is_downgrade(old, new) or _tag_numbers(old) in ((8,), (8, 0)):
-            return VersionRisk("MySQL 8.0 cannot be downgraded to a version before 8.0.35.", RESTORE_A_DUMP)
-    if before.program == "MySQL":
-        return _mysql_upgrade_risk(before.numbers, after.numbers)
-    if before.program == "MongoDB" and (steps := _mongo_series(after.numbers) - _mongo_series(before.numbers)):
-        return _mongo_risk(steps)
-    if is_well_known(new) and is_downgrade(old, new) and after.numbers[:shared] < before.numbers[:shared]:
-        return VersionRisk(_EARLIER, _CHECK_DOWNGRADE, can_use_dump=False)
-    return None
+    return _downgrade(image, before.numbers, after.numbers) or _skipped_series(image, before.numbers, after.numbers)
 
 
-def _is_fork(mysql: ContainerSpec, mariadb: ContainerSpec) -> bool:
-    return version_of(mysql).program == "MySQL" and "mariadb" in name_and_tag(mariadb)[0]
+def is_earlier(numbers: tuple[int, ...], other: tuple[int, ...]) -> bool:
+    """Compare the numbers that both versions have, so that pinning `8.0` to `8.0.36` is no change."""
+    return numbers[: len(other)] < other[: len(numbers)]
 
 
-def is_downgrade(old: ContainerSpec, new: ContainerSpec) -> bool:
-    """Return whether the same image gets an earlier version. Pinning `8.0` to `8.0.36` does not count."""
-    before, after = _tag_numbers(old), _tag_numbers(new)
-    is_same_image = name_and_tag(old)[0] == name_and_tag(new)[0]
-    shared = min(len(before), len(after))
-    return is_same_image and after[:shared] < before[:shared]
+def dotted(numbers: Sequence[int]) -> str:
+    return ".".join(map(str, numbers))
 
 
-def _tag_numbers(container: ContainerSpec) -> tuple[int, ...]:
-    match = re.match(r"v?(\d+(?:\.\d+)*)(?!\w)", name_and_tag(container)[1])
-    return tuple(map(int, match[1].split("."))) if match else ()
-
-
-def _postgres_risk(before: str, after: str, is_certain: bool) -> VersionRisk | None:
-    if before == after:
-        return None
-    if not after:
-        return VersionRisk(f"{_ONE_MAJOR} The new tag does not show its version.", "Keep the major version in the tag.")
-    if not before:
-        advice = "Check that the file PG_VERSION in the data folder has the major version of the new tag."
-        return VersionRisk(f"{_ONE_MAJOR} The old tag does not show its version.", advice)
-    if not is_certain:
-        return VersionRisk(f"{_ONE_MAJOR} In this registry, the tags may be build numbers instead.", RESTORE_A_DUMP)
-    return VersionRisk(_ONE_MAJOR, RESTORE_A_DUMP, is_certain=True)
-
-
-def _mysql_upgrade_risk(before: tuple[int, ...], after: tuple[int, ...]) -> VersionRisk | None:
-    for series in _MYSQL_SERIES:
-        if _mysql_series(before) < series < _mysql_series(after):
-            advice = f"Upgrade to {series[0]}.{series[1]} first."
-            # Before 8.0, the server does not check which version wrote the files.
-            return VersionRisk("MySQL cannot skip a release series.", advice, is_certain=after >= (8,))
-    return None
-
-
-def _mysql_series(numbers: tuple[int, ...]) -> tuple[int, ...]:
+def series_of(image: KnownImage, numbers: tuple[int, ...]) -> tuple[int, ...]:
     """Return a version's release series. A tag such as `8` is the last series of that version."""
-    if len(numbers) > 1:
-        return numbers[:2]
-    return max((series for series in _MYSQL_SERIES if series[0] == numbers[0]), default=numbers)
+    own = [tuple(series) for series in image.series if len(series) > 1 and (series[0],) == numbers[:1]]
+    if not own:
+        return numbers[:1]
+    return numbers[:2] if len(numbers) > 1 else max(own)
 
 
-def _mongo_risk(steps: int) -> VersionRisk | None:
-    if steps > 1:
-        advice = "Upgrade one release series at a time, and raise featureCompatibilityVersion after each."
-        return VersionRisk("MongoDB cannot skip a release series.", advice, is_certain=True)
-    if steps < 0:
-        return VersionRisk("MongoDB cannot open files with a later featureCompatibilityVersion.", RESTORE_A_DUMP)
+def _fork_risk(programs: set[str]) -> VersionRisk | None:
+    for row in catalogue():
+        if row.fork_of and programs == {row.program, row.fork_of}:
+            reason = f"Only early versions of {row.fork_of} and {row.program} can open each other's files."
+            return VersionRisk(reason, RESTORE_A_DUMP)
     return None
 
 
-def _mongo_series(numbers: tuple[int, ...]) -> int:
-    """Return the position of a version's release series. A tag such as `4` is the last series of that version."""
-    version = (*numbers, 99)[:2]
-    return sum(series <= version for series in _EARLY_MONGO_SERIES) + max(0, numbers[0] - 4)
+def _other_major(image: KnownImage, before: Version, after: Version) -> VersionRisk | None:
+    if series_of(image, before.numbers) == series_of(image, after.numbers):
+        return None
+    rule = f"{image.program} cannot open the files of another major version."
+    if not after.numbers:
+        return VersionRisk(f"{rule} The new tag does not show its version.", "Keep the major version in the tag.")
+    if not before.numbers:
+        advice = image.upgrade_advice or "Check that the running program has the major version of the new tag."
+        return VersionRisk(f"{rule} The old tag does not show its version.", advice)
+    if not (before.is_certain and after.is_certain):
+        return VersionRisk(f"{rule} In this registry, the tags may be build numbers instead.", RESTORE_A_DUMP)
+    return VersionRisk(rule, RESTORE_A_DUMP, is_certain=True)
+
+
+def _downgrade(image: KnownImage, before: tuple[int, ...], after: tuple[int, ...]) -> VersionRisk | None:
+    if image.downgrade and series_of(image, after) < series_of(image, before):
+        return VersionRisk(image.downgrade, RESTORE_A_DUMP)
+    if is_earlier(after[:2], before[:2]):
+        return VersionRisk(_EARLIER, _CHECK_DOWNGRADE, can_use_dump=False)
+    first = tuple(image.first_downgrade)
+    if first[:2] < after < first and after != before and not is_earlier(before, after):  # `8.0` is its last patch
+        reason = f"{image.program} {dotted(first[:2])} cannot be downgraded to a version before {dotted(first)}."
+        return VersionRisk(reason, RESTORE_A_DUMP)
+    return None
+
+
+def _skipped_series(image: KnownImage, before: tuple[int, ...], after: tuple[int, ...]) -> VersionRisk | None:
+    if image.upgrade != "next-series":
+        return None
+    for series in image.series or [(before[0] + 1,)]:
+        if series_of(image, before) < tuple(series) < series_of(image, after):
+            advice = image.upgrade_advice or f"Upgrade to {dotted(series)} first."
+            is_certain = after[0] >= image.refuses_since
+            return VersionRisk(f"{image.program} cannot skip a release series.", advice, is_certain)
+    return None

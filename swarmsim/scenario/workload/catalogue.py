@@ -1,0 +1,74 @@
+"""Reads `catalogue.toml`, the facts about other software (docs/reference/findings.md#well-known-images)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from enum import StrEnum
+from functools import cache
+from pathlib import Path
+from typing import Any, NamedTuple
+
+
+class Keeps(StrEnum):
+    """The role of a program, which says when it keeps data in its folder."""
+
+    DATABASE = "database"  # always, unless it runs as a client
+    ALWAYS = "application"
+    IF_PERSISTENT = "cache"  # if it is told to, as with `--appendonly yes`
+    BY_DEFAULT = "persistent-cache"  # if it has a volume for data, unless it is told not to
+    EMBEDDED = "embedded-database"  # possibly, unless it uses another database
+    USUALLY = "files"  # possibly
+
+    @property
+    def is_cache(self) -> bool:
+        return self in (Keeps.IF_PERSISTENT, Keeps.BY_DEFAULT)
+
+
+class KnownImage(NamedTuple):
+    """A row of the catalogue. Of several rows for the same version, the one whose folder is mounted applies."""
+
+    program: str = ""
+    repository: str = ""
+    role: Keeps = Keeps.DATABASE
+    since: int = 0  # the first major version for this row
+    #: A pattern for the start of a tag. Its groups are the numbers of the program's version.
+    tag: str = r"v?(\d{1,4})(?![\da-z])(?:\.(\d{1,4}))?(?:\.(\d{1,4}))?"
+    other_variants: str = ""  # a word in the tag or the settings of a variant that has other folders
+
+    folder: str = ""  # `{major}` stands for the major version
+    #: The folder that the image declares with VOLUME. It gets an anonymous volume, even inside another mount.
+    volume: str = ""
+    settings: Sequence[str] = ()  # the flags and variables that move the folder; the first that is set wins
+    is_named_by_host: bool = False
+    also: Sequence[Mapping[str, Any]] = ()  # `folder`, `volume` and `settings` of further folders that it needs
+
+    upgrade: str = "no-downgrade"  # a policy of `versions.py`
+    #: The release series, such as `[8, 4]`. Any other major version is one series.
+    series: Sequence[Sequence[int]] = ()
+    refuses_since: int = 0  # the first major version that notices a skipped series
+    upgrade_advice: str = ""  # replaces the usual advice for a skipped series, or for an old tag without a version
+    downgrade: str = ""  # why a downgrade fails, if it needs a dump
+    first_downgrade: Sequence[int] = ()  # the earliest version of its series that opens the files of a later one
+    fork_of: str = ""  # a program that uses the same folder, but other files
+
+    first_start: Sequence[str] = ()  # patterns for the variables that it reads only if its data folder is empty
+    keywords: str = ""  # a pattern for other repositories that probably have these variables
+    synonyms: Mapping[str, str] = {}  # parts of their names that mean the same, so that a variable can be renamed
+    defaults: Mapping[str, str] = {}  # their values if they are not set, or the variable whose value they take
+
+
+@cache
+def catalogue() -> tuple[KnownImage, ...]:
+    import tomllib  # most commands never need it
+
+    rows = []
+    for name, program in tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8")).items():
+        for image in program.pop("images"):
+            keys = program | image
+            rows.append(KnownImage(name, **keys | {"role": Keeps(keys["role"])}))
+    return tuple(rows)
+
+
+@cache
+def rows_for(repository: str) -> tuple[KnownImage, ...]:
+    return tuple(row for row in catalogue() if row.repository == repository)
