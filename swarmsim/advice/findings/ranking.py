@@ -40,7 +40,7 @@ _BY_CODE = {
     "unused-volume": Harm.IMPORTANT_DATA,
     "cluster-down": Harm.QUORUM,
     **dict.fromkeys(("downtime", "lost-requests"), Harm.SHORT_OUTAGE),
-    "mixed-versions": Harm.BAD_RELEASE,
+    **dict.fromkeys(("mixed-versions", "one-off-update"), Harm.BAD_RELEASE),
 }
 _BY_CATEGORY = {Category.OUTAGE: Harm.SHORT_OUTAGE, Category.QUORUM: Harm.QUORUM, Category.RELEASE: Harm.BAD_RELEASE}
 

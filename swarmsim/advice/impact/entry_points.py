@@ -13,6 +13,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
+from itertools import product
 from typing import NamedTuple
 
 from swarmsim.analysis.history.step_function import FOREVER, Period
@@ -126,15 +127,28 @@ class RequestPaths:
 
 def routes_of(spec: ServiceSpec, hide_variables: Callable[[str], str] = str) -> Iterator[tuple[str, str]]:
     """Yield the image of each kind of proxy that routes to the service, with the first route's host and path."""
+    for image, rules in rules_in(settings_of(spec)).items():
+        addresses = [address for rule in rules for address in addresses_in(hide_variables(rule))]
+        yield image, "".join(next((address for address in addresses if address[0]), addresses[0]))
+
+
+def settings_of(spec: ServiceSpec) -> dict[str, str]:
+    """Return the variables and labels in which a proxy may find a route."""
     container = spec.task.container
     env = {key: value for key, _, value in (text.partition("=") for text in container.env)}
-    settings = {**env, **container.labels, **spec.labels}
-    for image, pattern in _ROUTES:
-        rules = [hide_variables(value) for key, value in settings.items() if re.fullmatch(pattern, key)]
-        if rules and settings.get(f"{image}.enable", "").lower() != "false":
-            rule = next(filter(_ROUTE_HOST.search, rules), rules[0])
-            host, path = _ROUTE_HOST.search(rule), _ROUTE_PATH.search(rule)
-            yield image, "".join(match[1] for match in (host, path) if match)
+    return {**env, **container.labels, **spec.labels}
+
+
+def rules_in(settings: Mapping[str, str]) -> dict[str, list[str]]:
+    """Return the rules of the routes, by the image of their proxy."""
+    enabled = ((image, pattern) for image, pattern in _ROUTES if settings.get(f"{image}.enable", "").lower() != "false")
+    found = {image: [settings[key] for key in settings if re.fullmatch(pattern, key)] for image, pattern in enabled}
+    return {image: rules for image, rules in found.items() if rules}
+
+
+def addresses_in(rule: str) -> list[tuple[str, str]]:
+    """Return each host of a rule with each of its paths. Either is "" if the rule has none."""
+    return list(product(_ROUTE_HOST.findall(rule) or [""], _ROUTE_PATH.findall(rule) or [""]))
 
 
 def proxies_for(service: ServiceSpec, image: str, specs: Iterable[ServiceSpec]) -> list[ServiceSpec]:

@@ -123,7 +123,7 @@ def _is_meant_to_end(plan: Plan, name: str) -> bool:
 
 def _is_reported(plan: Plan, name: str) -> bool:
     """Return whether the deploy changes the service, and another rule says that its new tasks wait or fail."""
-    has_failed = any(name in rollout.failed for rollout in plan.rollouts)
+    has_failed = plan.is_update_stopped(name) or any(name in rollout.failed for rollout in plan.rollouts)
     return bool(plan.why_blocked(name)) or (plan.changes[name].action is Action.REPLACED and has_failed)
 
 

@@ -13,6 +13,7 @@ from swarmsim.scenario.workload.times import caveats
 from swarmsim.scenario.workload.variable_mask import variable_uses
 from swarmsim.text import capitalize_first, format_range, join_and
 from .changes import Action
+from .host_paths import is_relative
 from .planner import Plan
 from .rules import RULES
 from .times import how_to_know_times
@@ -32,7 +33,7 @@ class Assumption(NamedTuple):
 def assumptions(plan: Plan, has_guess: bool = False) -> list[Assumption]:
     """Return all assumptions, the ones that matter most first. With `has_guess`, the report begins with the nodes."""
     parts = (_resources, _starting_point, _images, _stack_name, _constraints, _nodes, _contents, _externals, _times)
-    others = (_variables, _tags, _order, _dependencies, _races, _manual_changes)
+    others = (_variables, _tags, _order, _dependencies, _races, _manual_changes, _mounted_files)
     wanted = (part for part in (*parts, *others) if not (has_guess and part is _nodes))
     return [assumption for part in wanted for assumption in part(plan)]
 
@@ -115,6 +116,13 @@ def _manual_changes(plan: Plan) -> Iterator[Assumption]:
         yield Assumption("Nobody has changed the services by hand. --from-docker shows such changes.")
 
 
+def _mounted_files(plan: Plan) -> Iterator[Assumption]:
+    kept = plan.with_action(Action.UNCHANGED, Action.UPDATED) if plan.running.edited_paths is None else []
+    if names := [name for name in kept if any(map(is_relative, plan.sent[name].task.container.mounts))]:
+        text = f"No file has been edited that is mounted in {_names(plan, names)}. Docker restarts nothing for that."
+        yield Assumption(text, can_fail=False)
+
+
 def _order(plan: Plan) -> Iterator[Assumption]:
     """Name the services whose new tasks compete for the nodes' resources."""
     names = list(filter(plan.is_simulated, _reserving(plan)))
@@ -187,5 +195,13 @@ def _times(plan: Plan) -> Iterator[Assumption]:
         text = f"The containers of {_names(plan, names)} start in {start} and stop in {stop}. {how_to_know_times(plan)}"
         brief = f"Containers start in {start} and stop in {stop}. `swarmsim times` measures yours."
         yield Assumption(text, brief, can_fail=has_limit, can_clear=("downtime",))
-    brief = "The new containers work. To see what happens if one does not, use --fail-update SERVICE."
-    yield Assumption(f"The new containers work. An image is pulled in {format_range(DEFAULT_BEHAVIOUR.pull)}.", brief)
+    pull, started = (
+        f"An image is pulled in {format_range(DEFAULT_BEHAVIOUR.pull)}.",
+        plan.with_action(Action.CREATED, Action.REPLACED),
+    )
+    failed = {name for each in plan.rollouts for name in (*each.failed, *each.paused, *each.rolled_back)}
+    if failed and failed.issuperset(started):
+        yield Assumption(pull, can_fail=False)
+    else:
+        work = f"The {'other ' if failed else ''}new containers work."
+        yield Assumption(f"{work} {pull}", f"{work} To see what happens if one does not, use --fail-update SERVICE.")

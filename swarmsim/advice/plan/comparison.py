@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any, NamedTuple
@@ -251,12 +251,16 @@ class Comparison:
         names = () if kind in self.running.complete_kinds else self.stack.external[kind]
         return [name for name in names if name not in getattr(self.running, f"{kind}s")]
 
+    @property
+    def versions(self) -> list[tuple[Stack, Mapping[str, str]]]:
+        """The new files and any older ones, each with its variables."""
+        old = [(self.running.files, self.running.variables)] if self.running.files else []
+        return [(self.stack, self.scenario.data.get("env") or {}), *old]
+
     @cached_property
     def hide_variables(self) -> Callable[[str], str]:
         """A function that replaces the values of variables by their names."""
-        versions = [(self.stack, self.scenario.data.get("env") or {})]
-        versions += [(self.running.files, self.running.variables)] if self.running.files else []
-        return VariableMask(versions).apply
+        return VariableMask(self.versions).apply
 
 
 def _data_sources(scenario: Scenario, name: str) -> set[str]:

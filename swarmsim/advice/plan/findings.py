@@ -10,7 +10,7 @@ from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import LEVELS, Basis, Finding, Fix, Level, worst_first
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
-from swarmsim.api.specs import NO_RESOURCES, Replicated, UpdateOrder
+from swarmsim.api.specs import NO_RESOURCES, FailureAction, Replicated, UpdateOrder, monitor_period
 from swarmsim.api.values import format_duration
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
@@ -37,9 +37,11 @@ from .writers import writer_findings
 
 def all_findings(plan: Plan) -> list[Finding]:
     """Return all findings, worst first."""
-    rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _downtime]
-    rules += [version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans, ignored_findings]
-    findings = (finding for rule in [*rules, flaw_findings, present_findings] for finding in rule(plan))
+    rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _one_offs]
+    rules += [_downtime, version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans]
+    findings = (
+        finding for rule in [*rules, ignored_findings, flaw_findings, present_findings] for finding in rule(plan)
+    )
     unsorted = {(each.identity, each.message): each for each in findings}.values()
     order: list[str] = list(RULES)
     return worst_first(sorted(unsorted, key=lambda finding: order.index(finding.code)))
@@ -223,7 +225,7 @@ def _never_finishing(plan: Plan) -> Iterator[Finding]:
             yield _blocked(plan, new)
         elif plan.is_locked_out(name):
             continue  # `writers.py` reports it, with its cause
-        elif failed and roles(plan.after)[name].role is not WorkloadRole.JOB:
+        elif failed:
             message, details = f"the new tasks of {short_name} fail", [f"{failed}."]
             if why := plan.impact(name).why:
                 details.append(f"The reason: {why}.")
@@ -242,6 +244,32 @@ def _never_finishing(plan: Plan) -> Iterator[Finding]:
             yield finding(
                 plan, level, "no-start", nowhere, [name], quotes, details=details, subject="node", basis=Basis.DOCKER
             )
+
+
+def _one_offs(plan: Plan) -> Iterator[Finding]:
+    """Report the tasks that are meant to end, although no job mode tells Docker so."""
+    for name in (
+        name for name in plan.with_action(Action.REPLACED) if roles(plan.after)[name].role is WorkloadRole.JOB
+    ):
+        new, monitor = ServiceFacts(plan.after, name), monitor_period(plan.sent[name].update)
+        has_failed = any(name in rollout.failed or name in rollout.blocked for rollout in plan.rollouts)
+        is_tolerant = new.update.failure_action is FailureAction.CONTINUE or new.update.max_failure_ratio >= 1
+        is_seen = plan.is_update_stopped(name)
+        may_end_early = min(new.container.behaviour.run or [0]) <= monitor
+        if new.is_job or has_failed or is_tolerant or not (is_seen or may_end_early):
+            continue
+        why = f"Even with exit code 0, a task that ends within `monitor` ({format_duration(monitor)}) counts as failed."
+        level: Level = "warning"
+        if new.update.failure_action is FailureAction.ROLLBACK:
+            level, end = "error" if is_seen else "warning", "rolled back"
+            then = "Docker then gives the service its old spec again, and runs the old task once more."
+        else:
+            end, then = "paused", "Docker then replaces no further replica, and a deploy with --detach=false can fail."
+        message = f"the update of {plan.short_name(name)} {'is' if is_seen else 'may be'} {end} when its task exits"
+        text = "Let the update go on, and check the task's exit code yourself."
+        fix = suggest(plan, text, name, "deploy.update_config.failure_action", "continue")
+        quotes, basis = [quote_restart(plan, name)], Basis.SIMULATED if is_seen else Basis.NOT_KNOWN
+        yield finding(plan, level, "one-off-update", message, [name], quotes, details=[why, then], fix=fix, basis=basis)
 
 
 def _unmet_constraint(plan: Plan, name: str) -> list[str]:

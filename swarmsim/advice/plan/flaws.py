@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
+from swarmsim.advice.impact.entry_points import addresses_in
 from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import Flaw, blocks_its_updates, moving_port, second_instance, split_data
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import Predicate, capitalize_first
 from .changes import Action
 from .locations import ORDER, ORDER_KEY, finding, quote, suggest
@@ -22,6 +24,7 @@ _IDLE_COMMAND = re.compile(r"(\S*sh -c )?(\S*/)?(sleep( [\w.]+)?|tail -[fF] /dev
 
 def flaw_findings(plan: Plan) -> Iterator[Finding]:
     yield from _lost_routes(plan)
+    yield from _ended_routes(plan)
     for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
         new = ServiceFacts(plan.after, name)
         if flaw := split_data(new):
@@ -71,6 +74,20 @@ def _lost_routes(plan: Plan) -> Iterator[Finding]:
             if name in before and not before[name].doubt:
                 flaw = flaw._replace(doubt=flaw.doubt or "It has no route now either.")
             yield _finding(plan, "no-route", name, flaw, "deploy.labels")
+
+
+def _ended_routes(plan: Plan) -> Iterator[Finding]:
+    for route in plan.ended_routes:
+        hide = VariableMask(plan.versions, in_every_key=True).apply
+        name, address = route.service, hide(route.address)
+        is_visible = address and address in map("".join, addresses_in(hide(route.rule)))  # a variable may hold the rule
+        subject = f"the route {address}" if is_visible else "a route"
+        message = f"{subject} to {plan.short_name(name)} {'ends' if route.is_certain else 'may end'}"
+        level: Level = "error" if route.obstacle and route.is_certain else "warning"
+        why = route.obstacle or "No running service asks for it any more."
+        quotes = [quote(plan, name)] if name in plan.sent else []
+        basis = Basis.CATALOGUE if route.is_certain else Basis.NOT_KNOWN
+        yield finding(plan, level, "no-route", message, [name], quotes, details=[why], subject=subject, basis=basis)
 
 
 def _finding(

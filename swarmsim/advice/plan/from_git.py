@@ -11,6 +11,7 @@ import os
 import re
 import shutil
 import subprocess
+from collections.abc import Collection, Mapping
 from pathlib import Path
 
 from swarmsim.errors import SwarmsimError, display_path
@@ -125,6 +126,18 @@ class Revision:
         if names := self._deleted("*.env", "*.env.*"):
             hint = f"if it was renamed from {names[0]}, save that file and give it with --from-env-file"
             raise SwarmsimError(f"--from-git: {self.name} has no file {file}; {hint}")
+
+    def edited(self, paths: Mapping[str, Path], ignored: Collection[str]) -> frozenset[str]:
+        """Return the keys of the paths at or below which a tracked file has changed, other than the `ignored` ones."""
+        inside = {key: path for key, path in paths.items() if path.is_relative_to(self._root)}
+        if not inside:
+            return frozenset()
+        arguments = ("diff", "-z", "--name-only", "--no-renames", self._commit, "--")
+        names = self._output(self._root, self._root, *arguments, *(f":(literal){path}" for path in inside.values()))
+        files = {self._root / name for name in os.fsdecode(names).split("\0") if name} - {
+            Path(file).resolve() for file in ignored
+        }
+        return frozenset(key for key, path in inside.items() if any(file.is_relative_to(path) for file in files))
 
     def _deleted(self, *patterns: str) -> list[str]:
         arguments = ("diff", "-z", "--name-only", "--no-renames", "--diff-filter=D", self._commit, "--", *patterns)

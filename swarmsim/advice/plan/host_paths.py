@@ -5,9 +5,12 @@ Docker's client makes a relative path absolute, starting from the folder of the 
 
 from __future__ import annotations
 
+import filecmp
 import os
 import posixpath
+from contextlib import suppress
 from dataclasses import replace
+from pathlib import Path
 
 from swarmsim.api.specs import Mount, TaskSpec
 from swarmsim.scenario.compose import Stack, origin
@@ -22,6 +25,34 @@ def folder_of(stack: Stack) -> str:
 
 def is_relative(mount: Mount) -> bool:
     return mount.type == "bind" and not mount.source.startswith(("/", "\\")) and mount.source[1:2] != ":"
+
+
+def bind_paths(stack: Stack) -> dict[str, Path]:
+    """Return the real path on this machine of each bind mount's source."""
+    mounts = (mount for spec in stack.services for mount in spec.task.container.mounts if mount.type == "bind")
+    return {mount.source: Path(os.path.realpath(os.path.join(folder_of(stack), mount.source))) for mount in mounts}
+
+
+def edited_since(old: Stack, new: Stack) -> frozenset[str] | None:
+    """Compare the mounted files beside two versions of a stack. In the same folder, they are the same files."""
+    if os.path.samefile(folder_of(old), folder_of(new)):
+        return None
+    before, after = bind_paths(old), bind_paths(new)
+    own = {Path(origin.locate(stack, ()).file).name for stack in (old, new)}
+    return frozenset(source for source in after if source in before and _differ(before[source], after[source], own))
+
+
+def _differ(old: Path, new: Path, ignored: set[str]) -> bool:
+    """A path that is missing or cannot be read, as a folder of data often is, shows no difference."""
+    with suppress(OSError):
+        if old.is_file() and new.is_file():
+            return not filecmp.cmp(old, new)
+        if old != new and old.is_dir() and new.is_dir():
+            names, others = (
+                {each.name for each in path.iterdir() if not each.is_symlink()} - ignored for path in (old, new)
+            )
+            return names != others or any(_differ(old / name, new / name, ignored) for name in names)
+    return False
 
 
 def with_paths_as_in(stack: Stack, running: RunningStack, may_be_elsewhere: bool) -> RunningStack:

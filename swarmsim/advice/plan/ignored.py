@@ -2,22 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections.abc import Iterator, Mapping
 from ipaddress import ip_network
+from typing import Any
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import Finding, Level
 from swarmsim.api.docker_json.networks import VXLAN_IDS
 from swarmsim.api.specs import NetworkSpec, Replicated
-from swarmsim.scenario.compose import origin
+from swarmsim.scenario.compose import Stack, origin
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import Predicate, join_and
 from .changes import Action, changes_endpoint, has_manual_image
 from .locations import finding, quote
 from .planner import Plan
-from .spec_diff import COMPOSE_KEYS
+from .spec_diff import COMPOSE_KEYS, Key
 
 #: The keys of a service that reach its spec.
 _APPLIED_KEYS = {key.partition(".")[0] for key in COMPOSE_KEYS.values()} | {"dns_search", "env_file", "restart"}
+#: Matches the address in `127.0.0.1:80:80`, unless it stands for all addresses.
+_HOST_IP = re.compile(r"(?!0\.0\.0\.0|\[::\])((\d+\.){3}\d+|\[.*\]):")
 
 
 def ignored_findings(plan: Plan) -> Iterator[Finding]:
@@ -26,6 +32,12 @@ def ignored_findings(plan: Plan) -> Iterator[Finding]:
         yield from _kept_image(plan, name)
         yield from _volumes(plan, name)
         yield from _host_ports(plan, name)
+        if plan.changes[name].action is not Action.REPLACED and Replicated(0) not in (
+            plan.running.services[name].spec.mode,
+            plan.sent[name].mode,
+        ):
+            yield from _edited_files(plan, name)
+            yield from _kept_places(plan, name)
     yield from _unsupported_keys(plan)
 
 
@@ -100,21 +112,61 @@ def _host_ports(plan: Plan, name: str) -> Iterator[Finding]:
         yield _ignored(plan, message, name, "ports", why, fix)
 
 
+def _edited_files(plan: Plan, name: str) -> Iterator[Finding]:
+    new = ServiceFacts(plan.after, name)
+    own_data = new.data_sources if roles(plan.after)[name].store else ()
+    sources = (mount.source for mount in plan.sent[name].task.container.mounts if mount.source not in own_data)
+    if edited := [source for source in sources if source in (plan.running.edited_paths or ())]:
+        message = Predicate("is", "are", f"not restarted for the change in {plan.hide_variables(join_and(edited))}")
+        why = (
+            "Docker neither compares the files behind a bind mount nor copies them to the nodes. A running container "
+            "may keep the old content."
+        )
+        fix = "Use a config, and give it a new name with each change. Then a deploy restarts the service."
+        yield _ignored(plan, message, name, "volumes", why, fix)
+
+
+def _kept_places(plan: Plan, name: str) -> Iterator[Finding]:
+    old, new = ServiceFacts(plan.before, name), ServiceFacts(plan.after, name)
+    nodes = list(filter(None, plan.running.services[name].nodes))
+    most = min(max(map(nodes.count, nodes), default=old.replicas or 0), new.size)  # on one node
+    matters = {
+        "max_replicas_per_node": 0 < new.placement.max_replicas < most,
+        "preferences": bool(new.placement.preferences) and min(old.replicas or 0, len(new.eligible)) > 1,
+    }
+    for key in (difference.key for difference in plan.changes[name].differences):
+        if key[:2] == ("deploy", "placement") and matters.get(key[2]):
+            message = Predicate("keeps its", "keep their", f"running tasks in place despite the new {key[2]}")
+            yield _ignored(plan, message, name, ".".join(key), "Docker applies it only when it places a new task.")
+
+
+def _addresses(stack: Stack | None, service: str) -> Iterator[tuple[Key, Any]]:
+    """Yield the IP addresses that Docker drops from a service's networks and ports."""
+    for data in origin.file_contents(stack) if stack else ():
+        keys = (data.get("services") or {}).get(service) or {}
+        for name, own in keys["networks"].items() if isinstance(keys.get("networks"), Mapping) else ():
+            yield from ((("networks", name, key), own[key]) for key in own or () if key.endswith("_address"))
+        yield from ((("ports",), match[0]) for port in keys.get("ports") or () if (match := _HOST_IP.match(str(port))))
+
+
 def _unsupported_keys(plan: Plan) -> Iterator[Finding]:
     """Report the keys that never reach a swarm. A real swarm cannot tell whether they changed, so they are a note."""
     stack, old_stack = plan.stack, plan.running.files
-    changed: list[tuple[str, str]] = []
+    changed: list[tuple[str, Key]] = []
     for name in plan.sent:
         new = origin.service_keys(stack, name)
         old = origin.service_keys(old_stack, name) if old_stack else {}
         is_shadowed = "restart_policy" in (new.get("deploy") or {})
         keys = (key for key in new if key not in _APPLIED_KEYS or (key == "restart" and is_shadowed))
         changed += [
-            (name, key) for key in keys if not key.startswith("x-") and key != "at" and new[key] != old.get(key)
+            (name, (key,)) for key in keys if not key.startswith("x-") and key != "at" and new[key] != old.get(key)
         ]
+        before, after = (list(_addresses(each, plan.short_name(name))) for each in (old_stack, stack))
+        changed += [(name, key) for key, value in after if (key, value) not in before]
     if changed:
-        services, keys_text = [name for name, _ in changed], join_and([key for _, key in changed], 8)
+        services = [name for name, _ in changed]
+        keys_text = join_and(["the IP address in ports" if key == ("ports",) else key[-1] for _, key in changed], 8)
         message = f"docker stack deploy ignores {keys_text}, in {join_and(list(map(plan.short_name, services)))}"
-        quotes = [quote(plan, name, (key,)) for name, key in changed[:4]]
+        quotes = [quote(plan, name, key) for name, key in changed[:4]]
         level: Level = "warning" if old_stack else "note"
         yield finding(plan, level, "ignored", message, list(dict.fromkeys(services)), quotes)

@@ -37,7 +37,7 @@ from swarmsim.scenario.workload.variable_mask import image_variables, variable_u
 from swarmsim.text import join_and, shell_path
 from .from_git import Revision
 from .from_swarm import RealSwarm
-from .host_paths import with_paths_as_in
+from .host_paths import bind_paths, edited_since, with_paths_as_in
 from .running import RunningStack, from_files, with_other_stack
 
 #: The options that describe nodes. A real swarm has its own.
@@ -112,6 +112,8 @@ class Inputs:
         with tracking_inputs() as read:
             running = self._load_old(paths, description, scenario.data.get("env", {}) | self._last_variables)
         running = self._doubting_images(running, self._last_variables)
+        assert running.files is not None
+        running = replace(running, edited_paths=edited_since(running.files, scenario.stack))
         side_files = [path for path in read if path not in paths]
         shared = [path for path in side_files if any(_is_same_file(path, new) for new in self._side_files)]
         return self._on_assumed_nodes(self._assuming_files(running, side_files, shared), scenario)
@@ -150,6 +152,8 @@ class Inputs:
                 raise ScenarioError(problems) from None
             missing = [revision.original(path) for path in side_files if not os.path.exists(path)]
             running = self._assuming_files(self._doubting_images(running, known), missing, revision.untracked)
+            own_files = (self._file, *self._overrides.files())
+            running = replace(running, edited_paths=revision.edited(bind_paths(scenario.stack), own_files))
         if added:
             running = _assuming(running, f"The last deploy did not use {join_and(added)}, as {name} lacks it.")
         elif deleted:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import cached_property
 
+from swarmsim.advice.impact.ended_routes import EndedRoute, ended_routes
 from swarmsim.advice.impact.entry_points import EntryPoint, RequestPaths, path_impact
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.values import Micros
@@ -75,6 +76,10 @@ class Plan(Comparison):
         """Return whether the service got a new task with some seed. Otherwise the time of a restart is not known."""
         return any(name in rollout.started for rollout in self.rollouts)
 
+    def is_update_stopped(self, name: str) -> bool:
+        """Return whether the service's update ends paused or rolled back with some seed."""
+        return any(name in rollout.paused or name in rollout.rolled_back for rollout in self.rollouts)
+
     def why_blocked(self, name: str) -> str:
         """Return the reason why a task that this deploy asks for never starts, or ""."""
         reasons = (rollout.blocked[name] for rollout in self.rollouts if name in rollout.blocked)
@@ -97,7 +102,17 @@ class Plan(Comparison):
     @cached_property
     def _entry_points(self) -> tuple[set[str], list[EntryPoint]]:
         """The names of the entry points before the deploy, and the entry points after it."""
-        return {entry.name for entry in RequestPaths(self.before).entry_points}, RequestPaths(self.after).entry_points
+        cut_off = {route.service for route in self.ended_routes if route.obstacle}
+        entries = [entry for entry in RequestPaths(self.after).entry_points if entry.routed_service not in cut_off]
+        return {entry.name for entry in RequestPaths(self.before).entry_points}, entries
+
+    @cached_property
+    def ended_routes(self) -> list[EndedRoute]:
+        """The routes that a proxy has to the stack before the deploy, but not after it."""
+        deployed = {name: self.after.services[name] for name in self.sent if not self.is_held_back(name)}
+        removed = self.with_action(Action.REMOVED)
+        after = {name: spec for name, spec in {**self.before.services, **deployed}.items() if name not in removed}
+        return [route for route in ended_routes(self.before.services, after) if route.service in self.changes]
 
     @property
     def closed_ports(self) -> list[int]:

@@ -229,7 +229,8 @@ class Report:
         """Say what Docker does with the containers of a service that it deploys."""
         plan, change = self.plan, self.plan.changes[name]
         if all(name in rollout.rolled_back for rollout in plan.rollouts):
-            return "the new tasks fail, and it is rolled back"
+            has_failed = any(name in rollout.failed for rollout in plan.rollouts)
+            return f"the new tasks {'fail' if has_failed else 'end'}, and it is rolled back"
         new = ServiceFacts(plan.after, name)
         desired = len(new.eligible) if new.replicas is None else new.replicas
         count = replaced_slots(plan, name) or desired
@@ -255,10 +256,12 @@ class Report:
             return "the new container does not start"
         if plan.why_blocked(name):
             return "never finishes"
+        if any(route.service == name for route in plan.ended_routes):
+            return "; ".join(filter(None, ["a route to it ends", describe(impact, plan.impacts_by_seed(name))]))
         if measured := describe(impact, plan.impacts_by_seed(name)):
             return measured
         if plan.changes[name].action is not Action.REPLACED or roles(plan.after)[name].role is WorkloadRole.JOB:
-            return ""
+            return "the update ends paused" if all(name in rollout.paused for rollout in plan.rollouts) else ""
         if plan.is_locked_out(name) and not plan.fails_on_its_lock(name):
             return "the first new container fails, so it is down until its restart"
         if not plan.is_simulated(name):

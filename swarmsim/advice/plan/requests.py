@@ -63,6 +63,8 @@ def _explain(plan: Plan, requests: RequestCount, stale: StaleList | None) -> tup
     proxy, service = routed_specs(plan, source, name)
     if mistake := (forwarding(proxy, service) if proxy else Forwarding()).mistake:
         return [f"Traefik has no route to {plan.short_name(name)}: {mistake.value}."], None
+    if source and any(route.service == name for route in plan.ended_routes):
+        return [f"The count leaves out the requests that fail because a route to {plan.short_name(name)} ends."], None
     down = [other for other in dict.fromkeys((source, name, *requests.assumed_needs)) if plan.impact(other).down]
     details = [f"{plan.short_name(other)} is down for {format_range([plan.impact(other).down])}." for other in down]
     details += [describe_period([stale])] if stale else []

@@ -29,7 +29,7 @@ from swarmsim.api.messages import GetService, UpdateService
 from swarmsim.api.objects import Service
 from swarmsim.api.present import ServiceNow
 from swarmsim.api.specs import ConfigSpec, ContainerBehaviour, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec
-from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, Availability, UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, Availability, TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ClientError, SwarmsimError
 from swarmsim.machine import SECOND
@@ -90,6 +90,7 @@ class Setup:
     new: Specs
     prune: bool
     groups: Mapping[MemberGroup, int]  # the services of each clustered application -> its number of members
+    one_offs: tuple[str, ...] = ()  # the services whose tasks are meant to end
     first: tuple[str, ...] = ()  # the services that are deployed before the others with every seed
     #: By service, the times that are given or measured. The first seed gets their longest values, so that no limit is
     #: met only because no seed drew a time that a real task can take.
@@ -124,6 +125,7 @@ class Rollout:
     overlaps: tuple[TwoWriters, ...] = ()
     requests: tuple[RequestCount, ...] = ()  # from the start of the deploy until its effects have ended
     rolled_back: tuple[str, ...] = ()  # the services that Docker has given their previous spec again
+    paused: tuple[str, ...] = ()  # the services whose update or rollback ends paused
     old_tasks: Mapping[str, int] = field(default_factory=dict)  # service -> its tasks from before that still run
     #: The available and the desired replicas of each service that ends without some, or in an unfinished update.
     lacking: Mapping[str, tuple[int, int]] = field(default_factory=dict)
@@ -315,6 +317,7 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
     quorums = {group: without_quorum(history, group, size, caused) for group, size in setup.groups.items()}
     blocked = {s.name: why for s in services if (why := _why_blocked(history, s, measured.get(s.name, Impact())))}
     broken = {*blocked, *(name for name, impact in measured.items() if impact.crashing or not impact.recovers)}
+    judged = (s for s in services if s.name not in setup.one_offs or _has_failed_task(history, s, start))
     waits = (exit_code_for(specs[s.name], s, s.name not in broken) for s in services)
     rollout = replace(
         rollout,
@@ -326,10 +329,11 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
         quorums={group: impact for group, impact in quorums.items() if impact},
         blocked=blocked,
         unmet={s.name: why for s in services if (why := explain_for_service(history, s.name, history.end))},
-        failed={s.name: state for s in services if (state := _failed_state(s, measured.get(s.name, Impact())))},
+        failed={s.name: state for s in judged if (state := _failed_state(s, measured.get(s.name, Impact())))},
         moves=tuple((service_of(move.name), move.old_node, move.node) for move in moves),
         overlaps=tuple(overlap for overlap in overlaps if overlap.service not in shared_before),
         rolled_back=tuple(s.name for s in services if s.update.now in _ROLLBACK_STATES),
+        paused=tuple(s.name for s in services if s.update.now in UPDATE_PAUSED),
         old_tasks={s.name: _old_tasks(history, s, start) for s in services},
         lacking={s.name: (available[s.name].now, s.desired.now) for s in services if _is_lacking(s, available[s.name])},
         client_exit_code=1 if rollout.refusals else combined(waits),
@@ -345,6 +349,14 @@ def _is_lacking(service: ServiceHistory, available: StepFunction[int]) -> bool:
 def _old_tasks(history: History, service: ServiceHistory, start: Micros) -> int:
     tasks = (history.tasks.by_id[task] for task in service.tasks)
     return sum(task.created_at < start and should_run(task.last) for task in tasks)
+
+
+def _has_failed_task(history: History, service: ServiceHistory, start: Micros) -> bool:
+    """Return whether a new task fails, and no further attempt with its spec succeeds."""
+    tasks = (history.tasks.by_id[task] for task in service.tasks)
+    states = {task.last.now for task in tasks if task.created_at >= start}
+    is_made_up_for = TaskState.COMPLETE in states and service.update.now not in _ROLLBACK_STATES
+    return not states.isdisjoint((TaskState.FAILED, TaskState.REJECTED)) and not is_made_up_for
 
 
 def _first_start(available: StepFunction[int], start: Micros) -> Impact:
@@ -370,4 +382,6 @@ def _failed_state(service: ServiceHistory, impact: Impact) -> str:
         return "Docker pauses the update"
     if service.update.now in (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED):
         return "Docker rolls the update back"
+    if service.is_job and not service.completed.now:
+        return "The job does not complete"
     return "its tasks keep failing" if impact.crashing or not impact.recovers else ""

@@ -16,6 +16,7 @@ RuleName = Literal[
     "cluster-down",
     "update-stuck",
     "no-start",
+    "one-off-update",
     "already-broken",
     "first-start",
     "no-route",
@@ -138,6 +139,11 @@ RULES: dict[RuleName, Rule] = {
             "a database that is scaled to 0 starts with a version that cannot open the old files",
         ),
     ),
+    "one-off-update": Rule(
+        "Docker takes the end of a one-off task for a failed update",
+        errors=("the task ends within `monitor`, and the service is rolled back",),
+        warnings=("the update is paused instead", "`x-sim` does not say that the task runs for longer"),
+    ),
     "already-broken": Rule(
         "a service is not well before the deploy, nor after it",
         errors=("it loses its last running replica",),
@@ -155,8 +161,14 @@ RULES: dict[RuleName, Rule] = {
     "no-route": Rule(
         "Traefik does not route to a service",
         basis=Basis.CATALOGUE,
-        errors=("the deploy gives a service labels with which its Traefik leaves it out",),
-        warnings=("that depends on a version of Traefik that is not known, or was so before the deploy",),
+        errors=(
+            "the deploy gives a service labels with which its Traefik leaves it out",
+            "a route ends because Traefik does not read its labels, as in `labels` instead of `deploy.labels`",
+        ),
+        warnings=(
+            "that depends on a version or on settings of Traefik that are not known, or was so before the deploy",
+            "a route of any proxy is removed, or its service no longer shares a network with the proxy",
+        ),
     ),
     "port-moves": Rule(
         "a host-mode port changes its address",
@@ -213,6 +225,8 @@ RULES: dict[RuleName, Rule] = {
             "a key has changed that `docker stack deploy` does not support",
             "Docker ignores ports that change together with the placement",
             "Docker keeps an image that was set by hand",
+            "a file behind a bind mount differs from that in the revision or older folder, and nothing restarts",
+            "`preferences` or `max_replicas_per_node` changes, which moves no running task",
         ),
     ),
 }

@@ -53,6 +53,8 @@ class RunningStack:
     #: The kinds of object that are listed in full. An external object of another kind is assumed to exist.
     complete_kinds: tuple[str, ...] = ()
     files: Stack | None = None  # the older files, unless the starting point is a real swarm
+    #: The sources of the new bind mounts whose files differ from the older ones. None if they cannot be compared.
+    edited_paths: frozenset[str] | None = None
     variables: Mapping[str, str] = field(default_factory=dict)  # those with which the older files were read
     known_variables: frozenset[str] = frozenset()  # those among them whose values are not just assumed
     #: Converts a real service or network to one that the simulated nodes can run.

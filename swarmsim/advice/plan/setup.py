@@ -11,6 +11,7 @@ from swarmsim.advice.impact.request_counts import client_path
 from swarmsim.api.specs import ConfigSpec, Replicated, SecretSpec, ServiceSpec
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose.convert import STAND_IN
+from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.options.overrides import request_entry
 from swarmsim.scenario.steps.proxy import forwarding
 from swarmsim.scenario.steps.request import parse_rate
@@ -45,6 +46,7 @@ def setup_of(plan: Comparison, is_cured: bool = True) -> Setup:
         new=new,
         prune=plan.options.prune,
         groups=_groups(plan),
+        one_offs=tuple(name for name in plan.sent if roles(plan.after)[name].role is WorkloadRole.JOB),
         first=first,
         known_times=known,
         requests=requests,

@@ -32,10 +32,10 @@ def _worst_rollout(plan: Plan) -> Rollout:
 
 
 def _failed(plan: Plan, rollout: Rollout) -> list[str]:
-    """Return the changed services whose new tasks fail or never start. A job is meant to end."""
+    """Return the changed services whose new tasks fail or never start. A job does not hold up the others."""
     changed = plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED)
-    failed = (name for name in changed if name in rollout.failed or name in rollout.blocked)
-    return [name for name in failed if roles(plan.after)[name].role is not WorkloadRole.JOB]
+    blocked = [name for name in rollout.blocked if roles(plan.after)[name].role is not WorkloadRole.JOB]
+    return [name for name in changed if name in rollout.failed or name in blocked]
 
 
 def end_versions(plan: Plan) -> dict[str, Version]:

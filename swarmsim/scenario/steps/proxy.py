@@ -54,16 +54,21 @@ def listing_period(proxy: ServiceSpec, service: ServiceSpec) -> Micros:
     return (_configured_period(proxy) or TRAEFIK_REFRESH) if is_traefik_for(proxy, service) else 0
 
 
-def _configured_period(proxy: ServiceSpec) -> Micros:
-    """Read the refresh period (seconds, or a duration) from Traefik's command line or environment, or return 0."""
+def traefik_options(proxy: ServiceSpec) -> dict[str, str]:
+    """Read Traefik's command line and environment, in lower case. An option without a value gets the next word."""
     container = proxy.task.container
     # Splitting at `=` lets `--key=value` and `--key value` both become adjacent tokens.
     tokens = [part.lower() for argument in (*container.command, *container.args) for part in argument.split("=", 1)]
-    options = {key.removeprefix("--"): value for key, value in pairwise(tokens)}
+    options = {key.removeprefix("--"): value for key, value in pairwise([*tokens, "true"])}
     for variable in container.env:
         key, _, value = variable.lower().partition("=")
         options.setdefault(key.removeprefix("traefik_").replace("_", "."), value)  # TRAEFIK_A_B stands for --a.b
-    for value in filter(None, map(options.get, _REFRESH_OPTIONS)):
+    return options
+
+
+def _configured_period(proxy: ServiceSpec) -> Micros:
+    """Read the refresh period (seconds, or a duration) from Traefik's options, or return 0."""
+    for value in filter(None, map(traefik_options(proxy).get, _REFRESH_OPTIONS)):
         with suppress(ValueError):
             return int(value) * UNITS["s"] if value.isdigit() else parse_duration(value)
     return 0

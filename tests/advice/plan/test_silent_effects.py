@@ -1,0 +1,150 @@
+"""What a deploy does although Docker reports nothing: updates that stop, routes that end, changes without effect."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from .conftest import ONE_NODE, Command, PlanChange, Planned, write
+from .test_starting_points import commit
+
+
+def found(planned: Planned) -> list[tuple[str, str, str]]:
+    return [(each["level"], each["rule"], each["basis"]) for each in planned.data["findings"]]
+
+
+# ---- one-off tasks ------------------------------------------------------------------------------------------
+
+ROLLBACK = {"failure_action": "rollback"}
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "update", "expected"),
+    [
+        ({"run": "2s"}, {}, [("warning", "one-off-update", "simulated")]),
+        ({"run": "2s"}, ROLLBACK, [("error", "one-off-update", "simulated")]),
+        ({}, {}, [("warning", "one-off-update", "not-known")]),
+        ({}, ROLLBACK, [("warning", "one-off-update", "not-known")]),
+        ({"run": "20s"}, {"monitor": "30s"}, [("warning", "one-off-update", "simulated")]),
+        ({"run": "20s"}, ROLLBACK, []),
+        ({"run": "2s"}, {"failure_action": "continue"}, []),
+        ({}, {"max_failure_ratio": 1}, []),
+    ],
+)
+def test_an_update_stops_if_a_one_off_task_ends_within_monitor(
+    plan: PlanChange, behaviour: dict[str, str], update: dict[str, Any], expected: list[Any]
+) -> None:
+    task = {"x-sim": behaviour, "deploy": {"restart_policy": {"condition": "none"}, "update_config": update}}
+    planned = plan({"migrate": task}, {"migrate": task | {"image": "migrate:2"}})
+    assert found(planned) == expected
+    assert all("continue" in each["fixes"][0]["diff"][-1] for each in planned.data["findings"])
+    assert planned.assumes("The new containers work") == all(basis != "simulated" for *_, basis in expected)
+    assert not planned.assumes("failed update")
+
+
+@pytest.mark.parametrize("deploy", [{"restart_policy": {"condition": "none"}}, {"mode": "replicated-job"}])
+def test_a_task_that_is_meant_to_end_can_still_fail(plan: PlanChange, deploy: dict[str, Any]) -> None:
+    old, new = {"migrate": {"deploy": deploy}}, {"migrate": {"image": "migrate:2", "deploy": deploy}}
+    assert plan(old, new).rules() == []
+    assert plan(old, new, f"{ONE_NODE} --fail-update migrate").rules() == ["no-start"]
+
+
+# ---- routes -------------------------------------------------------------------------------------------------
+
+RULE = "traefik.http.routers.web.rule"
+LABELS = {"traefik.enable": "true", RULE: "Host(`shop.example.com`)"}
+SECOND_ROUTE = {"traefik.http.routers.api.rule": "Host(`api.example.com`)"}
+SWARM = ["--providers.swarm.exposedbydefault=false"]
+ERROR, WARNING, DOUBT = ("error", "catalogue"), ("warning", "catalogue"), ("warning", "not-known")
+
+
+def routed(labels: dict[str, str], /, **keys: Any) -> dict[str, Any]:
+    return {"deploy": {"labels": labels, "update_config": {"order": "start-first"}}, **keys}
+
+
+@pytest.mark.parametrize(
+    ("options", "old", "new", "expected"),
+    [
+        (SWARM, routed(LABELS), routed({}, labels=LABELS), [ERROR]),
+        (["--providers.docker.swarmMode"], routed(LABELS), routed({}, labels=LABELS), [ERROR]),
+        ([], routed(LABELS), routed({}, labels=LABELS), [DOUBT]),
+        ([*SWARM, "--providers.docker"], routed(LABELS), routed({}, labels=LABELS), []),
+        (SWARM, routed({}, labels=LABELS), routed(LABELS), []),
+        (SWARM, routed(LABELS), routed({RULE: LABELS[RULE]}), [ERROR]),
+        (["--providers.swarm"], routed(LABELS), routed({RULE: LABELS[RULE]}), []),
+        (SWARM, routed(LABELS), routed({}), [WARNING]),
+        (SWARM, routed(LABELS), routed(LABELS | {"traefik.enable": "false"}), [WARNING]),
+        (SWARM, routed(LABELS | SECOND_ROUTE), routed(LABELS), [WARNING]),
+        (SWARM, routed(LABELS), routed(LABELS | {RULE: "Host(`shop.example.org`)"}), [WARNING]),
+        (SWARM, routed(LABELS), routed(LABELS | {RULE: f"Host(`example.com`) || {LABELS[RULE]}"}), []),
+        (SWARM, routed(LABELS), routed(LABELS, networks=["back"]), [DOUBT]),
+    ],
+)
+def test_a_route_that_the_proxy_loses_is_said_to_end(
+    plan: PlanChange, options: list[str], old: dict[str, Any], new: dict[str, Any], expected: list[Any]
+) -> None:
+    proxy = {"image": "traefik:v3.5", "command": options, "ports": ["80:80"]}
+    planned = plan({"proxy": proxy, "web": old}, {"proxy": proxy, "web": new}, networks={"back": {}})
+    assert [(level, basis) for level, rule, basis in found(planned) if rule == "no-route"] == expected
+    assert not expected or "lbswarm" not in planned.text
+
+
+def test_a_route_that_another_service_takes_over_does_not_end(plan: PlanChange) -> None:
+    old = {"web": routed(LABELS), "api": {}}
+    assert found(plan(old, {"web": {}, "api": routed(LABELS)})) == []
+    assert plan(old, {"api": {}}, f"{ONE_NODE} --prune").rules("warning") == ["no-route"]
+    assert plan(old, {"api": {}}).rules("warning") == ["orphaned"]
+
+
+def test_a_route_that_ends_shows_no_value_of_a_variable(plan: PlanChange) -> None:
+    planned = plan({"web": routed({RULE: "${RULE}"})}, {"web": {}}, f"{ONE_NODE} --env RULE=Host(`hidden.example`)")
+    assert planned.rules("warning") == ["no-route"]
+    assert "hidden.example" not in planned.text + str(planned.data["findings"])
+
+
+# ---- changes that Docker does not apply ---------------------------------------------------------------------
+
+IGNORED = [("warning", "ignored", "docker")]
+
+
+def mounting(folder: str, source: str, content: str, image: str = "web:1") -> str:
+    Path(folder, "conf").mkdir(parents=True, exist_ok=True)
+    Path(folder, "conf/web.conf").write_text(content)
+    return write(f"{folder}/site.yml", {"web": {"image": image, "volumes": [f"{source}:/etc/web:ro"]}})
+
+
+@pytest.mark.parametrize("source", ["./conf/web.conf", "./conf", "."])
+@pytest.mark.parametrize("start", ["--from old/site.yml", "--from-git HEAD"])
+def test_an_edited_file_behind_a_bind_mount_restarts_nothing(command: Command, source: str, start: str) -> None:
+    mounting("old", source, "one")
+    options = f"{mounting('new', source, 'one')} {start} {ONE_NODE}"
+    commit("new")
+    assert found(command(options)) == []
+    mounting("new", source, "three")
+    assert found(command(options)) == IGNORED
+    mounting("new", source, "three", image="web:2")
+    assert found(command(options)) == []
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        ({"ports": ["80:80"]}, {"ports": ["127.0.0.1:80:80"]}, IGNORED),
+        ({"ports": ["80:80"]}, {"ports": ["0.0.0.0:80:80"]}, []),
+        ({"ports": ["127.0.0.1:80:80"]}, {"ports": ["127.0.0.1:80:80"]}, []),
+        ({"networks": {"back": None}}, {"networks": {"back": {"ipv4_address": "10.0.1.9"}}}, IGNORED),
+        ({"deploy": {"replicas": 3}}, {"deploy": {"replicas": 3, "placement": {"max_replicas_per_node": 1}}}, IGNORED),
+        ({"deploy": {"replicas": 3}}, {"deploy": {"replicas": 3, "placement": {"max_replicas_per_node": 3}}}, []),
+        (
+            {"deploy": {"replicas": 2}},
+            {"deploy": {"replicas": 2, "placement": {"preferences": [{"spread": "node.id"}]}}},
+            IGNORED,
+        ),
+    ],
+)
+def test_a_setting_that_does_not_reach_the_running_tasks_is_reported(
+    plan: PlanChange, old: dict[str, Any], new: dict[str, Any], expected: list[Any]
+) -> None:
+    assert found(plan({"web": old}, {"web": new}, "--managers 1 --workers 2", networks={"back": {}})) == expected
