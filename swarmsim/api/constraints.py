@@ -35,6 +35,10 @@ class Constraint(NamedTuple):
     equal: bool  # True for `==`, and False for `!=`
     value: str
 
+    @property
+    def text(self) -> str:
+        return f"{self.key} {'==' if self.equal else '!='} {self.value}"
+
     def matches(self, *candidates: str) -> bool:
         """Return whether the value equals one of the candidates (none of them, for `!=`), ignoring case."""
         value = self.value.lower()

@@ -5,15 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from swarmsim.advice.findings.finding import Fix
+from swarmsim.api.constraints import node_properties
 from swarmsim.api.objects import Service
 from swarmsim.api.present import CURRENT, Activity, TaskNow
 from swarmsim.api.specs import Global, Replicated, UpdateConfig, UpdateOrder
 from swarmsim.api.states import Availability, NodeState
+from swarmsim.api.unmet_constraints import describe_unmet, label_of
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.swarm.manager.orchestrator.task import new_task
-from swarmsim.swarm.manager.scheduler.obstacles import NodeVerdict, describe_verdicts, judge_nodes, label_of
-from swarmsim.text import count_of, join_and
+from swarmsim.swarm.manager.scheduler.obstacles import NodeVerdict, describe_verdicts, judge_nodes
+from swarmsim.text import capitalize_first, count_of, join_and
 from .diagnosis import Certainty, LiveFinding, docker
 from .failures import error_of
 from .swarm import ExaminedSwarm, as_task
@@ -140,14 +142,11 @@ def _closest(verdicts: Sequence[NodeVerdict]) -> list[NodeVerdict]:
 def _cause(verdicts: Sequence[NodeVerdict]) -> str:
     """Return a sentence on what stands between the task and the nodes that come closest."""
     closest = _closest(verdicts)
-    best = closest[0]
-    if "constraints" in _filters(best) and not any(obstacle.is_near_miss for obstacle in best.obstacles):
-        unmet = [{obstacle.constraint for obstacle in each.obstacles} for each in verdicts]
-        common = set.intersection(*unmet)
-        everywhere = [each.constraint for each in best.obstacles if each.constraint and each.constraint in common]
-        texts = [f"`{each.key} {'==' if each.equal else '!='} {each.value}`" for each in everywhere]
-        return f"No node meets {join_and(texts)}." if texts else "No node meets all of its constraints."
-    same = [each for each in closest if each.obstacles == best.obstacles]
+    if len(verdicts) > 1 and "constraints" in _filters(closest[0]):
+        unmet = (obstacle.constraint for each in verdicts for obstacle in each.obstacles)
+        nodes = [(each.node.hostname, node_properties(each.node)) for each in verdicts]
+        return f"{capitalize_first(describe_unmet(tuple(dict.fromkeys(each.text for each in unmet if each)), nodes))}."
+    same = [each for each in closest if each.obstacles == closest[0].obstacles]
     return f"No node can take the task. {describe_verdicts(same)[0]}"
 
 

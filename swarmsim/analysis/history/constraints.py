@@ -7,26 +7,17 @@ Active meets them all, since the task then waits for something else, such as mem
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import combinations
 
-from swarmsim.api.constraints import ConstraintError, is_known_key, parse_constraints
+from swarmsim.api.constraints import ConstraintError
 from swarmsim.api.states import TaskState
+from swarmsim.api.unmet_constraints import describe_unmet, smallest_unmet
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import NewClusterForced, NodeChanged, StepSent
 from . import History, View
-from .needed_nodes import meets
+from .needed_nodes import meets, properties_of
 from .services import should_run
 from .unsuitable import why_unavailable
-
-_PROPERTY_NAMES = {
-    "node.id": "id",
-    "node.hostname": "hostname",
-    "node.role": "role",
-    "node.ip": "address",
-    "node.platform.os": "operating system",
-    "node.platform.arch": "architecture",
-}
 
 
 def explain_unplaced_services(history: History) -> dict[str, str]:
@@ -74,19 +65,13 @@ def _explain(history: History, constraints: tuple[str, ...], at: Micros) -> str:
     if matching:
         text = _describe_unavailable(constraints, matching, newest)
     else:
-        constraints = _smallest_unmet(constraints, nodes)
-        text = _describe_unmet(constraints, nodes)
+        named = [(node.node, properties_of(node)) for node in nodes]
+        text, constraints = describe_unmet(constraints, named), smallest_unmet(constraints, named)
     for old in known.values():
         new = newest[old.node]
         if new.action != "REMOVE" and meets(old, constraints) and not meets(new, constraints):
             return f"{text}; {_describe_new_node(history, constraints, old, new)}"
     return text
-
-
-def _smallest_unmet(constraints: tuple[str, ...], nodes: Sequence[NodeChanged]) -> tuple[str, ...]:
-    """Return one constraint that no node meets, or else two that none meets together, or else all of them."""
-    subsets = (subset for size in (1, 2) for subset in combinations(constraints, size))
-    return next((subset for subset in subsets if not any(meets(node, subset) for node in nodes)), constraints)
 
 
 def _describe_unavailable(
@@ -103,18 +88,6 @@ def _describe_unavailable(
     quoted = join_and([f"`{text}`" for text in constraints], len(constraints))
     subject = f"the constraint {quoted} matches" if len(constraints) == 1 else f"the constraints {quoted} match"
     return f"{subject} only {', and '.join(parts)}"
-
-
-def _describe_unmet(constraints: tuple[str, ...], nodes: Sequence[NodeChanged]) -> str:
-    if len(constraints) > 1:
-        parts = (f"`{c}` matches {join_and([n.node for n in nodes if meets(n, (c,))])}" for c in constraints)
-        return f"no node meets {'both' if len(constraints) == 2 else 'all'} constraints: {'; '.join(parts)}"
-    key, is_equal, _ = parse_constraints(constraints)[0]
-    unmet = f"the constraint `{constraints[0]}` cannot be met"
-    if not is_known_key(key):
-        return f"{unmet}, because `{key}` is not a node attribute"
-    noun = _PROPERTY_NAMES.get(key.lower(), "engine label" if key.lower().startswith("engine.") else "label")
-    return f"{unmet}, because {'no' if is_equal else 'every'} node has this {noun}"
 
 
 def _describe_new_node(history: History, constraints: tuple[str, ...], old: NodeChanged, new: NodeChanged) -> str:

@@ -112,8 +112,9 @@ def _is_wanted(node: NodeChanged, constraints: tuple[str, ...]) -> bool:
 
 def meets(node: NodeChanged, constraints: tuple[str, ...]) -> bool:
     """Return whether the node meets all the constraints. Raise `ConstraintError` if one cannot be parsed."""
-    if not constraints:
-        return True
+    return not constraints or matches(parse_constraints(constraints), properties_of(node))
+
+
+def properties_of(node: NodeChanged) -> NodeProperties:
     labels = dict(node.labels), dict(node.engine_labels)
-    properties = NodeProperties(node.id, node.hostname, node.addr, node.role, node.os, node.arch, *labels)
-    return matches(parse_constraints(constraints), properties)
+    return NodeProperties(node.id, node.hostname, node.addr, node.role, node.os, node.arch, *labels)

@@ -36,8 +36,13 @@ def reason(result: Result) -> str:
     [
         ("node.id==abc", "no node has this id"),
         ("node.hostname == db1", "no node has this hostname"),
-        ("node.labels.disk==hdd", "no node has this label"),
-        ("engine.labels.disk==ssd", "no node has this engine label"),
+        ("node.labels.rack==a", "no node has this label"),
+        ("node.labels.disk==sdd", "no node has this label; on w1, the label's value is `ssd`"),
+        ("node.labels.disks==ssd", "no node has this label; on w1, the label is called `disk`"),
+        (
+            "engine.labels.disk==ssd",
+            "no node has this engine label; on w1, `disk` is a label of the node, not of the engine",
+        ),
         ("node.role==leader", "no node has this role"),
         ("node.platform.os!=linux", "every node has this operating system"),
         ("node.name==w1", "`node.name` is not a node attribute"),

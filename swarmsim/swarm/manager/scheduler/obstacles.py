@@ -11,20 +11,18 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from swarmsim.api import task_state
-from swarmsim.api.constraints import Constraint, is_known_key, node_matches, node_properties
+from swarmsim.api.constraints import Constraint, node_matches, node_properties
 from swarmsim.api.objects import Node, Task
 from swarmsim.api.states import Availability, NodeState
+from swarmsim.api.unmet_constraints import difference
 from swarmsim.api.values import format_size
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.swarm.store.memory_store import slot_key
-from swarmsim.text import capitalize_first, closest_match, count_of, join_and
+from swarmsim.text import capitalize_first, count_of, join_and
 from . import filters
 from . import generic_resources as generic
 from .node_info import NodeInfo, host_ports, reservations
 
-#: A label's value is quoted only if it is this plain, because labels sometimes hold credentials.
-_PLAIN_VALUE = re.compile(r"[\w.-]{0,16}")
-_SIMILARITY = 0.8
 MAX_GROUPS = 8
 
 
@@ -150,56 +148,9 @@ def _unmet_constraints(task: Task, info: NodeInfo, store: MemoryStore) -> Iterat
     constraints: object = filters.constraints(task, store)
     assert isinstance(constraints, tuple)
     for constraint in (each for each in constraints if not node_matches((each,), info.node)):
-        remark, is_near_miss = _what_the_node_has(constraint, info.node)
-        text = f"`{constraint.key} {'==' if constraint.equal else '!='} {constraint.value}` is not met"
-        yield Obstacle("constraints", f"{text}, {remark}" if remark else text, constraint, is_near_miss)
-
-
-def label_of(constraint: Constraint) -> tuple[str, str]:
-    """Return `node` or `engine`, and the name of the label that the constraint tests. Both are "" for other keys."""
-    match = re.fullmatch(r"(?i)(node|engine)\.labels\.(.+)", constraint.key)
-    return (match[1].lower(), match[2]) if match else ("", "")
-
-
-def _what_the_node_has(constraint: Constraint, node: Node) -> tuple[str, bool]:
-    """Describe the node's side of an unmet constraint, and return whether that looks like a slip."""
-    (kind, name), properties = label_of(constraint), node_properties(node)
-    if not is_known_key(constraint.key):
-        return f"because `{constraint.key}` is not an attribute of nodes", False
-    if not constraint.equal:
-        return "", False
-    if constraint.key.lower() == "node.platform.arch":
-        return f"because the node reports `{properties.arch}`", False
-    if constraint.key.lower() == "node.hostname" and _is_similar(constraint.value, properties.hostname):
-        return "although the node's name is similar", False
-    if not kind:
-        return "", False
-    own, other = properties.labels, properties.engine_labels
-    own, other = (own, other) if kind == "node" else (other, own)
-    return _near_label(constraint, name, own) or _label_of_other_kind(constraint, kind, name, other)
-
-
-def _near_label(constraint: Constraint, name: str, labels: Mapping[str, str]) -> tuple[str, bool] | None:
-    if name in labels:
-        is_typo = _is_similar(constraint.value, labels[name]) and not re.search(r"\d", constraint.value)
-        shown = f"`{labels[name]}`" if _PLAIN_VALUE.fullmatch(labels[name]) else "another one"
-        return f"because the label's value is {shown}", is_typo
-    for key in (key for key, value in labels.items() if constraint.matches(value.strip("\"' "))):
-        if key.lower() in (constraint.key.lower(), f"labels.{name}".lower()):
-            return f"because the label is called `{key}`, and the prefix belongs only in the constraint", True
-        if _is_similar(name, key) and not re.search(r"\d", name):
-            return f"because the label is called `{key}`", True
-    return None
-
-
-def _label_of_other_kind(constraint: Constraint, kind: str, name: str, labels: Mapping[str, str]) -> tuple[str, bool]:
-    if name in labels and constraint.matches(labels[name]):
-        return f"because `{name}` is a label of the {'engine' if kind == 'node' else 'node'}, not of the {kind}", True
-    return "", False
-
-
-def _is_similar(text: str, other: str) -> bool:
-    return bool(closest_match(text.lower(), [other.lower()], _SIMILARITY))
+        remark, is_near_miss = difference(constraint, node_properties(info.node))
+        text = f"`{constraint.text}` is not met"
+        yield Obstacle("constraints", f"{text}, because {remark}" if remark else text, constraint, is_near_miss)
 
 
 def _wrong_platform(task: Task, info: NodeInfo, store: MemoryStore) -> Iterator[Obstacle]:
