@@ -35,6 +35,13 @@ class SwarmsimError(Exception):
     """A mistake that the user can fix. It is printed as one line without a traceback, and the exit code is 2."""
 
 
+class InputError(SwarmsimError):
+    """A problem with what the arguments name, such as a file, a repository or a swarm, and not with the arguments.
+
+    The command then removes its earlier reports, because their verdict may no longer hold.
+    """
+
+
 #: The packages that each extra in pyproject.toml cannot do without.
 EXTRAS = {
     "play": ("starlette", "uvicorn"),
@@ -82,7 +89,7 @@ class Problem:
         return f"{location}: {self.text}"
 
 
-class ScenarioError(SwarmsimError):
+class ScenarioError(InputError):
     """An invalid scenario or stack file. It lists every `Problem` in the file, ordered by line."""
 
     def __init__(self, problems: list[Problem]) -> None:
@@ -161,7 +168,7 @@ class Panic(AssertionError):
     """
 
 
-class ComponentError(SwarmsimError):
+class ComponentError(InputError):
     """An error in a user's component, which is invalid or raised an exception. It points to the user's source file."""
 
     def __init__(self, problem: Problem) -> None:

@@ -22,9 +22,10 @@ from typing import Annotated, Any
 
 import typer
 
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import InputError, ScenarioError, SwarmsimError
 from swarmsim.files import tracking_inputs
 from swarmsim.text import shell_quote
+from .commands.checksums import judging_command
 from .commands.earlier_reports import EarlierReports
 from .commands.help_examples import FIRST_STEPS
 from .commands.output import echo
@@ -209,14 +210,24 @@ _UsageError: Any = next(c for c in typer.BadParameter.__mro__ if c.__name__ == "
 def _dispatch(arguments: list[str]) -> int:
     root = root_command(_needed_commands(arguments))
     earlier_reports = EarlierReports(root, arguments)
+    token = judging_command.set(earlier_reports.command)
     try:
         code = _invoke(root, arguments)
-    except Exception:
-        earlier_reports.remove()
+    except Exception as error:
+        if not _is_mistake_in_arguments(error):
+            earlier_reports.remove()
         raise
+    finally:
+        judging_command.reset(token)
     if code != 0:
         earlier_reports.remove()
     return code
+
+
+def _is_mistake_in_arguments(error: Exception) -> bool:
+    if isinstance(error, ScenarioError):  # a problem that `--set` has caused is located in that option
+        return all(problem.file.startswith("--") for problem in error.problems)
+    return isinstance(error, SwarmsimError) and not isinstance(error, InputError)
 
 
 def _invoke(root: Any, arguments: list[str]) -> int:
@@ -237,10 +248,9 @@ def _invoke(root: Any, arguments: list[str]) -> int:
         context = getattr(error, "ctx", None)
         command = context.command_path if context is not None else "swarmsim"
         text = error.format_message()
-        if type(error).__name__ == "NoArgsIsHelpError":
-            print(text if arguments else FIRST_STEPS)
-        else:
-            print(f"{command}: {text.rstrip('.')}; see {command} --help", file=sys.stderr)
+        if type(error).__name__ != "NoArgsIsHelpError":
+            raise SwarmsimError(f"{command}: {text.rstrip('.')}; see {command} --help") from None
+        print(text if arguments else FIRST_STEPS)
         return EXIT_USER_ERROR
 
 

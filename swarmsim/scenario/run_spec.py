@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim.api.records import dataclass
-from swarmsim.errors import Problem, ScenarioError, SwarmsimError
+from swarmsim.errors import InputError, Problem, ScenarioError, SwarmsimError
 from swarmsim.text import shell_path, shell_quote
 from . import loader
 from .compose.reader import STANDARD_INPUT, read_text, read_yaml
@@ -427,7 +427,7 @@ def _parse_with_stack(options: Overrides, text: str, main_file: str) -> dict[str
     if not file or (equals and not name):
         raise SwarmsimError(f"--with-stack: `{text}` is not FILE or NAME=FILE; for example, write edge=proxy.yml")
     if not Path(file).exists():
-        raise SwarmsimError(f"--with-stack: {file}: no such file")
+        raise InputError(f"--with-stack: {file}: no such file")
     stand_in = options.stand_in or options.stand_in_env
     flags = {"name": name, "stand_in": stand_in, "with_registry_auth": options.with_registry_auth}
     return {"file": relative_to_file(file, main_file), **{key: value for key, value in flags.items() if value}}
@@ -445,7 +445,7 @@ def _deploy_entries(options: Overrides, main_file: str) -> list[dict[str, Any]]:
         if not file or not at or not time.strip():
             raise SwarmsimError(f"--deploy: `{text}` is not FILE@AT; for example, write shop.v2.yml@30s")
         if file != STANDARD_INPUT and not Path(file).exists():
-            raise SwarmsimError(f"--deploy: {file}: no such file")
+            raise InputError(f"--deploy: {file}: no such file")
         flags = {flag: True for flag in ("prune", "with_registry_auth") if getattr(options, flag)}
         files = [relative_to_file(path, main_file) for path in (file, *options.over)]
         entries.append({"at": time.strip(), "name": f"deploy-{n}", "deploy": files, **flags})

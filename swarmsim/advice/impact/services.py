@@ -23,6 +23,7 @@ from swarmsim.analysis.report.phrases import with_short_digests
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
+from swarmsim.scenario.docker_import.error_text import safe_simulated_error
 from swarmsim.scenario.workload.facts import LONG_DELAY
 from swarmsim.text import format_range
 from swarmsim.trace.events import StepAnswered, TaskChanged
@@ -229,12 +230,14 @@ def _why_not_recovered(history: History, service: ServiceHistory, reasons: set[R
 def rejection_error(history: History, service: ServiceHistory) -> str:
     """Return the error with which nodes reject the service's tasks, if none of them has ever started."""
     tasks = () if service.started else (history.tasks.by_id[task].last for task in sorted(service.tasks))
-    return next((with_short_digests(e.error) for e in tasks if e.now is TaskState.REJECTED), "")
+    errors = (with_short_digests(e.error) for e in tasks if e.now is TaskState.REJECTED)
+    return safe_simulated_error(next(errors, ""))
 
 
 def deploy_error(result: Result) -> str:
     """Return the error from deploying the stack at 0s, or "" if the deployment succeeded."""
-    return next((r.event.error for r in result.trace.of(StepAnswered) if not r.event.entry and r.event.error), "")
+    errors = (r.event.error for r in result.trace.of(StepAnswered) if not r.event.entry and r.event.error)
+    return safe_simulated_error(next(errors, ""))
 
 
 def _replay_convergence(history: History) -> ConvergenceWatch:

@@ -14,7 +14,7 @@ import subprocess
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
-from swarmsim.errors import SwarmsimError, display_path
+from swarmsim.errors import InputError, SwarmsimError, display_path
 from swarmsim.files import FileTooLarge
 from swarmsim.scenario.compose.env_file import read_side_file
 from swarmsim.scenario.compose.reader import STANDARD_INPUT
@@ -43,13 +43,13 @@ class Revision:
             self._root = Path(stack_file).resolve().parent
             root = self._git("rev-parse", "--show-toplevel")
         if root.returncode:
-            raise SwarmsimError(f"--from-git: {' '.join(os.fsdecode(root.stderr).split())}")
+            raise InputError(f"--from-git: {' '.join(os.fsdecode(root.stderr).split())}")
         self._root = Path(os.fsdecode(root.stdout).rstrip("\r\n")).resolve()
         commit = self._git("rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}")
         # Before the first commit, HEAD names nothing, and so has no files.
         if commit.returncode and (name != "HEAD" or self._git("rev-list", "-1", "--all").stdout):
             hint = "check the name, and fetch it if this is a shallow clone"
-            raise SwarmsimError(f"--from-git: the repository has no revision `{name}`; {hint}")
+            raise InputError(f"--from-git: the repository has no revision `{name}`; {hint}")
         self._commit = commit.stdout.decode().strip()
         #: The files that the revision lacks, and for which today's content is used.
         self.untracked: list[str] = []
@@ -79,7 +79,7 @@ class Revision:
             mode, id = entry[0].decode(), entry[2].decode()
             if mode == _LINK:
                 if links == _MAX_LINKS:
-                    raise SwarmsimError(f"--from-git: in {self.name}, {display_path(str(part))} is a loop of links")
+                    raise InputError(f"--from-git: in {self.name}, {display_path(str(part))} is a loop of links")
                 target = os.fsdecode(self._output(path, repository, "cat-file", "blob", id))
                 return self._read(Path(os.path.abspath(part.parent / target / path.relative_to(part))), links + 1)
             if mode == _SUBMODULE:
@@ -93,14 +93,14 @@ class Revision:
             reason = " ".join(os.fsdecode(process.stderr).split())
             if repository != self._root:
                 reason += "; fetch the submodule's older commit"
-            raise SwarmsimError(f"--from-git: git cannot read {display_path(str(file))} in {self.name}: {reason}")
+            raise InputError(f"--from-git: git cannot read {display_path(str(file))} in {self.name}: {reason}")
         return process.stdout
 
     def check_is_new(self, file: str) -> None:
         """Raise unless a stack file that the revision lacks has been added since, rather than renamed or generated."""
         path = Path(os.path.abspath(file))
         if self._git("ls-files", "--error-unmatch", "--", f":(literal){path.resolve()}").returncode:
-            raise SwarmsimError(f"--from-git: git does not track {file}; add it, or give the older file with --from")
+            raise InputError(f"--from-git: git does not track {file}; add it, or give the older file with --from")
         self.check_not_renamed(file)
 
     def check_not_renamed(self, file: str) -> None:
@@ -110,12 +110,12 @@ class Revision:
         path = Path(os.path.abspath(file))
         if self._git("-C", str(path.parent), "cat-file", "-e", f"{self._commit}:./{path.name}").returncode == 0:
             problem = f"in {self.name}, {file} is a link to a file that git does not track"
-            raise SwarmsimError(f"--from-git: {problem}; give the older file with --from")
+            raise InputError(f"--from-git: {problem}; give the older file with --from")
         if names := self.deleted_stack_files():
             hint = f"if it was renamed from {names[0]}, save that file and give it with --from"
             if (self._root / names[0]).parent != path.resolve().parent:
                 hint += ". Its relative host paths have moved with its folder, which --from cannot see"
-            raise SwarmsimError(f"--from-git: {self.name} has no file {file}; {hint}")
+            raise InputError(f"--from-git: {self.name} has no file {file}; {hint}")
 
     def deleted_stack_files(self) -> list[str]:
         contents = {name: self._git("cat-file", "blob", f"{self._commit}:{name}") for name in self._deleted("*.y*ml")}
@@ -125,7 +125,7 @@ class Revision:
         """Raise if another env file has gone since the revision, which lacks this one."""
         if names := self._deleted("*.env", "*.env.*"):
             hint = f"if it was renamed from {names[0]}, save that file and give it with --from-env-file"
-            raise SwarmsimError(f"--from-git: {self.name} has no file {file}; {hint}")
+            raise InputError(f"--from-git: {self.name} has no file {file}; {hint}")
 
     def edited(self, paths: Mapping[str, Path], ignored: Collection[str]) -> frozenset[str]:
         """Return the keys of the paths at or below which a tracked file has changed, other than the `ignored` ones."""
@@ -154,7 +154,7 @@ class Revision:
                 try:
                     self._write(original, read_side_file(original))
                 except (FileTooLarge, ValueError) as error:
-                    raise SwarmsimError(f"--from-git: {error}") from None
+                    raise InputError(f"--from-git: {error}") from None
                 self.untracked.append(display_path(str(original)))
 
     def describe(self, text: str) -> str:
@@ -180,7 +180,7 @@ class Revision:
     def _git(self, *arguments: str) -> subprocess.CompletedProcess[bytes]:
         program = shutil.which("git")
         if program is None:
-            raise SwarmsimError("--from-git: `git` is not on the PATH; install it, or give the older file with --from")
+            raise InputError("--from-git: `git` is not on the PATH; install it, or give the older file with --from")
         command = [program, "-C", str(self._root), *arguments]
         env = {name: value for name, value in os.environ.items() if not _INHERITED.fullmatch(name)}
         return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, check=False, env=env)

@@ -18,7 +18,7 @@ from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.docker_json.shapes import Json
 from swarmsim.api.present import ServiceNow
 from swarmsim.api.specs import ConfigSpec, FileReference, GlobalJob, NetworkSpec, ReplicatedJob, ServiceSpec, TaskSpec
-from swarmsim.errors import ApiError, SwarmsimError
+from swarmsim.errors import ApiError, InputError
 from swarmsim.scenario.compose.measured import read_measured
 from swarmsim.scenario.deployment.placement_check import constraints_of
 from swarmsim.scenario.docker_import.convert import SwarmImporter
@@ -42,7 +42,7 @@ class RealSwarm:
         self._present = self._importer.present
         self._examined = ExaminedSwarm(inspected, self._present)
         if not (is_live or self._objects["service"]):
-            raise SwarmsimError(f"{description} has no services; to add them: {SAVE_COMMANDS['service']}")
+            raise InputError(f"{description} has no services; to add them: {SAVE_COMMANDS['service']}")
 
     @property
     def stack_names(self) -> list[str]:
@@ -148,7 +148,7 @@ class RealSwarm:
         try:
             return self._with_names(docker_json.service_spec_from_json(data), is_running)
         except ApiError as error:
-            raise SwarmsimError(f"{self._description}: a service cannot be read: {error.text}") from None
+            raise InputError(f"{self._description}: a service cannot be read: {error.text}") from None
 
     def _with_names(self, spec: ServiceSpec, is_running: bool) -> ServiceSpec:
         """Replace the IDs in a spec by names, which is what a stack file has."""
@@ -161,7 +161,7 @@ class RealSwarm:
         name = self._importer.network_name(target)
         if must_exist and target in self._importer.unsaved_networks and name != target:
             hint = f"to add the networks: {SAVE_COMMANDS['network']}"
-            raise SwarmsimError(f"{self._description} lacks the network {target}, which {service} uses; {hint}")
+            raise InputError(f"{self._description} lacks the network {target}, which {service} uses; {hint}")
         return name
 
     def _other_services(self, own: set[str]) -> Iterator[ServiceSpec]:
@@ -199,4 +199,4 @@ def _config(data: Json) -> ConfigSpec:
     try:
         return docker_json.config_spec_from_json(data)
     except ApiError:
-        raise SwarmsimError(f"the config {data['Name']} cannot be read; save it again") from None
+        raise InputError(f"the config {data['Name']} cannot be read; save it again") from None

@@ -17,7 +17,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from swarmsim.errors import Problem, ScenarioError, SwarmsimError, display_path
+from swarmsim.errors import InputError, Problem, ScenarioError, SwarmsimError, display_path
 from swarmsim.files import tracking_inputs
 from swarmsim.scenario.compose import Stack, load_stack, origin
 from swarmsim.scenario.compose.convert import STAND_IN
@@ -52,7 +52,7 @@ def _is_dump(path: str) -> bool:
         return True
     text = read_text(path, MAX_JSON_BYTES)
     if path.endswith((".yml", ".yaml")) and not re.search(r"(?m)^[ \t]*[^#\s]", text):
-        raise SwarmsimError(f"--from: {path} is empty; for a new stack, give a file with `services: {{}}`")
+        raise InputError(f"--from: {path} is empty; for a new stack, give a file with `services: {{}}`")
     has_services = re.search(r"""(?m)(^|\A\s*\{|,)\s*["']?services["']?\s*:\s*(\{|$|[#&])""", text)
     return bool(re.search(r"""(?m)"Spec"\s*:|\A(ID|NETWORK ID|Error|Cannot)\b""", text)) or not has_services
 
@@ -94,7 +94,7 @@ class Inputs:
         if not running.services:
             stacks = f"its stacks are {join_and(swarm.stack_names, 12)}" if swarm.stack_names else "it has no stacks"
             if not self._overrides.stack:
-                raise SwarmsimError(f"{description} has no stack `{self._name}`; {stacks}; name one with --stack")
+                raise InputError(f"{description} has no stack `{self._name}`; {stacks}; name one with --stack")
             running = _assuming(running, f"The stack is new: {description} has no stack {self._name}; {stacks}.")
         cluster = swarm.cluster()
         scenario = self._load_new(managers=cluster["managers"], workers=cluster.get("workers", []))

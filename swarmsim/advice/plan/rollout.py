@@ -31,11 +31,12 @@ from swarmsim.api.present import ServiceNow
 from swarmsim.api.specs import ConfigSpec, ContainerBehaviour, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, Availability, TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.errors import ClientError, SwarmsimError
+from swarmsim.errors import ClientError, InputError
 from swarmsim.machine import SECOND
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
+from swarmsim.scenario.docker_import.error_text import safe_simulated_error
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.base import ApiCalls, StepContext, update_nodes
@@ -165,7 +166,7 @@ def _slowest(setup: Setup, spec: ServiceSpec) -> ContainerBehaviour:
 
 
 def _report_crash(seed: int) -> Rollout:
-    raise SwarmsimError(f"the process that simulated seed {seed} was killed; it may have run out of memory")
+    raise InputError(f"the process that simulated seed {seed} was killed; it may have run out of memory")
 
 
 class _DeployEverything(Deploy):
@@ -193,14 +194,14 @@ class _DeployEverything(Deploy):
             try:
                 yield from deploy_objects(client, part)
             except ClientError as error:
-                refusals.append(Refusal(kind, name, error.printed))
+                refusals.append(Refusal(kind, name, safe_simulated_error(error.printed)))
         if refusals:  # the client has not reached any service yet
             return
         for spec in sorted(client.in_deploy_order(specs.services), key=lambda spec: spec.name not in self.first):
             try:
                 yield from self._deploy_service(client, replace(specs, services=(spec,)))
             except ClientError as error:
-                refusals.append(Refusal("service", spec.name, error.printed))
+                refusals.append(Refusal("service", spec.name, safe_simulated_error(error.printed)))
 
     def _deploy_service(self, client: StackClient, stack: Any) -> ApiCalls:
         """Try again if an unfinished update has just written its status, which a real deploy meets only by chance."""
@@ -293,11 +294,12 @@ def _check_start(setup: Setup, result: Result) -> None:
     names = {spec.name for spec in setup.new.services}
     for recorded in result.trace.of(StepAnswered):
         e: StepAnswered = recorded.event
+        error = safe_simulated_error(e.error)
         if e.error and not e.entry and e.target in names:
-            problem = f"the starting point cannot be simulated, because Docker refuses {e.target}: {e.error}"
-            raise SwarmsimError(f"{problem}; if that is due to an unset variable, use --from-env or --stand-in-env")
+            problem = f"the starting point cannot be simulated, because Docker refuses {e.target}: {error}"
+            raise InputError(f"{problem}; if that is due to an unset variable, use --from-env or --stand-in-env")
         if e.error and e.entry:
-            raise SwarmsimError(f"the deploy cannot be simulated: {e.error}")
+            raise InputError(f"the deploy cannot be simulated: {error}")
 
 
 def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:

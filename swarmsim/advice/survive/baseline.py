@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import InputError
 from swarmsim.files import encoding_of, read_bytes
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
@@ -101,12 +101,12 @@ def read_baseline(path: str) -> Baseline | None:
     except FileNotFoundError:
         return None
     except OSError as error:
-        raise SwarmsimError(f"{path}: cannot be read: {error.strerror}") from None
+        raise InputError(f"{path}: cannot be read: {error.strerror}") from None
     except json.JSONDecodeError as error:
         problem = f"{path}:{error.lineno}: invalid JSON: {error.msg}"
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
         problem = f"{path}: is not a baseline of survive"
-    raise SwarmsimError(f"{problem}; name a file that `survive --baseline` or `survive --json` wrote, or a new one")
+    raise InputError(f"{problem}; name a file that `survive --baseline` or `survive --json` wrote, or a new one")
 
 
 def _damages(report: Mapping[str, Any], without: list[Shape] | None = None) -> Damages:

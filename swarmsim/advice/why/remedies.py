@@ -16,6 +16,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.runner.run import run
 from swarmsim.scenario.compose.measured import MEASURED
 from swarmsim.scenario.docker_import.convert import SwarmImporter
+from swarmsim.scenario.docker_import.error_text import safe_simulated_error
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, format_range, join_and
@@ -90,7 +91,7 @@ class Remedies:
         name = self._service.name
         own, start = history.services.by_name[name], history.entries.began[_ENTRY]
         if error := next((action.error for action in history.entries.actions if action.error), ""):
-            return f"Docker refuses it: {error}"
+            return f"Docker refuses it: {safe_simulated_error(error)}"
         if moved := [data for data in history.data.left_behind if data.recorded.at >= start]:
             data = moved[0]
             return f"{data.name} starts on {data.node} without its data; pin it to {data.old_node} in the stack file"

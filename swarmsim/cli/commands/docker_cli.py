@@ -10,7 +10,7 @@ from typing import Annotated
 
 import typer
 
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import InputError, SwarmsimError
 from swarmsim.files import note_input
 
 DumpFiles = Annotated[
@@ -73,7 +73,7 @@ def inspect_files() -> Iterator[tuple[str, str]]:
 
 def _for_each(command: Sequence[str], ids: Sequence[str]) -> Iterator[tuple[str, str]]:
     if not all(id.isalnum() for id in ids):
-        raise SwarmsimError(f"docker printed something other than IDs, so `docker {' '.join(command)}` was not run")
+        raise InputError(f"docker printed something other than IDs, so `docker {' '.join(command)}` was not run")
     for start in range(0, len(ids), _BATCH_SIZE):
         yield f"docker {' '.join(command)}", _docker(*command, ids=ids[start : start + _BATCH_SIZE])
 
@@ -83,15 +83,15 @@ def _docker(*command: str, ids: Sequence[str] = ()) -> str:
     program = shutil.which("docker")
     name = f"`docker {' '.join(command[:2])}`"
     if program is None:
-        raise SwarmsimError("--from-docker: `docker` is not on the PATH; install it, or import saved files")
+        raise InputError("--from-docker: `docker` is not on the PATH; install it, or import saved files")
     try:
         process = subprocess.run(
             [program, *command, *ids], stdin=subprocess.DEVNULL, capture_output=True, timeout=_TIMEOUT, check=False
         )
     except subprocess.TimeoutExpired:
-        raise SwarmsimError(f"{name} did not finish within {_TIMEOUT} seconds") from None
+        raise InputError(f"{name} did not finish within {_TIMEOUT} seconds") from None
     except OSError as error:
-        raise SwarmsimError(f"{name} cannot be run: {error.strerror}") from None
+        raise InputError(f"{name} cannot be run: {error.strerror}") from None
     lines = [line for line in process.stderr.decode(errors="replace").splitlines() if line.strip()]
     errors = [line for line in lines if not _WARNING.match(line)]
     objects_were_removed = errors and all(_names_a_removed_object(line, ids) for line in errors)
@@ -99,7 +99,7 @@ def _docker(*command: str, ids: Sequence[str] = ()) -> str:
         from swarmsim.scenario.docker_import.error_text import safe_error
 
         error = safe_error(" ".join(errors or lines)) or f"exit code {process.returncode}"
-        raise SwarmsimError(f"{name} failed: {error}")
+        raise InputError(f"{name} failed: {error}")
     return process.stdout.decode(errors="replace")
 
 

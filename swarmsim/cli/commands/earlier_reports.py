@@ -1,9 +1,7 @@
 """Removes the reports that a failed command did not replace, so that CI cannot show the PASS of an earlier run.
 
-The command then leaves what it would have left in a fresh checkout. Only swarmsim's own reports are removed, and never
-one that is also an input, a baseline or read-only, or to which the user has added. Ctrl-C leaves all reports alone.
-
-The paths are taken from the raw arguments, because a mistake in those ends the command before it has its options.
+A command removes only a report that it wrote itself and that nobody has edited (`checksums.py`), and never one that is
+also an input, is read-only, or is behind a symbolic link. A mistake in the arguments and Ctrl-C leave all files alone.
 """
 
 from __future__ import annotations
@@ -16,12 +14,9 @@ from itertools import pairwise, takewhile
 from typing import Any
 
 from swarmsim.files import find_matching_input
+from .checksums import ENDINGS, is_unedited_report
 from .output import echo, is_file_name
 from .parsing import commands_of
-from .replaceable import is_own_report
-
-#: The options for reports that have a verdict. Each is named after its format.
-_FLAGS = ("--junit", "--json", "--markdown", "--sarif", "--html")
 
 
 class EarlierReports:
@@ -29,21 +24,22 @@ class EarlierReports:
 
     def __init__(self, root: Any, arguments: list[str]) -> None:
         self._arguments = list(_split_values(arguments))
-        flags = _report_flags(root, arguments)
+        self.command = _judging_command(root, arguments)
         own_arguments = takewhile(lambda argument: argument != "--", self._arguments)
-        # Of a repeated option, only the last value is used.
-        paths = {flag: path for flag, path in pairwise(own_arguments) if flag in flags}
+        # Each option is named after its format. Of a repeated option, only the last value is used.
+        paths = {flag[2:]: path for flag, path in pairwise(own_arguments) if flag.startswith("--")}
         self._files = [
-            (path, flag.removeprefix("--"), _version(path))
-            for flag, path in paths.items()
-            if is_file_name(path) and os.path.isfile(path)
+            (path, format_name, _version(path))
+            for format_name, path in paths.items()
+            if format_name in ENDINGS and is_file_name(path) and os.path.isfile(path)
         ]
 
     def remove(self) -> None:
         """Remove those that the command has not written."""
         for path, format_name, version in self._files:
             with suppress(OSError):  # the command's own error matters more
-                if _version(path) == version and self._is_only_an_output(path) and is_own_report(path, format_name):
+                is_earlier = _version(path) == version and self._is_only_an_output(path)
+                if is_earlier and is_unedited_report(path, self.command, format_name):
                     _remove(path)
 
     def _is_only_an_output(self, path: str) -> bool:
@@ -58,14 +54,12 @@ def _split_values(arguments: list[str]) -> Iterator[str]:
         yield from argument.split("=", 1) if argument.startswith("--") else [argument]
 
 
-def _report_flags(root: Any, arguments: list[str]) -> set[str]:
-    """Return the command's options for reports. Only a command that judges has any, and all those have `--junit`."""
-    commands = commands_of(root)
-    command = commands.get(" ".join(arguments[:2])) or commands.get(" ".join(arguments[:1]))
-    if command is None:
-        return set()
-    flags = {flag for param in command.params for flag in param.opts}
-    return flags.intersection(_FLAGS) if "--junit" in flags else set()
+def _judging_command(root: Any, arguments: list[str]) -> str:
+    """Return the name of the command if its reports have a verdict, or else "". All those commands have `--junit`."""
+    for name, command in commands_of(root).items():
+        if name.split() in (arguments[:1], arguments[:2]) and any("--junit" in param.opts for param in command.params):
+            return name
+    return ""
 
 
 def _version(path: str) -> tuple[int, int]:
@@ -74,11 +68,13 @@ def _version(path: str) -> tuple[int, int]:
 
 
 def _remove(path: str) -> None:
-    if not os.access(path, os.W_OK):
-        echo(f"warning: {path} is the report of an earlier run; it is read-only, and stays", file=sys.stderr)
+    is_linked = os.path.realpath(path) != os.path.abspath(path)
+    if is_linked or not os.access(path, os.W_OK):
+        reason = "behind a symbolic link" if is_linked else "read-only"
+        echo(f"warning: {path} is the report of an earlier run; it is {reason}, and stays", file=sys.stderr)
         return
     try:
-        os.remove(os.path.realpath(path))  # as when a report is written, a symbolic link is followed and kept
+        os.remove(path)
     except OSError:
         os.truncate(path, 0)  # a single file mounted into a container cannot be removed
     echo(f"warning: removed the report of an earlier run from {path}", file=sys.stderr)

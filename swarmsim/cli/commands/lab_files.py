@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from enum import StrEnum
 
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import InputError, SwarmsimError
 from swarmsim.files import note_input
 
 
@@ -17,7 +17,7 @@ class LabChoice(StrEnum):
 def find_solution() -> str:
     files = [f"{name}.py" for name in LabChoice if os.path.exists(f"{name}.py")]
     if not files:
-        raise SwarmsimError("this folder has no solution; name its file, or begin with `swarmsim lab start raft`")
+        raise InputError("this folder has no solution; name its file, or begin with `swarmsim lab start raft`")
     if len(files) > 1:
         raise SwarmsimError(f"name the file to check: {' or '.join(files)}")
     return files[0]
@@ -31,7 +31,7 @@ def lab_of(file: str) -> str:
     try:
         lab = imported_lab(read_source(file))
     except (OSError, ValueError) as error:
-        raise SwarmsimError(f"{file}: cannot be read: {cause_of(error)}") from None
+        raise InputError(f"{file}: cannot be read: {cause_of(error)}") from None
     if lab is None:
-        raise SwarmsimError(f"{file}: imports no lab from swarmsim.lab; `swarmsim lab start` writes a skeleton")
+        raise InputError(f"{file}: imports no lab from swarmsim.lab; `swarmsim lab start` writes a skeleton")
     return lab

@@ -32,6 +32,7 @@ from swarmsim.files import (
     write_chunks,
 )
 from swarmsim.terminal import Line, print_lines
+from .checksums import with_checksum
 from .replaceable import reason_to_keep
 
 if TYPE_CHECKING:
@@ -126,6 +127,7 @@ class Outputs:
         path = self.paths[kind]
         if is_file_name(path):
             self._check(kind)
+            chunks = with_checksum(kind, chunks)
         with _reporting_write_errors(path):
             if is_standard_output(path):
                 sys.stdout.flush()

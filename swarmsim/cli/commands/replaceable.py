@@ -66,7 +66,6 @@ _SIGNATURES = {
 #: For a Markdown report: the start of the line that closes it, and of any that swarmsim may write after that. The
 #: earliest reports of `survive` have no closing line.
 _LAST_LINES = {"plan markdown": ("Repeat with `",), "markdown": ("</details>", "With `")}
-_OWN_JUNIT = r'(<\?xml[^>]*>\s*)?<testsuite name="swarmsim" tests="\d+" failures='
 #: A JSON report has all these keys, in any order, because it may have been reformatted.
 _JSON_KEYS = {
     "run json": {"file", "seed", "state", "lines", "digest"},
@@ -144,19 +143,6 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     return f"is not {NAMES[kind]} and is not overwritten"
 
 
-def is_own_report(path: str, format_name: str) -> bool:
-    """Return whether swarmsim wrote this file as a report in this format, such as `json`, and no user added to it."""
-    data = read_start(path, _MAX_BYTES)
-    text = data.decode(encoding_of(data), "replace").lstrip()
-    kind = _detect_kind(text, is_complete=len(data) < _MAX_BYTES)
-    if kind is None or not kind.endswith(format_name):
-        return False
-    if kind == "junit":
-        return re.match(_OWN_JUNIT, text) is not None
-    # Ask for another command's report, which does not replace a report of `survive` that may be a baseline.
-    return reason_to_keep(path, "run json" if format_name == "json" else kind) is None
-
-
 def _find_user_addition(path: str, kind: str, encoding: str, measures: Collection[str]) -> str | None:
     """Describe the first column, top-level key or last line that a user added to a report, or return None."""
     with open(path, encoding=encoding, errors="replace", newline="") as stream:
@@ -178,16 +164,23 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
             return next((f"the column {describe_value(name)}" for name in header if name not in known), None)
         elif kind in _LAST_LINES:
             is_closed, last = False, ""
-            for last in filter(str.strip, limited_lines(stream)):
+            for last in (
+                line for line in limited_lines(stream) if line.strip() and not line.startswith("<!-- swarmsim")
+            ):
                 is_closed = is_closed or last.startswith(_LAST_LINES[kind][0])
             if is_closed and not last.startswith(_LAST_LINES[kind]):
                 return "text at its end"
         elif kind in _JSON_KEYS:
             with suppress(ValueError, RecursionError):
-                keys = json.load(stream, object_hook=tuple)  # keeps no values, because a report can be large
-                known = _JSON_KEYS[kind] | _OTHER_JSON_KEYS[kind]
+                keys = json.load(stream, object_hook=_keys_of)
+                known = _JSON_KEYS[kind] | _OTHER_JSON_KEYS[kind] | {"checksum"}
                 return next((f"the key {describe_value(key)}" for key in keys if key not in known), None)
     return None
+
+
+def _keys_of(data: dict[str, object]) -> tuple[str, ...]:
+    """Keep no values, because a report can be large. Leave out SARIF's `properties` if they are only our checksum."""
+    return tuple(key for key, value in data.items() if value != ("checksum",))
 
 
 def _added_columns(header: list[str], measures: Collection[str]) -> list[str]:

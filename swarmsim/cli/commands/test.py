@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import InputError, SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import join_and
@@ -116,7 +116,7 @@ def test(
     names = names_by_path(paths, overrides)
     chosen = select_files(list(names))
     if not chosen.files:
-        raise SwarmsimError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
+        raise InputError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
     if not any(map(is_stack_file, chosen.files)):
         overrides.check_no_stack_options()
     warn_of_unused_in_files(overrides, chosen.files, has_clients=script is not None)
@@ -212,7 +212,7 @@ class _BaselineCheck:
             return cls(Baseline(path, seeds_text), fraction, True, replaced=existing)
         if existing.seeds != seeds_text:
             instead = f"write --seeds {existing.seeds}" if existing.seeds else "omit --seeds"
-            raise SwarmsimError(f"{path}: was recorded with different seeds; {instead}, or use --update-baseline")
+            raise InputError(f"{path}: was recorded with different seeds; {instead}, or use --update-baseline")
         return cls(existing, fraction, update)
 
     def judge(self, report: FileReport, run_seeds: RunSeeds) -> None:

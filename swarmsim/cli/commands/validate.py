@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from swarmsim.errors import ApiError, ScenarioError, SwarmsimError
+from swarmsim.errors import ApiError, InputError, ScenarioError, SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import count_of
@@ -49,7 +49,7 @@ def validate(
     names = names_by_path(files, overrides)
     scenarios, stacks = ([names.get(file, file) for file in paths] for paths in collect_files(list(names)))
     if not scenarios and not stacks:
-        raise SwarmsimError(f"nothing to check: no file in {', '.join(files)}")
+        raise InputError(f"nothing to check: no file in {', '.join(files)}")
     if not stacks:
         overrides.check_no_stack_options()
     for path in overrides.files():  # an invalid file may fail before these are read

@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import InputError
 from swarmsim.files import MAX_SOURCE_BYTES, read_start
 from ..archives import ARCHIVE_SUFFIXES
 from ..sources import PYTHON_SUFFIXES, StudentFiles, cause_of, imported_lab, is_ignored
@@ -33,20 +33,20 @@ class Entry:
 def find_entries(folder: str, lab: str, is_single: bool = False) -> tuple[list[Entry], list[Path]]:
     """Return the submissions and the skipped files. With `is_single`, the folder itself is the only submission."""
     if not os.path.isdir(folder):
-        raise SwarmsimError(f"{folder}: is not a folder")
+        raise InputError(f"{folder}: is not a folder")
     if is_single:
         return [_entry(Path(folder), folder, Path(folder).resolve().name, lab)], []
     try:
         paths = [path for path in sorted(Path(folder).iterdir()) if not is_ignored(path.name)]
     except OSError as error:
-        raise SwarmsimError(f"{folder}: cannot be read: {error.strerror}") from None
+        raise InputError(f"{folder}: cannot be read: {error.strerror}") from None
     paths_by_student = defaultdict(list)
     for path in paths:
         if student := _student(path):
             paths_by_student[student].append(path)
     entries = [entry for student, own in paths_by_student.items() for entry in _entries_of(student, own, lab)]
     if not entries:
-        raise SwarmsimError(f"{folder}: has no submissions; each is a file NAME.py, a folder or an archive")
+        raise InputError(f"{folder}: has no submissions; each is a file NAME.py, a folder or an archive")
     return sorted(entries, key=lambda entry: entry.name), [path for path in paths if not _student(path)]
 
 

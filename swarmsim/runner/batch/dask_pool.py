@@ -27,7 +27,7 @@ from typing import Any, ParamSpec, TypeVar
 from uuid import uuid4
 
 from swarmsim.components.modules import unload_user_modules
-from swarmsim.errors import SwarmsimError, missing_extra_message
+from swarmsim.errors import InputError, SwarmsimError, missing_extra_message
 from swarmsim.scenario.compose.reader import set_standard_input
 from .fingerprint import Fingerprint, ScenarioLoader, fingerprint, source_version
 
@@ -44,17 +44,17 @@ def connect_to_dask(address: str) -> Iterator[Any]:
     try:
         from distributed import Client
     except ModuleNotFoundError as error:
-        raise SwarmsimError(missing_extra_message("--dask", error, "dask")) from None
+        raise InputError(missing_extra_message("--dask", error, "dask")) from None
     try:
         client = Client(address, timeout=WAIT_TIMEOUT, set_as_default=False)
     except (OSError, ValueError) as error:
         example = "write the address that `dask scheduler` prints, such as tcp://10.0.0.5:8786"
-        raise SwarmsimError(f"--dask: no scheduler at {address}: {str(error).splitlines()[0]}; {example}") from None
+        raise InputError(f"--dask: no scheduler at {address}: {str(error).splitlines()[0]}; {example}") from None
     with client:
         try:
             client.wait_for_workers(1, timeout=WAIT_TIMEOUT)
         except TimeoutError:
-            raise SwarmsimError(f"--dask: {address} has no workers; start some: dask worker {address}") from None
+            raise InputError(f"--dask: {address} has no workers; start some: dask worker {address}") from None
         yield client
 
 
@@ -174,13 +174,13 @@ def _run_on_worker(context: _PoolContext, fn: bytes, args: bytes, kwargs: bytes)
     with _run_lock:
         if context.swarmsim_version != source_version():
             advice = "install the same version and restart the worker"
-            raise SwarmsimError(f"{_describe_worker()} has a different version of swarmsim; {advice}")
+            raise InputError(f"{_describe_worker()} has a different version of swarmsim; {advice}")
         previous_folder = os.getcwd()
         try:
             os.chdir(context.folder)
         except OSError as error:
             text = f"{_describe_worker()} cannot use the folder {context.folder}: {error.strerror}"
-            raise SwarmsimError(f"{text}; make it available to the worker under the same path") from None
+            raise InputError(f"{text}; make it available to the worker under the same path") from None
         try:
             if _prepared_for != [context.pool_id]:
                 _prepared_for.clear()
@@ -204,12 +204,12 @@ def _prepare(context: _PoolContext) -> None:
     for on_client, on_worker in zip(context.fingerprints, _fingerprints(loaders, code), strict=True):
         if isinstance(on_client, str):
             if not isinstance(on_worker, str):  # if the file loads on neither machine, the run reports the error
-                raise SwarmsimError(on_client)
+                raise InputError(on_client)
         elif isinstance(on_worker, str):
-            raise SwarmsimError(f"{_describe_worker()} cannot load a file that loads on this machine: {on_worker}")
+            raise InputError(f"{_describe_worker()} cannot load a file that loads on this machine: {on_worker}")
         elif changed := on_worker.differences(on_client):
             advice = "copy your version to the worker"
-            raise SwarmsimError(f"{_describe_worker()} has a different version of {', '.join(changed)}; {advice}")
+            raise InputError(f"{_describe_worker()} has a different version of {', '.join(changed)}; {advice}")
     if prepare is not None:
         prepare()
 
@@ -220,7 +220,7 @@ def _deserialize(pickled: bytes) -> Any:
     try:
         return pickle.loads(pickled)
     except (ImportError, AttributeError) as error:
-        raise SwarmsimError(f"{_describe_worker()} cannot load a file that loads on this machine: {error}") from None
+        raise InputError(f"{_describe_worker()} cannot load a file that loads on this machine: {error}") from None
 
 
 def _describe_worker() -> str:

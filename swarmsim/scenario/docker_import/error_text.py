@@ -36,6 +36,11 @@ _VALUE = (
     rf"(?:(?<=\bexec: )|(?<=\bexec )(?!format|failed)|(?<=\bdata: )).+?(?=(?:: (?:{_REASON})){{0,4}}\Z)|"
     r"(?:(?<=\btemplate: )|(?<=\benvironment variable: )|(?<=\bexpanding map entry )).+"
 )
+#: The parts of a variable or a command in the errors of `templates.py`, `container_checks.py` and the simulated engine.
+_SIMULATED_VALUE = (
+    r'(?<=: function ").*(?=" not defined)|(?<="expansion" at <).*(?=>)|(?<=evaluate field )\w+|'
+    r'(?<=invalid environment variable: ).+|(?<=exec: ").*(?=": executable)'
+)
 _PHRASES = (
     _REASON,
     r"task: non-zero exit \(\d{1,10}\)|dockerexec: unhealthy container|assigned node no longer meets constraints",
@@ -88,6 +93,11 @@ def safe_error(error: str, *specs: ServiceSpec | TaskSpec) -> str:
     text = Redactor().text(_PART.sub(shown, error)).replace(REDACTED, MASK)
     text, half = re.sub(rf"{MASK}(?:\s+{MASK})+", MASK, text), _MAX_LENGTH // 2
     return text if len(text) <= _MAX_LENGTH else f"{text[:half]} {MASK} {text[-half:]}"  # the reason comes last
+
+
+def safe_simulated_error(error: str) -> str:
+    """Like `safe_error`, for an error of the simulated Docker. All its forms are known, so only their values go."""
+    return re.sub(_SIMULATED_VALUE, MASK, error, flags=re.DOTALL)
 
 
 def _private_parts(spec: ServiceSpec | TaskSpec) -> list[object]:

@@ -19,7 +19,7 @@ from typing import Any, NamedTuple, NoReturn
 
 from swarmsim.api.docker_json import responses
 from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
-from swarmsim.errors import Problem, ScenarioError, SwarmsimError
+from swarmsim.errors import InputError, Problem, ScenarioError
 from swarmsim.text import describe_value
 from ..compose.reader import MAX_BYTES, STANDARD_INPUT, KeyPath, line_in, parse_yaml, read_text
 from ..language.problems import MAX_PROBLEMS
@@ -144,7 +144,7 @@ def read_files(paths: Sequence[str]) -> Iterator[tuple[str, str]]:
             children = (child for child in Path(path).iterdir() if not child.name.startswith("."))
             files = sorted(str(child) for child in children if child.suffix.lower() in (".json", ".jsonl", ".ndjson"))
             if not files:
-                raise SwarmsimError(f"{path}: there are no .json files in this folder")
+                raise InputError(f"{path}: there are no .json files in this folder")
         yield from ((file, read_text(file, MAX_JSON_BYTES)) for file in files)
 
 
@@ -175,7 +175,7 @@ def reject_pasted_output(text: str, file: str) -> None:
     """Raise if the text, which could not be read, is what Docker prints for people."""
     if is_pasted_output(text):
         commands = "".join(f"\n  {command}" for command in SAVE_COMMANDS.values())
-        raise SwarmsimError(
+        raise InputError(
             f"{file}: this is Docker's output for people, not JSON, and it seldom holds the cause. On a manager, run "
             f"`swarmsim why --from-docker`. Or save a dump there, in an empty folder:{commands}\nThen give that folder "
             "to `swarmsim why`, `import` or `plan --from`."

@@ -25,7 +25,7 @@ from swarmsim.api.present import CURRENT, PREVIOUS, Activity, Failure, FailureKi
 from swarmsim.api.specs import Global, GlobalJob, Replicated, ReplicatedJob, RestartPolicy, ServiceSpec, monitor_period
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, Availability, NodeState, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.errors import ApiError, SwarmsimError
+from swarmsim.errors import ApiError, InputError
 from swarmsim.swarm.manager.orchestrator.task import constraints_of
 from swarmsim.text import count_of, join_and
 from ..language.now_schema import MAX_ATTEMPTS
@@ -53,7 +53,7 @@ _NO_TIME = -1
 def read_present(inspected: InspectedObjects) -> PresentSwarm:
     """Read the state, or raise `SwarmsimError` if the objects are not those of a whole swarm."""
     if not inspected.objects["node"]:
-        raise SwarmsimError(f"there are no nodes to import; save them on a manager with: {SAVE_COMMANDS['node']}")
+        raise InputError(f"there are no nodes to import; save them on a manager with: {SAVE_COMMANDS['node']}")
     return PresentSwarm(inspected)
 
 

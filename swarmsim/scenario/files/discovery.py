@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from swarmsim.errors import ScenarioError, SwarmsimError
+from swarmsim.errors import InputError, ScenarioError
 from swarmsim.files import is_yaml
 from ..deployment.deploys import files_deployed
 from .file_kinds import is_stack, kind_of
@@ -22,7 +22,7 @@ def collect_files(paths: list[str]) -> tuple[list[str], list[str]]:
         elif os.path.exists(path):
             files.append(path)
         else:
-            raise SwarmsimError(f"{path}: no such file or folder; write the path of a scenario or of a folder of them")
+            raise InputError(f"{path}: no such file or folder; write the path of a scenario or of a folder of them")
     files = list(dict.fromkeys(files))
     stacks = [file for file in files if is_stack_file(file)]
     return [file for file in files if file not in stacks], stacks
@@ -39,7 +39,7 @@ def _yaml_files(folder: Path, seen: set[Path]) -> Iterator[str]:
     try:
         paths = sorted(folder.iterdir())
     except OSError as error:
-        raise SwarmsimError(f"{folder}: cannot be read ({error.strerror}); check its permissions") from None
+        raise InputError(f"{folder}: cannot be read ({error.strerror}); check its permissions") from None
     for path in paths:
         if path.name.startswith("."):
             if is_yaml(path.name) and path.is_file() and kind_of(str(path)) == "scenario":

@@ -40,7 +40,7 @@ def test_the_report_has_the_changes_the_findings_and_the_assumptions(
     assert app.main(f"plan shop.yml --from old.yml --stack shop --managers 1 --workers 0 {OUTPUTS}".split()) == 1
     text = capsys.readouterr().out
     golden("plan.txt", text)
-    golden("plan.md", Path("plan.md").read_text())
+    golden("plan.md", Path("plan.md").read_text().partition("<!-- swarmsim checksum")[0])
     results = json.loads(Path("plan.sarif").read_text())["runs"][0]["results"]
     located = [(r["ruleId"], r["level"], r["locations"][0]["physicalLocation"]["region"]["startLine"]) for r in results]
     assert located == [("empty-volume", "error", 9), ("orphaned", "warning", 1)]

@@ -175,6 +175,16 @@ def test_a_value_in_a_known_form_or_in_quotes_is_masked_without_the_spec(error: 
     assert safe_error(error) == shown
 
 
+@pytest.mark.parametrize("variable", ["A={{Zq7xKzvT}}", "A={{.Zq7xKzvT}}", "=Zq7xKzvT"])
+def test_an_error_of_the_simulated_docker_has_no_part_of_a_variable(
+    command: Command, objects: Json, variable: str
+) -> None:
+    rewrite(failing_with(objects, "refused", {"Env": [variable]}))
+    write_stack("new.yml", {"app": {}})
+
+    assert not shows(command("plan new.yml --from dump.json --stack shop --seeds 1 -j 1 --all").text, "Zq7xKzvT")
+
+
 def test_the_error_of_docker_info_is_masked(command: Command) -> None:
     swarm = {"LocalNodeState": "active", "ControlAvailable": True, "Error": 'Get "a b": context deadline exceeded'}
     rewrite({"info": {"Swarm": swarm}})
