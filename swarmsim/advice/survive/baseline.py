@@ -165,7 +165,9 @@ def _compare_symptoms(report: Report, baseline: Baseline, damages: Damages) -> N
     for (cause, service), symptom in compared.symptoms.items():
         key = cause, report.short_name(service)
         previous = damages.get(key)
-        if previous is None:
+        if cause is Cause.NO_MANAGER and not symptom.problem.weight and (Cause.QUORUM_LOST, "") in damages:
+            symptom.baseline = "unchanged"  # a mere risk, which follows from the known loss of the quorum
+        elif previous is None:
             symptom.baseline = "new"
         else:
             symptom.baseline = "worse" if current[key].is_worse_than(previous) else "unchanged"

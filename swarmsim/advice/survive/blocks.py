@@ -191,7 +191,9 @@ def symptom_groups(report: Report) -> list[list[Symptom]]:
 def _share_a_sentence(report: Report, worst: Symptom, other: Symptom) -> bool:
     """Return whether the sentence and the reason for the worse symptom are also true of the other one."""
     cause = worst.problem.cause
-    if cause is not other.problem.cause or worst.baseline != other.baseline:
+    if cause is not other.problem.cause or worst.problem.basis is not other.problem.basis:
+        return False
+    if worst.baseline != other.baseline:
         return False
     if cause in (Cause.CLUSTER_DOWN, Cause.ALREADY_BROKEN):  # each has reasons of its own
         return False
@@ -230,6 +232,8 @@ def as_finding(report: Report, symptoms: Sequence[Symptom], everything: bool = F
         shapes=report.shapes_of(worst),
         tried_on=tried_on(report, worst),
         is_folded=report.is_folded and not worst.fails,
+        subject=hide(worst.problem.risk.place if worst.problem.risk else report.short_name(worst.problem.subject)),
+        basis=worst.problem.basis,
     )
 
 

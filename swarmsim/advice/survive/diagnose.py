@@ -81,7 +81,7 @@ def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: M
     data = [*data_problems(result.scenario, result.history, failure), *diagnosis.two_writers()]
     problems = [*diagnosis.services(), *diagnosis.clusters(), *diagnosis.zone_risks(), *data]
     problems += [*diagnosis.killed(), *diagnosis.flaws(), *diagnosis.moved_ports(), *diagnosis.quorum()]
-    problems += diagnosis.slow_stops()
+    problems += [*diagnosis.slow_stops(), *diagnosis.rollbacks(), *diagnosis.manager_risks()]
     if diagnosis.kind.fails_new_tasks:
         problems = list(_due_to_the_broken_node(problems, impacts))
     if not failure:
@@ -373,6 +373,24 @@ class _Diagnosis:
                 effect = f"can be placed entirely in {self.zone_label}={self.zone}"
                 yield ServiceProblem(Cause.NOT_SPREAD, name, effect, (), subject=self.zone_label)
 
+    def manager_risks(self) -> Iterator[ServiceProblem]:
+        """Yield the services that outlived the quorum by luck: their only task could have been on the lost manager.
+
+        Where a task runs depends on the seed and on all other services, unless the swarm was imported.
+        """
+        if not self.kind.loses_node or self.history.nodes.leader.now or self.scenario.restores_state:
+            return
+        node = self.failure.partition(":")[2]
+        for name, role in self.roles.items():
+            facts = ServiceFacts(self.scenario, name)
+            is_spared = not self.impacts.get(name, Impact()).is_permanent
+            is_alone = facts.replicas == 1 and role.role is not WorkloadRole.JOB and not role.group
+            if is_spared and is_alone and any(host.name == node for host in facts.eligible):
+                one, several = "does not come back if it runs", "do not come back if they run"
+                lost = Predicate(one, several, f"on {node} and that node is lost")
+                effect = f"down forever if it runs on {node}"
+                yield ServiceProblem(Cause.NO_MANAGER, name, effect, (), True, predicate=lost)
+
     def moved_ports(self) -> Iterator[ServiceProblem]:
         """Yield the services whose host port moved to another node, so that clients of the old address lose them."""
         actions = self.history.entries.actions
@@ -404,6 +422,17 @@ class _Diagnosis:
                 elif stop_time > grace:
                     effect = f"killed after {format_seconds(grace)} of {format_seconds(stop_time)}"
                     yield ServiceProblem(Cause.KILLED, name, effect, (stop_time - grace,))
+
+    def rollbacks(self) -> Iterator[ServiceProblem]:
+        """Yield the services that Swarm rolled back although their new image works. Only a one-off task is an error."""
+        for name, spec in self.scenario.services.items() if self.kind.replaces_containers else ():
+            service = self.history.services.by_name.get(name)
+            if service is not None and service.update.now is UpdateState.ROLLBACK_COMPLETED:
+                effect = Predicate("is", "are", "rolled back when you deploy a new image that works")
+                is_one_off = spec.task.container.behaviour.run is not None
+                advice = "set `failure_action: continue`" if is_one_off else "find the task that fails in the run"
+                problem = ServiceProblem(Cause.ROLLED_BACK, name, effect.form(), (), is_one_off, advice=advice)
+                yield problem._replace(predicate=effect)
 
     # -- data --
     def two_writers(self) -> Iterator[ServiceProblem]:

@@ -18,7 +18,7 @@ from .trial import ServiceProblem
 _CHOSEN = "The constraint is taken to be deliberate. To fail for every finding, add --fail-on all."
 _BY_HAND = "Rolling back by hand is taken to be deliberate. To fail for every finding, add --fail-on all."
 _ONE_OFF = "It may be meant to run only once. If not, give it a role, such as x-sim: {role: singleton}."
-_NO_OTHER_NODE = "No other node can take this task anyway. To fail for every finding, add --fail-on all."
+_NO_OTHER_NODE = "No other simulated node can take this task anyway. To fail for every finding, add --fail-on all."
 #: The causes that more nodes would remove.
 _LACK_OF_NODES = (Cause.NO_ROOM, Cause.UPDATE_STUCK, Cause.CLUSTER_DOWN)
 

@@ -7,6 +7,7 @@ Times are in seconds, and `null` means never.
 - `state`, `comes_up`: `PASS` or `FAIL`, and whether the stack starts without any failure.
 - `findings`, `accepted`: each has a `category`, `cause`, `title`, `fails` and `services`. Each service has its
   `effect`, the worst `failure` and `seed`, the command that repeats that run (`again`), and its `fixes`.
+  Its `basis` is `simulated`, `docker`, `catalogue` or `not-known`, as in the report of `plan`.
   `doubt` says why it only warns although the harm would be serious. If both shapes were judged, `holds_on` lists
   `one node`, `several nodes` or both, and `folded` says that the report has it only in its line on the other shape.
   `tried_on` gives its level, or `null`, on the nodes of each shape on which its failure was tried.
@@ -186,6 +187,7 @@ def _finding(report: Report, finding: SurveyFinding, with_override: bool) -> dic
             "service": report.short_name(symptom.problem.service),
             "effect": symptom.problem.effect,
             "why": symptom.problem.detail,
+            "basis": str(symptom.problem.basis),
             "fails": symptom.fails,
             "severe": symptom.problem.is_error,
             "doubt": symptom.problem.doubt,

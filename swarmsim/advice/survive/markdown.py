@@ -9,6 +9,7 @@ from swarmsim.advice.findings.markdown import code, escape, table
 from swarmsim.text import capitalize_first
 from .blocks import findings, total_counts, verdict
 from .report import Report
+from .sentences import table_notes
 from .unreachable import HEADING, lost_routes
 
 
@@ -34,6 +35,7 @@ def _lines(report: Report) -> Iterator[str]:
         yield from (escape(report.not_checked), "")
     if rows := report.service_table():
         yield from ("### Services", "", "Longest time down or degraded, over all seeds:", "", *table(rows), "")
+        yield from (line for note in table_notes(report, rows) for line in (escape(note), ""))
     if rows := report.entry_table():
         yield from ("### Entry points", "", *table(rows), "")
     if routes := lost_routes(report):

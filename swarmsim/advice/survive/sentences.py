@@ -5,14 +5,14 @@ A *predicate* is a sentence without its subject, such as `does not come back if 
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
-from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS, kind_of
+from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.text import Predicate, capitalize_first, join_and
@@ -189,10 +189,11 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
         detail = ""
         if problem.risk.place not in report.facts(service).local_volumes and not problem.doubt:
             detail = f"this does not apply if all nodes mount the same storage at {problem.risk.place}"
-    elif cause is Cause.RESTART_POLICY and kind_of(symptom.trial.failure).fails_new_tasks:
-        out += _attempts_on_a_broken_node(report.facts(service), symptom.trial.failure.partition(":")[2])
-        if not everything:
-            detail = ""
+    elif cause is Cause.RESTART_POLICY:
+        out.append(_attempts_add_up(report.facts(service)))
+        if kind_of(symptom.trial.failure).fails_new_tasks:
+            out += _attempts_on_a_broken_node(report.facts(service), symptom.trial.failure.partition(":")[2])
+            detail = detail if everything else ""
     elif cause is Cause.CLUSTER_DOWN:
         if problem.subject == "update":
             out.append("In an update, Swarm does not wait for a member to rejoin.")
@@ -224,6 +225,16 @@ def _detail_as_sentence(report: Report, symptom: Symptom, detail: str) -> str:
     return sentence(detail)
 
 
+def _attempts_add_up(facts: ServiceFacts) -> str:
+    policy = facts.restart
+    if policy.condition is RestartCondition.NONE or not policy.max_attempts or policy.window:
+        return ""
+    return (
+        f"Without `window`, the attempts add up until the service is next updated, so {policy.max_attempts + 1} "
+        "crashes end a replica, however far apart they are."
+    )
+
+
 def _attempts_on_a_broken_node(facts: ServiceFacts, node: str) -> list[str]:
     if facts.restart.condition is RestartCondition.NONE:
         return []
@@ -232,6 +243,20 @@ def _attempts_on_a_broken_node(facts: ServiceFacts, node: str) -> list[str]:
         return [f"The new tasks fail on {node} and use up {attempts}, so repairing the node does not help."]
     choice = f"Swarm avoids {node}, which stays Ready, only after five failures there in five minutes."
     return [choice, f"The failed tasks use up {attempts}."]
+
+
+def table_notes(report: Report, table: Sequence[Sequence[str]]) -> list[str]:
+    """Explain the names of failure cases in the table of services, and why a lasting outage in it can pass."""
+    cells = [cell for row in table[1:] for cell in row[1:]]
+    kinds = (kind for kind in _WHEN if any(cell.endswith(f"({kind})") for cell in cells))
+    notes = [f"{kind}: {_WHEN[kind].format(node='a node', subject='a node')}" for kind in kinds]
+    worst = filter(None, (report.worst(name, group) for name in report.services for group in FailureGroup))
+    if not report.exit_code and any(impact.is_permanent for impact, _ in worst):
+        notes.append(
+            "An outage that lasts until somebody acts (forever, crash loop) can pass, because it is no error if it "
+            "rests on a guess or may be your choice, such as rolling back by hand."
+        )
+    return notes
 
 
 # ---- what a fix does -------------------------------------------------------------------------------------
@@ -263,12 +288,15 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
     if remedy.after == remedy.before:
         return "In the simulation, this alone did not help."
     cause, before, after = symptom.problem.cause, symptom.impact, remedy.impact
+    tested = f"Then {remedy.after}"
+    if remedy.removes and symptom.trial.failure:
+        tested += " in the cases that were tried"
     if cause.category is Category.DATA:
         if after is not None and after.recovers and after.down and not before.down:
-            return f"Then {remedy.after}, but is down for {format_seconds(after.down)} instead of 0 s."
-        return f"Then {remedy.after}."
+            return f"{tested}, but is down for {format_seconds(after.down)} instead of 0 s."
+        return f"{tested}."
     if after is None or not is_timed(cause):
-        return f"Then {remedy.after}." if remedy.removes else f"Result: {remedy.after}."
+        return f"{tested}." if remedy.removes else f"Result: {remedy.after}."
     if not after and cause in (Cause.PINNED, Cause.ONE_NODE):  # the task ran on a node that did not fail
         return f"Then {name} no longer depends on that node."
     return f"Then {name} {_outage_after(before, after)}."

@@ -29,6 +29,7 @@ from .assumptions import assumptions
 from .blocks import all_groups, findings, level, message, total_counts, verdict
 from .findings import Symptom
 from .report import Report, format_requests
+from .sentences import table_notes
 from .trial import FailureTrials, most_unreachable
 from .unreachable import HEADING, lost_routes
 
@@ -143,9 +144,9 @@ def _assumed(options: Sequence[str]) -> list[str]:
 
 def _services(report: Report, everything: bool) -> list[str]:
     limit = None if everything else MAX_ROWS
-    table = align_table(report.service_table(limit=limit))
+    table = align_table(rows := report.service_table(limit=limit))
     if any(len(line) > WIDTH for line in table):
-        table = align_table(report.service_table(name_kinds=False, limit=limit))
+        table = align_table(rows := report.service_table(name_kinds=False, limit=limit))
     if not table:
         return []
     scope = "over all seeds"
@@ -154,7 +155,7 @@ def _services(report: Report, everything: bool) -> list[str]:
     out = [f"Longest time down (no replica serves) or degraded (only some do), {scope}:", *table]
     if any("*" in line for line in table):
         out.append("* rests on a guess of what the service needs")
-    return out
+    return [*out, *(line for note in table_notes(report, rows) for line in paragraph(note))]
 
 
 def _entry_points(report: Report, everything: bool) -> list[str]:

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
+from swarmsim.advice.findings.finding import Basis
 from swarmsim.advice.impact.entry_points import PathStep, path_unreachable
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.history.downtime import MIN_UPTIME
@@ -14,7 +15,7 @@ from swarmsim.api.values import Micros
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import FailureCase
-from swarmsim.scenario.workload.data_risks import DataRisk
+from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import Predicate
 
@@ -25,7 +26,10 @@ NOTABLE: Micros = 2_000_000
 #: Besides those of the data category, the causes whose `effect` is not the service's time down.
 _NOT_TIMED = (
     Cause.CLUSTER_DOWN, Cause.KILLED, Cause.PORT_MOVES, Cause.QUORUM_LOST, Cause.QUORUM_IN_ZONE, Cause.NO_ROUTE,
+    Cause.ROLLED_BACK,
 )  # fmt: skip
+#: The causes that rest on what is recorded about a program, such as its role.
+_FROM_CATALOGUE = (Cause.CLUSTER_DOWN, Cause.KILLED, Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.TWO_INSTANCES)
 
 
 def is_timed(cause: Cause) -> bool:
@@ -54,6 +58,21 @@ class ServiceProblem(NamedTuple):
     def is_error(self) -> bool:
         """Whether it is a serious harm that is certain from the user's own files and nodes."""
         return self.severe and not self.doubt
+
+    @property
+    def basis(self) -> Basis:
+        """What the sentence of its finding rests on."""
+        if self.risk is not None and self.risk.kind.is_about_nodes:
+            return Basis.DOCKER  # it says that the task can move
+        if self.doubt and (self.risk or self.cause in (Cause.DATA_MOVED, Cause.NO_START, Cause.NO_ROUTE)):
+            return Basis.NOT_KNOWN  # it says "may"
+        if self.risk is not None:
+            return Basis.DOCKER if self.risk.kind is RiskKind.ANONYMOUS else Basis.CATALOGUE
+        if self.cause in _FROM_CATALOGUE or self.subject == "major-version":
+            return Basis.CATALOGUE
+        # Of the others, those that no run has to show have no weight.
+        is_seen = self.weight or self.cause in (Cause.EMPTY_VOLUME, Cause.QUORUM_LOST, Cause.ROLLED_BACK)
+        return Basis.SIMULATED if is_seen and self.cause is not Cause.QUORUM_IN_ZONE else Basis.DOCKER
 
     @property
     def key(self) -> SymptomKey:

@@ -46,7 +46,7 @@ def lost_routes(report: Report, limit: int = 99) -> list[LostRoute]:
 def _lost_route(report: Report, names: list[str], trial: Trial, limit: int) -> LostRoute:
     first, *others = map(report.short_name, names)
     seen, down = trial.unreachable[names[0]], trial.impacts.get(names[0], Impact()).down
-    own = f"down {format_seconds(down)}" if down else "never down"
+    own = f"down {format_seconds(down)}" if down else "not down"
     text = f"{first} is {time_unreachable(seen)} ({own}) with {_failure(report, trial)}: {seen.no_route}."
     if others:
         text += f" This also affects {join_and(others, limit)}."

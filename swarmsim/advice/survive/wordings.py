@@ -75,12 +75,12 @@ WORDINGS = {
     ),
     Cause.PINNED: Wording(
         _CONSTRAINTS,
-        "The constraints allow only {node}, and the data exists only there.",
+        "The constraints allow only {node} among the active nodes, and its data is stored there.",
         "Move the data to shared storage and remove the constraint, or accept the finding.",
     ),
     Cause.ONE_NODE: Wording(
         _CONSTRAINTS,
-        "The constraints allow only {node}, so no other node can take over.",
+        "The constraints allow only {node} among the active nodes, so no other can take over.",
         "Change the constraints, or add a node that meets them.",
     ),
     Cause.NO_ROOM: Wording(
@@ -89,7 +89,7 @@ WORDINGS = {
     Cause.RESTART_POLICY: Wording(
         _RESTARTS,
         "The restart policy does not let Swarm start another task.",
-        "Change its `condition`, or remove `max_attempts`.",
+        "Change its `condition`, or remove `max_attempts`. Without `window`, the attempts add up.",
         needs_detail=True,
     ),
     Cause.RESTART_DELAY: Wording(
@@ -111,12 +111,12 @@ WORDINGS = {
     ),
     Cause.ONE_WRITER: Wording(
         "volumes",
-        "Only one container can use the data, so there is no second one to serve.",
+        "Its data is taken to allow one container at a time, so there is no second one to serve.",
         "A `start_period` for the health check and a shorter restart `delay` shorten the outage.",
     ),
     Cause.NOT_SPREAD: Wording(
         "deploy.placement deploy.replicas",
-        "Nothing keeps the replicas apart, so one failure can stop them all.",
+        "One failure can stop all its replicas.",
         "Spread them over nodes or zones with `preferences`, `max_replicas_per_node` or more `replicas`.",
     ),
     Cause.STOP_FIRST: Wording(
@@ -230,6 +230,11 @@ WORDINGS = {
         "An update never finishes, usually because the old task holds the port or the place that the new one "
         "needs under `start-first`. Set `order: stop-first`, or add a node.",
         needs_detail=True,
+    ),
+    Cause.ROLLED_BACK: Wording(
+        "deploy.update_config",
+        "Swarm takes a task that ends within `monitor` for a failed update, even if it exits with 0.",
+        "For a one-off task, set `failure_action: continue`.",
     ),
     Cause.ROLLBACK_FAILS: Wording(
         f"deploy.rollback_config {_RESTARTS}",

@@ -75,6 +75,7 @@ class Cause(StrEnum):
     NO_ROLLBACK = "no-rollback", Category.RELEASE, "no rollback"
     SHORT_MONITOR = "short-monitor", Category.RELEASE, "no rollback after monitor ends"
     UPDATE_STUCK = "update-stuck", Category.RELEASE, "an update never finishes"
+    ROLLED_BACK = "rolled-back", Category.RELEASE, "an image that works is rolled back"
     ROLLBACK_FAILS = "rollback-fails", Category.RELEASE, "the rollback does not restore the service"
     SLOW_ROLLBACK = "slow-rollback", Category.RELEASE, "outage before the rollback"
 

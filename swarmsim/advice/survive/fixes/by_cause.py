@@ -52,6 +52,7 @@ _SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Candidate]]] = {
     Cause.NO_ROLLBACK: releases.no_rollback,
     Cause.SHORT_MONITOR: releases.short_monitor,
     Cause.UPDATE_STUCK: releases.update_stuck,
+    Cause.ROLLED_BACK: ServiceFixer.own_advice,
     Cause.ROLLBACK_FAILS: releases.rollback_fails,
     Cause.SLOW_ROLLBACK: releases.slow_rollback,
 }
