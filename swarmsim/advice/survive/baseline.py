@@ -39,7 +39,7 @@ _FIRST_KINDS = (
     "clean-exit", "storage",
 )  # fmt: skip
 #: The causes that were known before baselines listed them.
-_LATER_CAUSES = (Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.ALREADY_BROKEN)
+_LATER_CAUSES = (Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.ALREADY_BROKEN, Cause.ROLLED_BACK)
 _FIRST_CAUSES = tuple(cause for cause in Cause if cause not in _LATER_CAUSES)
 
 

@@ -141,9 +141,10 @@ class Survey:
         self.findings[:] = group_by_cause(self.symptoms.values(), self.scenario)
 
     def rules_out(self, symptom: Symptom) -> bool:
-        """Return whether the failure of another survey's symptom was tried, and did no such harm with any cause."""
+        """Return whether a failure of another survey's symptom was tried, and did no such harm with any cause."""
         cause, service = symptom.key
-        trials = [trial for trial in (self.start, *self.trials) if kind_of(trial.failure).prefix == symptom.kind]
+        kinds = {kind_of(failure).prefix for failure in symptom.failures}
+        trials = [trial for trial in (self.start, *self.trials) if kind_of(trial.failure).prefix in kinds]
         own = (p for trial in trials for p in trial.problems if p.service == service)
         is_similar = any(
             p.cause is cause or (p.cause.category is cause.category and p.severe >= symptom.problem.severe) for p in own

@@ -253,8 +253,8 @@ def table_notes(report: Report, table: Sequence[Sequence[str]]) -> list[str]:
     worst = filter(None, (report.worst(name, group) for name in report.services for group in FailureGroup))
     if not report.exit_code and any(impact.is_permanent for impact, _ in worst):
         notes.append(
-            "An outage that lasts until somebody acts (forever, crash loop) can pass, because it is no error if it "
-            "rests on a guess or may be your choice, such as rolling back by hand."
+            "`forever` and `crash loop` last until somebody acts, but can pass if they rest on a guess or may be "
+            "your choice, such as rolling back by hand."
         )
     return notes
 
