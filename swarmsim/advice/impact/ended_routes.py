@@ -6,6 +6,7 @@ options name neither, the swarm provider is assumed.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
@@ -39,7 +40,7 @@ def ended_routes(before: _Specs, after: _Specs) -> Iterator[EndedRoute]:
     ]
     for name in before:
         for image, rule, host, path in _routes(name, before):
-            own = (h in (host, "") and path.startswith(p) for other, _, _, h, p in left if other == name)
+            own = (_may_include(new_rule, host, path) for other, _, new_rule, *_ in left if other == name)
             if any(own) or any((h, p) == (host, path) != ("", "") for *_, h, p in left):
                 continue
             route = EndedRoute(name, rule, host + path)
@@ -50,6 +51,13 @@ def ended_routes(before: _Specs, after: _Specs) -> Iterator[EndedRoute]:
                     _, obstacle, is_certain = _read_by_traefik(after[name], after)
                     route = route._replace(obstacle=obstacle, is_certain=is_certain)
             yield route
+
+
+def _may_include(rule: str, host: str, path: str) -> bool:
+    """The paths of a rule with alternatives or negations are not evaluated."""
+    hosts, paths = zip(*addresses_in(rule), strict=True)
+    has_host = hosts[0] == "" or host in (*hosts, *re.split(r"[`\",: ]", rule))
+    return has_host and (path.startswith(paths) or "||" in rule or "!" in rule)
 
 
 def _routes(name: str, specs: _Specs) -> Iterator[tuple[str, str, str, str]]:

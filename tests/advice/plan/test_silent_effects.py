@@ -79,6 +79,8 @@ def routed(labels: dict[str, str], /, **keys: Any) -> dict[str, Any]:
         (SWARM, routed(LABELS | SECOND_ROUTE), routed(LABELS), [WARNING]),
         (SWARM, routed(LABELS), routed(LABELS | {RULE: "Host(`shop.example.org`)"}), [WARNING]),
         (SWARM, routed(LABELS), routed(LABELS | {RULE: f"Host(`example.com`) || {LABELS[RULE]}"}), []),
+        (SWARM, routed(LABELS), routed(LABELS | {RULE: "Host(`example.com`, `shop.example.com`)"}), []),
+        (SWARM, routed(LABELS), routed(LABELS | {RULE: f"{LABELS[RULE]} && !PathPrefix(`/api`)"}), []),
         (SWARM, routed(LABELS), routed(LABELS, networks=["back"]), [DOUBT]),
     ],
 )
