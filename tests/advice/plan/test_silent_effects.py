@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from .conftest import ONE_NODE, Command, PlanChange, Planned, write
-from .test_starting_points import commit
+from .test_starting_points import commit, dump, spec
 
 
 def found(planned: Planned) -> list[tuple[str, str, str]]:
@@ -49,6 +49,11 @@ def test_a_task_that_is_meant_to_end_can_still_fail(plan: PlanChange, deploy: di
     old, new = {"migrate": {"deploy": deploy}}, {"migrate": {"image": "migrate:2", "deploy": deploy}}
     assert plan(old, new).rules() == []
     assert plan(old, new, f"{ONE_NODE} --fail-update migrate").rules() == ["no-start"]
+
+
+def test_a_job_that_succeeds_at_a_later_attempt_has_not_failed(plan: PlanChange) -> None:
+    job = {"x-sim": {"run": "8s", "needs": {"db": "exit"}}, "deploy": {"restart_policy": {"condition": "on-failure"}}}
+    assert plan({}, {"db": {"x-sim": {"listen": "10s"}}, "migrate": job}).rules() == []
 
 
 # ---- routes -------------------------------------------------------------------------------------------------
@@ -98,6 +103,12 @@ def test_a_route_that_another_service_takes_over_does_not_end(plan: PlanChange) 
     assert found(plan(old, {"web": {}, "api": routed(LABELS)})) == []
     assert plan(old, {"api": {}}, f"{ONE_NODE} --prune").rules("warning") == ["no-route"]
     assert plan(old, {"api": {}}).rules("warning") == ["orphaned"]
+
+
+def test_a_route_on_a_real_swarm_can_end(command: Command) -> None:
+    start = dump(spec(Labels=LABELS))
+    assert "no-route" not in command(f"{write('site.yml', {'web': routed(LABELS)})} {start}").rules("warning")
+    assert command(f"{write('site.yml', {'web': {'labels': LABELS}})} {start}").rules("warning") == ["no-route"]
 
 
 def test_a_route_that_ends_shows_no_value_of_a_variable(plan: PlanChange) -> None:
