@@ -319,7 +319,7 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
     quorums = {group: without_quorum(history, group, size, caused) for group, size in setup.groups.items()}
     blocked = {s.name: why for s in services if (why := _why_blocked(history, s, measured.get(s.name, Impact())))}
     broken = {*blocked, *(name for name, impact in measured.items() if impact.crashing or not impact.recovers)}
-    judged = (s for s in services if s.name not in setup.one_offs or _has_failed_task(history, s, start))
+    judged = (s for s in services if s.name not in setup.one_offs or _has_failed_task(history, specs[s.name], start))
     waits = (exit_code_for(specs[s.name], s, s.name not in broken) for s in services)
     rollout = replace(
         rollout,
@@ -353,12 +353,14 @@ def _old_tasks(history: History, service: ServiceHistory, start: Micros) -> int:
     return sum(task.created_at < start and should_run(task.last) for task in tasks)
 
 
-def _has_failed_task(history: History, service: ServiceHistory, start: Micros) -> bool:
-    """Return whether a new task fails, and no further attempt with its spec succeeds."""
-    tasks = (history.tasks.by_id[task] for task in service.tasks)
-    states = {task.last.now for task in tasks if task.created_at >= start}
-    is_made_up_for = TaskState.COMPLETE in states and service.update.now not in _ROLLBACK_STATES
-    return not states.isdisjoint((TaskState.FAILED, TaskState.REJECTED)) and not is_made_up_for
+def _has_failed_task(history: History, spec: ServiceSpec, start: Micros) -> bool:
+    """Return whether a new task fails for good. The run can end while one that needed another service is retried."""
+    tasks = (history.tasks.by_id[task] for task in history.services.by_name[spec.name].tasks)
+    new, behaviour = [task.last for task in tasks if task.created_at >= start], spec.task.container.behaviour
+    is_retried = any(last.now is TaskState.COMPLETE or should_run(last) for last in new)
+    if is_retried and behaviour.needs and not behaviour.exit and behaviour.fail == "none":
+        return False
+    return any(last.now in (TaskState.FAILED, TaskState.REJECTED) for last in new)
 
 
 def _first_start(available: StepFunction[int], start: Micros) -> Impact:
