@@ -98,8 +98,8 @@ def _docker(*command: str, ids: Sequence[str] = ()) -> str:
     if process.returncode and not objects_were_removed:
         from swarmsim.scenario.docker_import.error_text import safe_error
 
-        error = safe_error(" ".join(errors or lines)) or f"exit code {process.returncode}"
-        raise InputError(f"{name} failed: {error}")
+        reason = safe_error(" ".join(errors or lines)) or f"exit code {process.returncode}"
+        raise InputError(f"{name} failed: {reason}")
     return process.stdout.decode(errors="replace")
 
 
