@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from fnmatch import fnmatchcase
+from functools import partial
 from typing import Any, NamedTuple
 
 from swarmsim.text import closest_match, describe_value, quoted_number_error, suggest
@@ -33,6 +34,7 @@ _MAX_LABEL_LENGTH = 4096
 _STOP_STATES = ("shutdown", "complete")
 _FAILING_STEPS = ("pull", "start", "none")
 _REACTIONS = ("exit", "unhealthy", "fail")
+_UPGRADES = ("same-major", "next-series", "no-downgrade", "unknown")
 
 
 class CommandResult(NamedTuple):
@@ -166,16 +168,22 @@ def _stop_time(value: Any) -> DurationRange:
     return NEVER if value == "never" else parse_duration_range(value)
 
 
-def _on_stop(value: Any) -> str:
-    if value not in _STOP_STATES:
-        raise _invalid(value, "write shutdown or complete")
+def _one_of(choices: tuple[str, ...], value: Any) -> str:
+    if value not in choices:
+        raise _invalid(value, f"write {', '.join(choices[:-1])} or {choices[-1]}")
     return str(value)
 
 
-def _failing_step(value: Any) -> str:
-    if value not in _FAILING_STEPS:
-        raise _invalid(value, "write pull, start or none")
-    return str(value)
+def _repository(value: Any) -> str:
+    if not isinstance(value, str):
+        raise _invalid(value, "write an image such as postgres")
+    return value
+
+
+def _folders(value: Any) -> tuple[str, ...]:
+    if not all(path.startswith("/") for path in _paths(value)):
+        raise _invalid(value, "write absolute paths in the container, such as /app/data")
+    return _paths(value)
 
 
 def _paths_by_node(value: Any) -> tuple[tuple[str, tuple[str, ...]], ...]:
@@ -307,14 +315,14 @@ SETTINGS = {
     ),
     "exit": Setting(_exit_code, _EXIT_CODE, "The exit code of a container that exits by itself."),
     "on_stop": Setting(
-        _on_stop,
+        partial(_one_of, _STOP_STATES),
         {"enum": _STOP_STATES},
         "With `complete`, a stopped container ends immediately and its task becomes COMPLETE, as in recordings of "
         "SwarmKit without a Docker engine.",
     ),
     "stop_exit": Setting(_exit_code, _EXIT_CODE, "The exit code of a container that is told to stop."),
     "fail": Setting(
-        _failing_step,
+        partial(_one_of, _FAILING_STEPS),
         {"enum": _FAILING_STEPS},
         "The phase that fails once its usual time has passed. With `pull`, the task is REJECTED with `manifest for "
         "IMAGE not found`. With `start`, it is FAILED and never ran.",
@@ -369,6 +377,17 @@ SETTINGS = {
         _STRINGS,
         "The node of each replica's first task: `[w1, w1, w2]`. A node that cannot take the task is ignored, and "
         "the scheduler places all replacements.",
+    ),
+    "like": Setting(
+        _repository,
+        {"type": "string"},
+        "The image in docs/reference/findings.md#well-known-images that yours is built on, such as `postgres`.",
+    ),
+    "data": Setting(_folders, _STRINGS, "The folders in which the program keeps its data, instead of the known ones."),
+    "upgrade": Setting(
+        partial(_one_of, _UPGRADES),
+        {"enum": _UPGRADES},
+        "Which versions can open the program's data. See docs/reference/findings.md#upgrade-policies.",
     ),
 }
 _READERS = {key: setting.read for key, setting in SETTINGS.items()}

@@ -305,6 +305,10 @@ class ContainerBehaviour(Spec):
     #: virtual IP instead of a list, and None that the period is inferred (`scenario.steps.proxy`).
     proxy_refresh: Micros | None = None
     starts_on: tuple[str, ...] = ()  # for each slot, the node on which its first task starts
+    #: No run reads the last three. They add to the catalogue of `scenario.workload`.
+    like: str = ""  # the repository of a well-known image
+    data: tuple[str, ...] = ()  # the folders in which the program keeps its data
+    upgrade: str = ""  # an upgrade policy
 
     def lacks_path(self, node: str, source: str) -> bool:
         """Return whether the node lacks this path. Paths that are not mentioned are assumed to exist on every node."""

@@ -63,7 +63,7 @@ READ_BY: dict[str, tuple[tuple[str, ...], str]] = {
     "proxy_refresh": (("listen",), "no request was sent through the service"),
     "starts_on": (("prepare",), "no task of the service reached a node"),
 }
-_KEYS = [field.name for field in fields(ContainerBehaviour) if field.name != "uses"]  # a guess, which no run reads
+_KEYS = [field.name for field in fields(ContainerBehaviour) if field.name in READ_BY]  # only the advice reads the rest
 
 #: By service: each act of an engine, with the spec of its container.
 Acts = dict[str, list[tuple[str, ContainerSpec]]]

@@ -122,7 +122,9 @@ def test_value_set_by_an_update_is_not_used_by_the_old_containers() -> None:
 
 
 def test_every_x_sim_key_has_a_rule() -> None:
-    assert set(READ_BY) == set(ContainerBehaviour.__slots__) - {"uses"}, "only `plan` and `survive` read `uses`"
+    only_for_advice = {"uses", "like", "data", "upgrade"}
+
+    assert set(READ_BY) == set(ContainerBehaviour.__slots__) - only_for_advice
 
 
 @pytest.mark.parametrize("is_stack", [False, True])

@@ -23,6 +23,12 @@ _KEEPS = {
     Keeps.EMBEDDED: "possibly, unless it uses another database",
     Keeps.USUALLY: "possibly",
 }
+_POLICIES = {
+    "same-major": "Another major version is an error.",
+    "next-series": "Skipping a release series is an error. For your own image, each major version is a series.",
+    "no-downgrade": "Anything more than a patch is listed as not checked; for an application, a new major version.",
+    "unknown": "Every new tag is listed as not checked. This also applies to all other images that have data.",
+}
 
 
 def page() -> Iterator[str]:
@@ -71,11 +77,12 @@ def _data() -> Iterator[str]:
         ("`data`, `db`, `uploads`, `media`, `backups`, below `/var/lib`", "an error"),
         ("`letsencrypt`, `acme`, `thumbnails`, `sessions`, any folder of Traefik or Caddy", "a note"),
         ("logs, caches, `node_modules`, code and configuration files", "not reported"),
-        ("any other name", "an error if the deploy changes the mount or the constraints, and otherwise a warning"),
+        ("any other name", "an error if the deploy changes the volume or the constraints, and otherwise a warning"),
     )
     yield table(("folder", "its loss is"), rows)
     yield (
-        "A tmpfs marks a folder as disposable. It is no error if a minority of a cluster starts empty, or if a "
+        "A tmpfs marks a folder as disposable. It is no error if a volume moves to another path and the program's "
+        "folder is not known, if a minority of a cluster starts empty, or if a "
         "host path looks like a network mount. The recording in `tests/real/markers.json` checks these rules with "
         "marker files on real Docker."
     )
@@ -86,8 +93,30 @@ def _data() -> Iterator[str]:
         "so it is only a warning if one could name another of the service's mounts. Any other database is assumed to "
         "keep its data on the volumes that it has, and the report lists it as not checked."
     )
-    headings = ("image", "data folder", "declared volume", "moved by", "keeps data")
+    yield (
+        "The folders and volumes were checked for one version, in the linked files, and other versions are assumed to "
+        "be the same. A row that was not checked gives at most a warning. For your own image, write `like`, `data` or "
+        "`upgrade` in [`x-sim`](scenario-keys.md#x-sim). With `like`, its tags are read as versions of that program."
+    )
+    headings = ("image", "data folder", "declared volume", "moved by", "keeps data", "checked")
     yield table(headings, map(_image_row, catalogue()))
+    yield "## Upgrade policies"
+    yield "A policy says which versions can open a program's data. Downgrades of a store are at least a warning."
+    yield table(("policy", "meaning", "programs"), ((f"`{k}`", text, _programs(k)) for k, text in _POLICIES.items()))
+    yield "These variables, given as patterns, have no effect once the data folder is filled:"
+    variables = {(row.program, _codes(row.first_start)): None for row in catalogue() if row.first_start}
+    yield table(("program", "variables"), variables)
+
+
+def _programs(policy: str) -> str:
+    sources = {row.program: row.upgrade_source for row in catalogue() if row.upgrade == policy}
+    return ", ".join(f"[{name}]({source})" if source else name for name, source in sources.items())
+
+
+def _checked(image: KnownImage) -> str:
+    urls = (re.sub(r"^([\w./-]+)@([^:]+):", r"https://github.com/\1/blob/\2/", source) for source in image.sources)
+    links = ", ".join(f"[{number}]({url})" for number, url in enumerate(urls, 1))
+    return f"{image.checked} ({links})" if links else "no"
 
 
 def _codes(words: Iterable[str]) -> str:
@@ -100,7 +129,7 @@ def _image_row(image: KnownImage) -> tuple[str, ...]:
     folders = _codes(part.folder.format(major="MAJOR") for part in parts)
     settings = _codes(each for part in parts for each in part.settings)
     settings += ", and the host name" * image.is_named_by_host
-    return name, folders, _codes(part.volume for part in parts), settings, _KEEPS[image.role]
+    return name, folders, _codes(part.volume for part in parts), settings, _KEEPS[image.role], _checked(image)
 
 
 def _in_survive(cause: Cause) -> str:

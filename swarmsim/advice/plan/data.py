@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 
 from swarmsim.advice.findings import excerpts
-from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.convert import STAND_IN
@@ -24,9 +25,9 @@ from swarmsim.scenario.workload.data_risks import (
 )
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.first_start import ignored_variables
-from swarmsim.scenario.workload.images import COMMAND
+from swarmsim.scenario.workload.images import COMMAND, known_image
 from swarmsim.scenario.workload.roles import roles
-from swarmsim.scenario.workload.storage import label_of, share_files
+from swarmsim.scenario.workload.storage import files_at, label_of, mount_at, share_files
 from swarmsim.scenario.workload.versions import RESTORE_A_DUMP, TAKE_A_DUMP, VersionRisk
 from swarmsim.text import Predicate, capitalize_first, join_and
 from .changes import Action
@@ -46,14 +47,15 @@ from .planner import Plan
 _CONSTRAINTS = ("deploy", "placement", "constraints")
 #: The constraint that a fix prints if the node with the data is not known.
 UNKNOWN_NODE = "node.hostname == NODE"
-_OLD_PATH = (
-    "Mount the data as before. If the program's settings and the links in its data use the new path, write "
-    "x-sim: {accept: empty-volume} for this deploy."
+_ACCEPT = "write x-sim: {accept: empty-volume} for this deploy."
+_OLD_PATH = f"Mount the data as before. If the program's settings and the links in its data use the new path, {_ACCEPT}"
+_EITHER_PATH = (
+    "If the program or the links in its data use the old path, keep that path. If the old path was a mistake, the data "
+    f"is in the running container: back it up first, restore it to the volume, and {_ACCEPT}"
 )
-_KEPT_FROM_NOW_ON = (
-    "The new file keeps the data from now on. Back it up before this deploy, restore it to a new, empty volume, and "
-    "write x-sim: {accept: empty-volume} for this deploy."
-)
+_RESTORE = f"Back it up before this deploy, restore it to a new, empty volume, and {_ACCEPT}"
+_KEPT_FROM_NOW_ON = f"The new file keeps the data from now on. {_RESTORE}"
+_MAY_BE_KEPT = f"Check in the program's manual that the new file mounts the folder that has the data. {_RESTORE}"
 
 
 def data_findings(plan: Plan) -> Iterator[Finding]:
@@ -169,9 +171,9 @@ def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRi
         level: Level = "error"
         if not first.is_certain:
             level = "note" if first.is_minor else "warning"
-        message, quotes = first.predicate, list(_quotes(plan, name, first))
-        yield finding(
-            plan, level, "empty-volume", message, [name], quotes, details=map(plan.hide_variables, details), fix=fix
+        report = partial(finding, plan, level, "empty-volume", subject=kind, basis=Basis(first.basis))
+        yield report(
+            first.predicate, [name], _quotes(plan, name, first), details=map(plan.hide_variables, details), fix=fix
         )
 
 
@@ -215,14 +217,16 @@ def _fix(plan: Plan, old: ServiceFacts, name: str, risk: DataRisk) -> Fix | str:
     if risk.is_due_to_image:
         return RESTORE_A_DUMP
     if risk.kind in (RiskKind.NO_VOLUME, RiskKind.ANONYMOUS) and name in plan.sent:
-        if ServiceFacts(plan.after, name).data_mounts and not restart_losses(data_layout(plan.after, name)):
-            return _KEPT_FROM_NOW_ON
+        new = data_layout(plan.after, name)
+        if ServiceFacts(plan.after, name).data_mounts and not restart_losses(new):
+            has_same_folder = risk.old and files_at(mount_at(new.container.mounts, risk.old.target), risk.old.target)
+            return _KEPT_FROM_NOW_ON if has_same_folder or (new.program and new.is_program_certain) else _MAY_BE_KEPT
     if path and risk.old and risk.new and replace(risk.new, source=risk.old.source) == risk.old:
         return _keep_volume_name(plan, risk.old.source, path)
     if risk.kind is RiskKind.OTHER_STORAGE and risk.old and not risk.new:
         mounts = data_layout(plan.after, name).container.mounts
         if share_files([risk.old], (mount for mount in mounts if mount.target != risk.old.target)):
-            return _OLD_PATH  # it has the same files, so there is nothing to copy
+            return _OLD_PATH if risk.is_certain else _EITHER_PATH  # it has the same files, so there is nothing to copy
     if risk.kind is RiskKind.ANY_NODE and old.size <= 1:
         holders, is_known = plan.data_nodes(old.name)
         has_copies = old.name in plan.running.services and plan.running.services[old.name].has_data_copies
@@ -268,9 +272,8 @@ def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
     if role.store == "cache" and not (old.has_volume or role.group or role.role is WorkloadRole.STATELESS):
         message, why = Predicate("starts", "start", "empty"), "It is a cache without a volume."
         fix = "If it may start empty, write x-sim: {accept: empty-volume}."
-        yield finding(
-            plan, "note", "empty-volume", message, [old.name], [quote_restart(plan, old.name)], details=[why], fix=fix
-        )
+        report = partial(finding, plan, "note", "empty-volume", subject="cache", basis=Basis.DOCKER)
+        yield report(message, [old.name], [quote_restart(plan, old.name)], details=[why], fix=fix)
 
 
 def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
@@ -289,8 +292,8 @@ def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
             "If it has written files there, stop its writes, and copy them out with `docker cp` before the deploy, and "
             "then into the volume. For a database, take a dump instead. Scaling to 0 would remove the container."
         )
-        quotes = [quote(plan, old.name, ("volumes",))]
-        yield finding(plan, "warning", "empty-volume", message, [old.name], quotes, details=[why], fix=fix)
+        report = partial(finding, plan, "warning", "empty-volume", subject="first-mount", basis=Basis.NOT_KNOWN)
+        yield report(message, [old.name], [quote(plan, old.name, ("volumes",))], details=[why], fix=fix)
 
 
 def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Finding]:
@@ -305,7 +308,8 @@ def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -
             message = Predicate("still mounts", "still mount", describe_sources(plan, kept))
             why = f"{plan.short_name(new.name)} no longer writes there."
             quotes, fix = [quote(plan, name, ("volumes",))], "If it needs the current data, change its mount too."
-            yield finding(plan, "warning", "empty-volume", message, [name], quotes, details=[why], fix=fix)
+            report = partial(finding, plan, "warning", "empty-volume", subject=new.name, basis=Basis.DOCKER)
+            yield report(message, [name], quotes, details=[why], fix=fix)
 
 
 def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Finding]:
@@ -315,11 +319,10 @@ def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: l
     if risk is None or plan.running.files is None:  # a real swarm does not keep `x-sim`
         return
     if "empty-volume" in origin.accepted_findings(plan.running.files, old.name):
-        message = risk.predicate
         why = f"{capitalize_first(masked_reason(risk, plan.hide_variables))}."
         fix = "The old file accepts empty-volume too. If that was meant for an earlier deploy, remove it."
-        quotes = _quotes(plan, new.name, risk)
-        yield finding(plan, "warning", "unused-volume", message, [new.name], quotes, details=[why], fix=fix)
+        report = partial(finding, plan, "warning", "unused-volume", subject="accepted", basis=Basis(risk.basis))
+        yield report(risk.predicate, [new.name], _quotes(plan, new.name, risk), details=[why], fix=fix)
 
 
 def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
@@ -331,7 +334,8 @@ def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[F
     why = "The image reads such a variable only if its data folder is empty. Clients that need the new value fail."
     fix = "If the value differs, make the same change in the running program with its own tools when you deploy."
     quotes = [quote(plan, new.name, ("environment", variables[0]))]
-    yield finding(plan, "warning", "first-start", message, [new.name], quotes, details=[why], fix=fix)
+    basis = Basis.CATALOGUE if known_image(new.container).first_start else Basis.NOT_KNOWN
+    yield finding(plan, "warning", "first-start", message, [new.name], quotes, details=[why], fix=fix, basis=basis)
 
 
 def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Finding]:
@@ -339,4 +343,5 @@ def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Fin
         sources = describe_sources(plan, list(map(label_of, old.data_mounts)))
         message = Predicate("leaves its", "leave their", "data behind")
         why = f"Nothing uses {sources} any more. Docker does not delete the data."
-        yield finding(plan, "warning", "empty-volume", message, [old.name], details=[why])
+        report = partial(finding, plan, "warning", "empty-volume", subject="removed", basis=Basis.DOCKER)
+        yield report(message, [old.name], details=[why])

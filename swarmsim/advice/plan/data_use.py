@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
-from swarmsim.advice.findings.finding import Finding, Level
+from swarmsim.advice.findings.finding import Basis, Finding, Level
 from swarmsim.api.specs import is_within
 from swarmsim.scenario.workload.data_layout import DataLayout, data_layout
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, advice, data_risks, masked_reason
@@ -33,15 +34,14 @@ def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Find
         return
     if any(replace(mount, read_only=True) in new.container.mounts for mount in data_mounts(old.container)):
         message = Predicate("cannot write its data", "cannot write their data")
-        quotes = [quote(plan, new.name, ("volumes",))]
         why = "The deploy makes its data read-only."
-        yield finding(plan, "error", "no-start", message, [new.name], quotes, details=[why], fix="Remove :ro.")
+        report = partial(finding, plan, "error", "no-start", subject="read-only", basis=Basis.DOCKER)
+        yield report(message, [new.name], [quote(plan, new.name, ("volumes",))], details=[why], fix="Remove :ro.")
 
 
 def risk_of_version(plan: Plan, old: ServiceFacts, name: str) -> VersionRisk | None:
-    if not roles(plan.before)[old.name].store:
-        return None
-    return version_risk(old.container, ServiceFacts(plan.after, name).container)
+    new = ServiceFacts(plan.after, name).container
+    return version_risk(old.container, new) if roles(plan.before)[old.name].store or new.behaviour.upgrade else None
 
 
 def misses_old_files(plan: Plan, old: ServiceFacts, risk: DataRisk) -> bool:
@@ -67,8 +67,8 @@ def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Finding |
     level: Level = "error" if risk.is_certain else "warning"
     one, several = ("does", "do") if risk.is_certain else ("may", "may")
     message = Predicate(f"{one} not start on its old data", f"{several} not start on their old data")
-    quotes = [quote(plan, new.name, ("image",))]
-    return finding(plan, level, "no-start", message, [new.name], quotes, details=[risk.reason], fix=risk.advice)
+    report = partial(finding, plan, level, "no-start", subject="version", basis=Basis(risk.basis))
+    return report(message, [new.name], [quote(plan, new.name, ("image",))], details=[risk.reason], fix=risk.advice)
 
 
 def _gets_old_files(old: DataLayout, new: DataLayout) -> bool:
@@ -126,5 +126,5 @@ def later_losses(plan: Plan, old: ServiceFacts, new: ServiceFacts, accepted: Seq
         message, fix = risk.predicate, f"{capitalize_first(advice(risk, new.size))}."
     else:
         return
-    quotes = [quote(plan, new.name, ("volumes",))]
-    yield finding(plan, level, "unused-volume", message, [new.name], quotes, details=[why], fix=fix)
+    report = partial(finding, plan, level, "unused-volume", subject=risk.kind, basis=Basis(risk.basis))
+    yield report(message, [new.name], [quote(plan, new.name, ("volumes",))], details=[why], fix=fix)

@@ -1,7 +1,7 @@
 """Implements `survive --baseline`: only findings that are new, or worse than in an earlier JSON report, can fail.
 
 The report also says where the data was. A service that now looks for it in another place is a new finding, and
-so is another major version of PostgreSQL on the same data.
+so is a version that cannot open that data.
 
 A baseline lists the kinds of failure that its version knew. Any other kind is not compared, so its findings only warn.
 A new case of a known kind, such as the loss of a node that was added since, is compared as usual. The same

@@ -1,7 +1,8 @@
 """Records where each service's data is, so that `survive --baseline` notices when a deploy would look elsewhere.
 
 The record gets committed. It therefore names variables instead of their values, and has no options of a volume's
-driver. Digests cover those values. To compare, the record is turned back into a layout for `workload/data_risks.py`.
+driver. Digests cover those values. Of a tag, it has only the version of a known program. To compare, the record is
+turned back into a layout for `workload/data_risks.py`.
 
 Removing a service, or pinning one for the first time, is no finding.
 """
@@ -23,9 +24,10 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.data_layout import DataLayout, Nodes, data_layout, layout_of
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, data_risks, masked_reason, sparing_minorities
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.images import RANDOM_NAME, ProgramFolder, is_well_known, postgres_major, version_of
+from swarmsim.scenario.workload.images import RANDOM_NAME, ProgramFolder, Version, is_well_known, version_of
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import backing_of, digest, driver_options, mount_at
+from swarmsim.scenario.workload.versions import dotted, risk_since
 from swarmsim.text import Predicate
 from .trial import ServiceProblem
 
@@ -64,14 +66,21 @@ class DataPlace(NamedTuple):
     program: ProgramPlace | None = None
     other_targets: list[str] | None = None  # of the mounts that keep no data
     postgres_major: str | None = None  # of the data on the mounts, or ""
+    written_by: Version | None = None  # the program that has written that data; None until 0.5.0, or if there is none
 
     def as_json(self) -> dict[str, Any]:
-        program = self.program and self.program._asdict()
-        return self._asdict() | {"mounts": [mount._asdict() for mount in self.mounts], "program": program}
+        records = {"program": self.program, "written_by": self.written_by}
+        keys = {key: record and record._asdict() for key, record in records.items()}
+        return self._asdict() | keys | {"mounts": [mount._asdict() for mount in self.mounts]}
 
     @classmethod
     def from_json(cls, keys: Mapping[str, Any]) -> DataPlace:
         program, others, major = keys.get("program"), keys.get("other_targets"), keys.get("postgres_major")
+        written_by = Version("PostgreSQL", tuple(map(int, str(major).split("."))), True) if major else None
+        if version := keys.get("written_by"):
+            written_by = Version(
+                str(version["program"]), tuple(map(int, version["numbers"])), bool(version["is_certain"])
+            )
         return cls(
             image=str(keys["image"]),
             mounts=[MountPlace(*(str(mount[field]) for field in MountPlace._fields)) for mount in keys["mounts"]],
@@ -81,6 +90,7 @@ class DataPlace(NamedTuple):
             program=None if program is None else ProgramPlace(*(str(program[field]) for field in ProgramPlace._fields)),
             other_targets=None if others is None else list(map(str, others)),
             postgres_major=None if major is None else str(major),
+            written_by=written_by,
         )
 
 
@@ -146,7 +156,7 @@ def moved_data(scenario: Scenario, baseline: DataPlaces) -> Iterator[ServiceProb
             detail="; ".join(details),
             subject="major-version" if other_majors[name] else subject,
             accepted=not {Cause.DATA_MOVED, Cause.DATA_MOVED.category}.isdisjoint(accepted),
-            doubt=_masked(scenario, worst.doubt).replace("accept: empty-volume", "accept: data-moved"),
+            doubt=hide(worst.doubt),
         )
 
 
@@ -160,16 +170,15 @@ def changed_stores(scenario: Scenario, baseline: DataPlaces) -> Iterator[str]:
 
 
 def _other_major(new: _Locator, old: DataPlace) -> Iterator[ServiceProblem]:
-    """Yield a problem if another major version of PostgreSQL would get the recorded data."""
-    before, after = old.postgres_major, new.place.postgres_major
-    version = version_of(new.container)
+    """Yield a problem if the new version needs a dump of the recorded data. `changed_stores` covers lesser risks."""
     has_same_image = old.program is not None and old.program.version == new.layout.version
-    if not before or before == after or version.program != "PostgreSQL" or has_same_image or new.replicas == 0:
+    if old.written_by is None or has_same_image or new.replicas == 0 or not new.place.mounts:
         return
-    if not new.place.mounts:
+    risk = risk_since(old.written_by, new.container)
+    if risk is None or not risk.can_use_dump:
         return
     accepted = origin.accepted_findings(new.scenario.stack.part_defining(new.name), new.name)
-    verb = f"{'would' if version.is_certain else 'might'} not start on"
+    verb = f"{'would' if risk.is_certain else 'might'} not start on"
     effect = Predicate(f"{verb} its", f"{verb} their", "old data after the next deploy")
     yield ServiceProblem(
         Cause.NO_START,
@@ -178,11 +187,10 @@ def _other_major(new: _Locator, old: DataPlace) -> Iterator[ServiceProblem]:
         (),
         predicate=effect,
         severe=True,
-        detail=f"PostgreSQL {after or 'of another major version'} cannot open the files of version {before}, "
-        "which the baseline has",
+        detail=f"{risk.reason} The baseline has version {dotted(old.written_by.numbers) or 'unknown'}",
         subject="major-version",
         accepted=not {Cause.NO_START, Cause.NO_START.category}.isdisjoint(accepted),
-        doubt="" if version.is_certain else "The new tag does not show the version for certain.",
+        doubt="" if risk.is_certain else "The tags alone do not settle this.",
     )
 
 
@@ -214,6 +222,9 @@ class _Locator(ServiceFacts):
         has_local_data = any(mount.local_data in self.local_data for mount in mounts)
         pins = layout.nodes.pins if has_local_data else ()
         nodes = [host.name for host in self.matching] if pins and not self.option_for_nodes else None
+        version = (
+            version_of(layout.container) if mounts and (layout.program or self.container.behaviour.upgrade) else None
+        )
         return DataPlace(
             image=_masked(scenario, self.image),
             mounts=list(map(self._describe, mounts)),
@@ -222,7 +233,8 @@ class _Locator(ServiceFacts):
             fills_nodes=nodes is not None and (self.replicas or 0) >= len(nodes),
             program=self._program_place,
             other_targets=[_masked(scenario, mount.target) for mount in layout.container.mounts if mount not in mounts],
-            postgres_major=postgres_major(layout.container) if mounts and layout.program else "",
+            postgres_major=dotted(version.numbers) if version and version.program == "PostgreSQL" else "",
+            written_by=version if version and version.program else None,
         )
 
     @staticmethod
@@ -264,7 +276,7 @@ class _Locator(ServiceFacts):
     # -- from the record to a layout --
     def risks_since(self, old: DataPlace) -> list[DataRisk]:
         """Return the risks that the changes since the baseline add. Those of any restart are findings of their own."""
-        new = self.layout
+        new = replace(self.layout, rule=Cause.DATA_MOVED)
         mounts = [self._restore_mount(place) for place in old.mounts]
         others = [mount for mount in new.container.mounts if self._was_there(mount, old)]
         container = replace(new.container, mounts=(*mounts, *others))

@@ -30,6 +30,9 @@ class KnownImage(NamedTuple):
     program: str = ""
     repository: str = ""
     role: Keeps = Keeps.DATABASE
+    #: Where the folders and volumes were checked. Without any, the row gives at most a warning.
+    sources: Sequence[str] = ()
+    checked: str = ""  # the version that the sources describe
     since: int = 0  # the first major version for this row
     #: A pattern for the start of a tag. Its groups are the numbers of the program's version.
     tag: str = r"v?(\d{1,4})(?![\da-z])(?:\.(\d{1,4}))?(?:\.(\d{1,4}))?"
@@ -43,6 +46,7 @@ class KnownImage(NamedTuple):
     also: Sequence[Mapping[str, Any]] = ()  # `folder`, `volume` and `settings` of further folders that it needs
 
     upgrade: str = "no-downgrade"  # a policy of `versions.py`
+    upgrade_source: str = ""  # needed for a policy that can give an error
     #: The release series, such as `[8, 4]`. Any other major version is one series.
     series: Sequence[Sequence[int]] = ()
     refuses_since: int = 0  # the first major version that notices a skipped series

@@ -55,10 +55,11 @@ class DataLayout:
     container: ContainerSpec  # its mounts include the anonymous volumes that a well-known image declares
     folders: tuple[Folder, ...]
     program: ProgramFolder | None  # the data folder of a well-known program
-    is_program_certain: bool  # no configuration file can have moved that folder to another of the mounts
+    is_program_certain: bool  # that folder was checked, and no configuration file can have moved it to another mount
     nodes: Nodes
-    version: str  # a digest of the image and the configs, either of which may tell a program about another folder
+    version: str  # a digest of the image and the configs, which a baseline records
     backings: dict[str, str]  # by the name of each volume that the stack defines; see `storage.backing_of`
+    rule: str = "empty-volume"  # the finding that the user can accept if this container does not need the old files
 
     def may_succeed(self, old: DataLayout) -> bool:
         """Return whether a new service looks like an old one under another name: it keeps the same kind of data."""
@@ -94,7 +95,7 @@ def layout_of(facts: ServiceFacts, container: ContainerSpec, program: ProgramFol
     mounts = tuple(expanded(mount, facts.name) for mount in container.mounts)
     container = replace(container, mounts=mounts)
     own = program.all if program else ()
-    is_certain = not any(_may_be_configured(container, folder) for folder in own)
+    is_certain = all(folder.is_checked and not _may_be_configured(container, folder) for folder in own)
     folders = _folders(container, role, program)
     targets = {mount.target for mount in mounts}
     declared = dict.fromkeys(folder.volume for folder in own if folder.volume and folder.volume not in targets)
@@ -176,7 +177,7 @@ def _has_tmpfs_for_data(container: ContainerSpec) -> bool:
 
 
 def _may_be_configured(container: ContainerSpec, program: ProgramFolder) -> bool:
-    """Return whether a setting that is not in the table of images may make another mount the program's data folder."""
+    """Return whether a setting that is not in the catalogue may make another mount the program's data folder."""
     covering = mount_at(container.mounts, program.path)
     others = [m.target for m in data_mounts(container) if m is not covering and not _BACKUP.search(m.target)]
     if covering is None and any(is_within(path, [program.path]) for path in others):

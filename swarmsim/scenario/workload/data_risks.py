@@ -12,7 +12,7 @@ import posixpath
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from enum import StrEnum
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from swarmsim.api.specs import Mount, is_within
 from swarmsim.text import Predicate, join_and
@@ -30,6 +30,7 @@ from .storage import (
     image_name,
     label_of,
     mount_at,
+    share_files,
     worth_by_name,
 )
 
@@ -63,6 +64,13 @@ class DataRisk(NamedTuple):
     old: Mount | None = None  # the mount that has the data
     new: Mount | None = None  # the mount that the new container has in its place
     setting: str = ""  # the variable, flag or key that moves the data folder
+    needs_catalogue: bool = False  # it holds only if the program keeps its data where the catalogue or `x-sim` says
+
+    @property
+    def basis(self) -> Literal["docker", "catalogue", "not-known"]:
+        if self.doubt:
+            return "not-known"
+        return "catalogue" if self.needs_catalogue else "docker"
 
     @property
     def is_certain(self) -> bool:
@@ -99,17 +107,17 @@ class DataRisk(NamedTuple):
         return self.predicate.form()
 
 
-_ACCEPT = "x-sim: {accept: empty-volume}"
 _DOUBTS = {
     Worth.REPLACEABLE: "These files can probably be rebuilt. If not, write x-sim: {role: stateful}.",
     Worth.UNKNOWN: "The file does not show whether this data matters. If it does, write x-sim: {role: stateful}.",
     Worth.IMPORTANT: "",
 }
-_CONFIGURED = f"It may keep its data on another of its mounts. If so, write {_ACCEPT}."
-_NEW_VERSION = f"The new image or config may expect the data there. If so, write {_ACCEPT}."
+_CONFIGURED = "It may keep its data on another of its mounts. If so, write x-sim: {{accept: {}}}."
+_WHICH_PATH = "The files do not show which of the two paths the program uses. x-sim: {data: PATH} can say so."
+_UNCHECKED = "The data folder of this image has not been checked. x-sim: {data: PATH} can confirm it."
 _MEMBERS = "It can get the data from the other members of its cluster. If not, write x-sim: {role: stateful}."
 ONE_NODE_EACH = "run each replica as a service of its own, pinned to its node, or use `mode: global` on labelled nodes"
-_THEN_ACCEPT = f"and write {_ACCEPT} for this deploy"
+_THEN_ACCEPT = "and write x-sim: {accept: empty-volume} for this deploy"
 _ADVICE = {
     RiskKind.NO_VOLUME: "back up the data, mount a named volume at its data folder, and restore the data there",
     RiskKind.ANONYMOUS: "back up the data, give the volume a fixed name, and restore the data there",
@@ -127,7 +135,7 @@ _CONTAINER_ID = re.compile(r"@[0-9a-f]{12}$")
 
 def data_risks(old: DataLayout, new: DataLayout) -> list[DataRisk]:
     """Return the risks to the old container's data, the certain ones first. With `old` as `new`, those of a restart."""
-    risks = [risk for folder in old.folders for risk in _risks_of(folder, old, new)]
+    risks = [_with_basis(risk, folder, old, new) for folder in old.folders for risk in _risks_of(folder, old, new)]
     distinct = {(risk.kind, risk.reason): risk for risk in sorted(risks, key=lambda risk: risk.is_certain)}
     return sorted(distinct.values(), key=lambda risk: (not risk.is_certain, list(RiskKind).index(risk.kind)))
 
@@ -193,12 +201,22 @@ def advice(risk: DataRisk, replicas: int) -> str:
     return _ADVICE[risk.kind]
 
 
+def _with_basis(risk: DataRisk, folder: Folder, old: DataLayout, new: DataLayout) -> DataRisk:
+    """Mark a risk that depends on which folder the program uses. Other risks follow from the mounts and nodes alone."""
+    is_remounted = risk.kind is RiskKind.OTHER_STORAGE and risk.old and share_files([risk.old], new.container.mounts)
+    misses_folder = folder.is_programs and (risk.kind is RiskKind.NO_VOLUME or is_remounted)
+    if not (misses_folder or risk.kind in (RiskKind.HOSTNAME, RiskKind.OTHER_FOLDER)):
+        return risk
+    is_checked = all(layout.program is None or layout.program.is_checked for layout in (old, new))
+    return risk._replace(needs_catalogue=True, doubt=risk.doubt if is_checked else _UNCHECKED)
+
+
 def _risks_of(folder: Folder, old: DataLayout, new: DataLayout) -> Iterator[DataRisk]:
     mount = mount_at(old.container.mounts, folder.path) if folder.path else None
     if mount is not None and mount.is_in_memory:
         return  # a tmpfs marks the data as disposable
     if mount is None or not files_at(mount, folder.path):
-        yield _ends_with_container(folder, mount, old)
+        yield _ends_with_container(folder, mount, old, new.rule)
         return
     path = (new.program_folder(folder) or folder).path
     replacement = mount_at(new.container.mounts, path)
@@ -213,18 +231,18 @@ def _risks_of(folder: Folder, old: DataLayout, new: DataLayout) -> Iterator[Data
 # ---- data that ends with its container ----------------------------------------------------------------------
 
 
-def _ends_with_container(folder: Folder, mount: Mount | None, old: DataLayout) -> DataRisk:
+def _ends_with_container(folder: Folder, mount: Mount | None, old: DataLayout, rule: str) -> DataRisk:
     doubt = _DOUBTS[folder.worth]
     if folder.is_programs and not old.is_program_certain:
-        doubt = _CONFIGURED
+        doubt = _CONFIGURED.format(rule)
     if mount is not None and not (folder.is_programs and mount.options.get("declared_by") == "image"):
         place = label_of(mount) if mount.source else f"anonymous volume at {mount.target}"
         reason = f"every task gets a new, empty volume at {mount.target}"
         return DataRisk(RiskKind.ANONYMOUS, place, reason, folder.worth, doubt, mount)
     program = old.program_folder(folder)
     setting = program.setting if program else ""
-    where = f"the data folder in {setting}" if setting else f"its data folder {folder.path}".rstrip()
-    reason = f"no volume is mounted at {where}"
+    where = f"the data folder in {setting}" if setting else f"its data folder {folder.path}"
+    reason = f"no volume is mounted at {where}" if folder.path else "the running container has no volume for data"
     if mount is not None and (outer := mount_at((m for m in old.container.mounts if m.source), folder.path)):
         reason = f"the image declares a volume of its own at {mount.target}, which hides the mount at {outer.target}"
     return DataRisk(RiskKind.NO_VOLUME, "no volume", reason, folder.worth, doubt, setting=setting)
@@ -239,6 +257,11 @@ def _other_files(folder: Folder, mount: Mount, path: str, old: DataLayout, new: 
     # To abandon a volume is a decision of this deploy, so it counts unless the files are known to be replaceable.
     doubt = _DOUBTS[folder.worth] if folder.worth is Worth.REPLACEABLE else ""
     risk = DataRisk(RiskKind.OTHER_STORAGE, place, "", folder.worth, doubt=doubt, old=mount, new=replacement)
+    # The same files at another path may be a mistake or its correction, unless the program's folder is known.
+    if not folder.is_programs:
+        doubt = doubt or _WHICH_PATH
+    elif not new.is_program_certain:
+        doubt = _CONFIGURED.format(new.rule)
     files = files_at(mount, mount.target)
     moved = next((other for other in new.container.mounts if files & files_at(other, other.target)), None)
     inner = (other for other in new.container.mounts if other is not replacement and is_within(other.target, [path]))
@@ -260,12 +283,8 @@ def _other_files(folder: Folder, mount: Mount, path: str, old: DataLayout, new: 
             yield risk._replace(reason=f"it mounts {label_of(replacement)} instead of {place}")
         elif not (old.program and new.program and _is_configured_with(replacement, folder, new)):
             reason = f"{place} is now mounted at {replacement.target} instead of {mount.target}"
-            yield risk._replace(reason=reason, new=None)
+            yield risk._replace(reason=reason, doubt=doubt, new=None)
     elif not _is_configured_with(moved, folder, new):
-        if folder.is_programs and not new.is_program_certain:
-            doubt = _CONFIGURED
-        elif not folder.is_programs and old.version != new.version:
-            doubt = _NEW_VERSION
         reason = f"{place} is now mounted at {moved.target} instead of {mount.target}"
         yield risk._replace(reason=reason, doubt=doubt, new=None)
 
@@ -319,7 +338,7 @@ def _hidden(folder: Folder, mount: Mount, path: str, old: DataLayout, new: DataL
         own = worth_by_name(inner, image)
         doubt = _DOUBTS[own if own is Worth.REPLACEABLE else max(own, folder.worth)]
         if inner.read_only:
-            doubt = f"A read-only mount is probably meant to provide these files. If so, write {_ACCEPT}."
+            doubt = f"A read-only mount probably provides these files. If so, write x-sim: {{accept: {new.rule}}}."
         reason = f"{label_of(inner)} is new, and hides the data in {inner.target}"
         yield DataRisk(RiskKind.OTHER_STORAGE, label_of(mount), reason, folder.worth, doubt, mount)
 

@@ -1,18 +1,21 @@
 """Applies the catalogue to a container: which program it runs, in which version, and where that keeps its data.
 
 In a registry that is not a public one, a tag such as `17` may be a build number. Such a tag, like `latest`, is assumed
-to be a version that suits the mounts.
+to be a version that suits the mounts. The same holds for an image that is only `like` one in the catalogue.
 """
 
 from __future__ import annotations
 
 import posixpath
 import re
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from swarmsim.api.image_names import split_tag
 from swarmsim.api.specs import ContainerSpec, is_within
-from .catalogue import Keeps, KnownImage, rows_for
+from swarmsim.errors import SwarmsimError
+from swarmsim.text import suggest
+from .catalogue import Keeps, KnownImage, catalogue, rows_for
 from .storage import PER_TASK, Worth, data_mounts, image_name, mount_at, worth_by_name
 
 #: Stands for the folders after `server` in MinIO's command.
@@ -21,6 +24,8 @@ SERVER_ARGUMENT = "server"
 COMMAND = "the command"
 #: Stands for any other database. Its folder is known only if one of these settings gives it.
 _OTHER_DATABASE = KnownImage(settings=("--data-dir", "--datadir", "--dbpath", "PGDATA", "ETCD_DATA_DIR", "path.data"))
+#: The facts about an image that the catalogue lacks, to which `x-sim` can add.
+_OWN_IMAGE = _OTHER_DATABASE._replace(role=Keeps.ALWAYS, upgrade="unknown")
 #: The node name of a program that takes it from a host name which differs in every container.
 RANDOM_NAME = "random"
 _PERSISTS = re.compile(r"""appendonly[= ]["']?yes|--save[= ]["']?\d|AOF_ENABLED=yes""", re.IGNORECASE)
@@ -50,6 +55,7 @@ class ProgramFolder(NamedTuple):
     volume: str = ""
     keeps: Keeps = Keeps.DATABASE
     is_version_known: bool = True
+    is_checked: bool = True  # False if its row in the catalogue has no source
     others: tuple[ProgramFolder, ...] = ()  # further folders that it needs as well
 
     @property
@@ -92,16 +98,32 @@ def name_and_tag(container: ContainerSpec) -> tuple[str, str]:
     return name, tag
 
 
+def _all_rows(container: ContainerSpec) -> Sequence[KnownImage]:
+    """Return the rows for the image, with the facts in `x-sim`. An image that has rows of its own ignores `like`."""
+    stated = container.behaviour
+    if stated.like and not rows_for(stated.like):
+        names = [row.repository for row in catalogue()]
+        hint = suggest(stated.like, names, "`swarmsim docs findings` lists the images; or write `data` instead")
+        raise SwarmsimError(f"`x-sim`: `like`: `{stated.like}` is not a well-known image without a tag; {hint}")
+    rows: Sequence[KnownImage] = rows_for(name_and_tag(container)[0]) or rows_for(stated.like) or [_OWN_IMAGE]
+    if stated.upgrade:
+        rows = [row._replace(program=row.program or "Its program", upgrade=stated.upgrade) for row in rows]
+    if stated.data:
+        folder, also = stated.data[0], [{"folder": path} for path in stated.data[1:]]
+        rows = [row._replace(folder=folder, also=also, sources=["x-sim"], other_variants="") for row in rows]
+    return rows
+
+
 def known_image(container: ContainerSpec) -> KnownImage:
-    """Return the image's first row, for the facts that all its versions share, or else an empty row."""
-    return next(iter(rows_for(name_and_tag(container)[0])), KnownImage())
+    """Return the image's first row, for the facts that all its versions share."""
+    return _all_rows(container)[0]
 
 
 def _rows_of(container: ContainerSpec) -> list[KnownImage]:
     """Return the rows that may describe the container's folders."""
-    name, tag = name_and_tag(container)
-    words = f"{tag} {settings_of(container)}"
-    return [row for row in rows_for(name) if not (row.other_variants and row.other_variants in words)]
+    words = f"{name_and_tag(container)[1]} {settings_of(container)}"
+    rows = (row for row in _all_rows(container) if row.repository or row.folder)
+    return [row for row in rows if not (row.other_variants and row.other_variants in words)]
 
 
 def is_well_known(container: ContainerSpec) -> bool:
@@ -109,18 +131,13 @@ def is_well_known(container: ContainerSpec) -> bool:
 
 
 def version_of(container: ContainerSpec) -> Version:
-    image, tag = known_image(container), name_and_tag(container)[1]
+    image, (name, tag) = known_image(container), name_and_tag(container)
     match = re.match(image.tag, tag)
     numbers = tuple(int(number) for number in match.groups() if number) if match else ()
     has_registry = re.match(r"[^/]*[.:][^/]*/|localhost/", container.image)
-    is_makers = not has_registry or _PUBLIC.match(container.image) or _NO_BUILD_NUMBER.match(tag)
-    return Version(image.program, numbers, bool(numbers and is_makers))
-
-
-def postgres_major(container: ContainerSpec) -> str:
-    """Return PostgreSQL's major version, such as `16` or `9.6`. Return "" for another image or a tag without it."""
-    program, numbers, _ = version_of(container)
-    return ".".join(map(str, numbers)) if program == "PostgreSQL" and numbers != (9,) else ""
+    is_makers = name == image.repository and (not has_registry or _PUBLIC.match(container.image))
+    is_version = is_makers or container.behaviour.upgrade or _NO_BUILD_NUMBER.match(tag)
+    return Version(image.program, numbers, bool(numbers and is_version))
 
 
 def program_folder(container: ContainerSpec, is_database: bool) -> ProgramFolder | None:
@@ -156,11 +173,10 @@ def _folder_of(container: ContainerSpec, image: KnownImage, major: int) -> Progr
     if not all(path.startswith("/") and not re.search(r"\$|\.\.\.", path) for path in paths):
         return None
     node_name = _node_name(container) if image.is_named_by_host else ""
-    first, *others = (
-        ProgramFolder(posixpath.normpath(path), setting, node_name, image.volume, image.role) for path in paths
-    )
+    keeps = Keeps.ALWAYS if container.behaviour.data else image.role
+    first, *others = (ProgramFolder(posixpath.normpath(p), setting, node_name, image.volume, keeps) for p in paths)
     others += filter(None, (_folder_of(container, KnownImage(**keys), major) for keys in image.also))
-    return first._replace(others=tuple(others))
+    return first._replace(others=tuple(others), is_checked=bool(image.sources or not image.repository))
 
 
 def _given_paths(container: ContainerSpec, setting: str) -> list[str]:

@@ -222,6 +222,8 @@ class _Evidence(ServiceFacts):
         self.declared = origin.declared_role(self.stack, name)
         self.repository = repository(self.container.image)
         self.known = known_image(self.container)
+        if self.container.behaviour.like:
+            self.image = self.known.repository.rpartition("/")[2]
         self.command = " ".join((*self.container.command, *self.container.args))
         self.env = {key: value for key, _, value in (text.partition("=") for text in self.container.env)}
         self.labels = {**self.container.labels, **self.spec.labels}
@@ -248,6 +250,7 @@ class _Evidence(ServiceFacts):
             (WorkloadRole.SINGLETON, self.scheduler_reason),
             (WorkloadRole.STATEFUL, self.data_reason),
             (WorkloadRole.STATEFUL, "keeps its own database" if self.embeds_database else ""),
+            (WorkloadRole.STATEFUL, "declares its data" if self.container.behaviour.data and self.size == 1 else ""),
             (WorkloadRole.SINGLETON, self.fixed_id_reason if self.replicas == 1 else ""),
             (WorkloadRole.STATELESS, self.replicated_reason),
             (WorkloadRole.SINGLETON, self.singleton_reason),
@@ -314,7 +317,7 @@ class _Evidence(ServiceFacts):
             return ""
         if _CLIENT_MODE.match(f"{self.image} {self.command}") or _ONLY_FORWARDS.search(self._settings):
             return ""
-        if self.known.repository and (self.known.role is Keeps.DATABASE or self.known.role.is_cache):
+        if self.known.role is Keeps.DATABASE or self.known.role.is_cache:
             return "cache" if self.known.role.is_cache else "database"
         names = (self.image, "/".join(self.repository.split("/")[-2:]))
         match = next(filter(None, map(_STORE_IMAGE.fullmatch, names)), None)

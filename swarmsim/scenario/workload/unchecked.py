@@ -12,7 +12,7 @@ from ..compose.findings import WorkloadRole
 from ..loader import Scenario
 from .data_layout import DataLayout, data_layout
 from .images import is_well_known, known_image, name_and_tag, version_of
-from .roles import is_named_after_a_database, roles
+from .roles import ServiceRole, is_named_after_a_database, roles
 from .storage import Worth, data_mounts, files_at, image_name
 from .versions import dotted, is_earlier, series_of, version_risk
 
@@ -28,6 +28,10 @@ _SETTINGS = (
 _TAG = "the version of {}, whose tag does not show it", "the versions of {}, whose tags do not show them"
 
 
+class _AboutData(str):
+    """A phrase about a program and its data. Reports list phrases about other things in the same line."""
+
+
 def unchecked(scenario: Scenario, names: Iterable[str]) -> list[str]:
     """Return a phrase for each kind of fact that was not checked among these services, given by full name."""
     services: dict[tuple[str, str], list[str]] = {_IMAGE: [], _SETTINGS: [], _TAG: []}
@@ -35,7 +39,7 @@ def unchecked(scenario: Scenario, names: Iterable[str]) -> list[str]:
         for phrases in _unknowns(scenario, name):
             services[phrases].append(scenario.stack.short_name(name))
     return [
-        (singular if len(shown) == 1 else plural).format(join_and(shown, _MAX_NAMES))
+        _AboutData((singular if len(shown) == 1 else plural).format(join_and(shown, _MAX_NAMES)))
         for (singular, plural), shown in services.items()
         if shown
     ]
@@ -50,14 +54,14 @@ def unchecked_upgrades(before: Scenario, after: Scenario, names: Iterable[str]) 
     services: dict[str, list[str]] = {}  # by phrase
     for name in (name for name in names if name in before.services):
         old, new = data_layout(before, name), data_layout(after, name)
-        is_database = roles(before)[name].store == "database"
-        is_store = bool(roles(before)[name].store) or (old.program or new.program) is not None
-        if not (_has_lasting_mount(old) and _has_lasting_mount(new) and (is_store or _may_migrate_data(old))):
+        role = roles(before)[name]
+        is_store = bool(role.store) or (old.program or new.program) is not None
+        if not (_has_lasting_mount(old) and _has_lasting_mount(new) and (is_store or _has_data(old, role))):
             continue
         phrases = []
         if version_risk(old.container, new.container):
             phrases.append("whether the data of {} was converted for its new version")
-        elif _is_other_release(old.container, new.container, is_database):
+        elif _is_other_release(old.container, new.container, is_database=role.store == "database"):
             phrases.append("whether the new version of {} can open the old data")
         old_settings, new_settings = _settings(old.container), _settings(new.container)
         changed = [key for key in new_settings if old_settings[key] != new_settings[key]]
@@ -67,7 +71,7 @@ def unchecked_upgrades(before: Scenario, after: Scenario, names: Iterable[str]) 
             phrases.append("whether {} can run within the new memory limit")
         for phrase in phrases:
             services.setdefault(phrase, []).append(after.stack.short_name(name))
-    return [phrase.format(join_and(shown, _MAX_NAMES)) for phrase, shown in services.items()]
+    return [_AboutData(phrase.format(join_and(shown, _MAX_NAMES))) for phrase, shown in services.items()]
 
 
 def _memory_limit(spec: ServiceSpec) -> float:
@@ -79,10 +83,9 @@ def _has_lasting_mount(layout: DataLayout) -> bool:
     return any(files_at(mount, mount.target) for mount in data_mounts(layout.container))
 
 
-def _may_migrate_data(layout: DataLayout) -> bool:
-    """Return whether an unknown program has files that may matter, and a tag that is a version, not a build number."""
-    has_data = any(folder.worth is not Worth.REPLACEABLE for folder in layout.folders)
-    return has_data and len(version_of(layout.container).numbers) > 1
+def _has_data(layout: DataLayout, role: ServiceRole) -> bool:
+    """Any mount may hold an embedded database, whatever its name suggests."""
+    return any(f.path and (role.embeds_database or f.worth is not Worth.REPLACEABLE) for f in layout.folders)
 
 
 def _settings(container: ContainerSpec) -> dict[str, object]:
@@ -127,19 +130,20 @@ def _tag_numbers(tag: str) -> tuple[int, ...]:
 
 def not_checked(phrases: Sequence[str]) -> str:
     """Return the line in which a report lists these phrases, or "" if there are none."""
-    return f"Not checked: {'; '.join(phrases)}." if phrases else ""
+    is_about_data = any(isinstance(phrase, _AboutData) for phrase in phrases)
+    advice = " Back up the data, and read the program's manual." if is_about_data else ""
+    return f"Not checked: {'; '.join(phrases)}.{advice}" if phrases else ""
 
 
 def _unknowns(scenario: Scenario, name: str) -> Iterator[tuple[str, str]]:
     """A known store without any mount for its data has a finding instead."""
     layout, role = data_layout(scenario, name), roles(scenario)[name]
     container, program = layout.container, layout.program
-    has_data = any(folder.path and folder.worth is not Worth.REPLACEABLE for folder in layout.folders)
     is_named = any(map(_DATABASE_NAME.search, (name, image_name(container)))) or is_named_after_a_database(name)
     may_have_data = is_named and not role.store and role.role is not WorkloadRole.JOB and not role.may_run_twice
-    if not (has_data or may_have_data) or (role.declared and role.role is WorkloadRole.STATELESS):
+    if not (_has_data(layout, role) or may_have_data) or (role.declared and role.role is WorkloadRole.STATELESS):
         return
-    if program is None and not is_well_known(container) and (role.store or is_named):
+    if program is None and not is_well_known(container) and (role.store or role.embeds_database or is_named):
         yield _IMAGE
     elif program is None and role.store == "database":
         yield _SETTINGS

@@ -3,7 +3,7 @@
 - `same-major`: it opens only the files of its own major version.
 - `next-series`: it opens the files of its own release series and of the one before.
 - `no-downgrade`: it is assumed to change its files with its minor version, so going back to an earlier one is a risk.
-- `unknown`: the same, but even a patch is listed as not checked.
+- `unknown`: the same, but even a patch is listed as not checked. This applies if the catalogue lacks the image.
 
 Except with `same-major`, a downgrade is never certain to fail: the later version may not have converted the files.
 """
@@ -11,7 +11,7 @@ Except with `same-major`, a downgrade is never certain to fail: the later versio
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from swarmsim.api.specs import ContainerSpec
 from .catalogue import KnownImage, catalogue
@@ -32,6 +32,10 @@ class VersionRisk(NamedTuple):
     advice: str
     is_certain: bool = False
     can_use_dump: bool = True  # False if a dump may have the same format as the files, as that of Redis does
+
+    @property
+    def basis(self) -> Literal["catalogue", "not-known"]:
+        return "catalogue" if self.is_certain else "not-known"
 
 
 def version_risk(old: ContainerSpec, new: ContainerSpec) -> VersionRisk | None:
@@ -86,7 +90,7 @@ def _other_major(image: KnownImage, before: Version, after: Version) -> VersionR
         advice = image.upgrade_advice or "Check that the running program has the major version of the new tag."
         return VersionRisk(f"{rule} The old tag does not show its version.", advice)
     if not (before.is_certain and after.is_certain):
-        return VersionRisk(f"{rule} In this registry, the tags may be build numbers instead.", RESTORE_A_DUMP)
+        return VersionRisk(f"{rule} The tags may be build numbers instead.", RESTORE_A_DUMP)
     return VersionRisk(rule, RESTORE_A_DUMP, is_certain=True)
 
 

@@ -191,6 +191,7 @@ def test_a_baseline_that_took_a_build_number_for_a_version_passes_the_same_stack
     record = data_places(site).as_json()
     record["services"]["db"]["program"] |= {"below": "0" * 12, "path": "1" * 12}
     record["services"]["db"]["postgres_major"] = "57"
+    del record["services"]["db"]["written_by"]
 
     assert list(moved_data(site, DataPlaces.from_json(record))) == []
 
@@ -202,6 +203,59 @@ def test_a_baseline_doubts_a_tag_without_the_major_version(tag: str, is_certain:
     problems = moved_data(scenario(db=store(f"postgres:{tag}", PG)), baseline)
 
     assert [not problem.doubt for problem in problems] == is_certain
+
+
+@pytest.mark.parametrize(
+    ("name", "folder", "old", "new", "is_certain"),
+    [
+        ("mongo", "/data/db", "4.4", "7.0", [True]),
+        ("mongo", "/data/db", "6.0", "7.0", []),
+        ("mongo", "/data/db", "7.0", "6.0", [False]),
+        ("mysql", "/var/lib/mysql", "5.6", "8.0", [True]),
+        ("mysql", "/var/lib/mysql", "5.7", "8.0", []),
+        ("mysql", "/var/lib/mysql", "8.0.33", "8.0.28", [False]),
+    ],
+)
+def test_a_baseline_follows_the_upgrade_policy(
+    name: str, folder: str, old: str, new: str, is_certain: list[bool]
+) -> None:
+    record = json.loads(json.dumps(data_places(scenario(db=store(f"{name}:{old}", folder))).as_json()))
+
+    problems = moved_data(scenario(db=store(f"{name}:{new}", folder)), DataPlaces.from_json(record))
+
+    assert [(p.cause, not p.doubt) for p in problems] == [("no-start", each) for each in is_certain]
+
+
+@pytest.mark.parametrize(("tag", "causes"), [("17", ["no-start"]), ("16.4", [])])
+def test_a_baseline_with_only_the_major_version_of_postgres_is_still_read(tag: str, causes: list[str]) -> None:
+    record = data_places(scenario(db=store("postgres:16", PG))).as_json()
+    del record["services"]["db"]["written_by"]
+
+    problems = moved_data(scenario(db=store(f"postgres:{tag}", PG)), DataPlaces.from_json(record))
+
+    assert [problem.cause for problem in problems] == causes
+
+
+# ---- promises -----------------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("image", "folder", "promises"), [("grafana/loki:3.4.2", "/lokii", False), ("postgres:16", PG, True)]
+)
+def test_only_a_volume_at_a_known_folder_is_said_to_keep_the_data(
+    plan: PlanChange, image: str, folder: str, promises: bool
+) -> None:
+    planned = plan({"main": store(image)}, {"main": store(image, folder)})
+
+    assert ("keeps the data" in planned.text) == promises
+    assert bool(planned.data["not_checked"]) != promises
+
+
+@pytest.mark.parametrize(("sim", "level"), [({}, "warning"), ({"data": "/indx"}, "error")])
+def test_another_path_is_an_error_only_if_the_folder_is_known(plan: PlanChange, sim: Keys, level: str) -> None:
+    old, new = store("example/index:1", "/indx"), store("example/index:1", "/index") | {"x-sim": sim}
+
+    assert findings(plan, old, new) == [f"{level}[empty-volume]"]
 
 
 # ---- variables of the first start ---------------------------------------------------------------------------

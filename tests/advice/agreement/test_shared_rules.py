@@ -230,7 +230,8 @@ def test_the_fix_of_a_stuck_update_says_how_to_replace_a_task_that_already_waits
         ("nextcloud:28", "/var/www/html", {"image": "nextcloud:30"}, "can open the old data"),
         ("postgres:16", "/var/lib/postgresql/data", {"image": "postgres:16-alpine"}, "can open the old data"),
         ("postgres:16.3", "/var/lib/postgresql/data", {"image": "postgres:16.6"}, ""),
-        ("example/shop:1", "/uploads", {"image": "example/shop:2", "command": "serve"}, ""),
+        ("example/shop:1", "/uploads", {"image": "example/shop:2", "command": "serve"}, "can open the old data"),
+        ("example/shop:1", "/uploads", {"command": "serve"}, ""),
     ],
 )
 def test_a_change_in_how_a_store_reads_its_files_is_listed_as_not_checked(

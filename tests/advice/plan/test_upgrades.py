@@ -223,7 +223,7 @@ def test_a_backup_that_stays_on_the_old_volume_gets_a_warning(plan: PlanChange, 
         ("postgres:16.4", "postgres:16.4-alpine", True),
         ("postgres:16.2", "postgres:16.4", False),
         ("acme/forge:15.11.3", "acme/forge:17.5.1", True),
-        ("acme/forge:41", "acme/forge:42", False),
+        ("acme/forge:41", "acme/forge:42", True),
     ],
 )
 def test_a_version_is_not_checked_on_copied_files_either(plan: PlanChange, old: str, new: str, is_listed: bool) -> None:
@@ -248,7 +248,7 @@ def test_no_copy_is_advised_where_it_would_not_work(
 ) -> None:
     planned = plan({"db": old}, {"db": old | change})
 
-    assert planned.rules() == ["empty-volume"]
+    assert planned.rules("warning" if advice == "links" else "error") == ["empty-volume"]
     assert advice in planned.text
     assert not any(harmful in planned.text for harmful in ("copy", "move the files", "dump"))
 
