@@ -65,8 +65,8 @@ def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Finding |
         reason = f"{risk.reason} The service is scaled to 0, so you may have converted the data already."
         risk = VersionRisk(reason, "Otherwise, start the old version again and take a dump.")
     level: Level = "error" if risk.is_certain else "warning"
-    one, several = ("does", "do") if risk.is_certain else ("may", "may")
-    message = Predicate(f"{one} not start on its old data", f"{several} not start on their old data")
+    singular, plural = ("does", "do") if risk.is_certain else ("may", "may")
+    message = Predicate(f"{singular} not start on its old data", f"{plural} not start on their old data")
     report = partial(finding, plan, level, "no-start", subject="version", basis=Basis(risk.basis))
     return report(message, [new.name], [quote(plan, new.name, ("image",))], details=[risk.reason], fix=risk.advice)
 

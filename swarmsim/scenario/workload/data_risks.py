@@ -95,12 +95,12 @@ class DataRisk(NamedTuple):
     def predicate(self) -> Predicate:
         """What happens to the service."""
         if self.kind is RiskKind.ANY_NODE:
-            one = several = "can restart on another node, without"
+            singular = plural = "can restart on another node, without"
         elif self.kind.ends_with_container:
-            one, several = ("loses", "lose") if self.is_certain else ("may lose",) * 2
+            singular, plural = ("loses", "lose") if self.is_certain else ("may lose",) * 2
         else:
-            one, several = ("starts without", "start without") if self.is_certain else ("may start without",) * 2
-        return Predicate(f"{one} its data", f"{several} their data")
+            singular, plural = ("starts without", "start without") if self.is_certain else ("may start without",) * 2
+        return Predicate(f"{singular} its data", f"{plural} their data")
 
     @property
     def effect(self) -> str:
@@ -242,7 +242,9 @@ def _ends_with_container(folder: Folder, mount: Mount | None, old: DataLayout, r
     program = old.program_folder(folder)
     setting = program.setting if program else ""
     where = f"the data folder in {setting}" if setting else f"its data folder {folder.path}"
-    reason = f"no volume is mounted at {where}" if folder.path else "the running container has no volume for data"
+    reason = (
+        f"no volume is mounted at {where}" if folder.path else "the running container has no volume for its own data"
+    )
     if mount is not None and (outer := mount_at((m for m in old.container.mounts if m.source), folder.path)):
         reason = f"the image declares a volume of its own at {mount.target}, which hides the mount at {outer.target}"
     return DataRisk(RiskKind.NO_VOLUME, "no volume", reason, folder.worth, doubt, setting=setting)

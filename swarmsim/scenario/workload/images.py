@@ -121,9 +121,9 @@ def known_image(container: ContainerSpec) -> KnownImage:
 
 def _rows_of(container: ContainerSpec) -> list[KnownImage]:
     """Return the rows that may describe the container's folders."""
-    words = f"{name_and_tag(container)[1]} {settings_of(container)}"
+    text = f"{name_and_tag(container)[1]} {settings_of(container)}"
     rows = (row for row in _all_rows(container) if row.repository or row.folder)
-    return [row for row in rows if not (row.other_variants and row.other_variants in words)]
+    return [row for row in rows if not (row.other_variants and row.other_variants in text)]
 
 
 def is_well_known(container: ContainerSpec) -> bool:

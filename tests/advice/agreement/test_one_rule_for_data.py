@@ -32,7 +32,7 @@ RESTARTS: dict[str, tuple[Keys, str]] = {
     "append-only cache": (pinned("redis:7", command="--appendonly yes"), "mounted at its data folder /data"),
     "plain cache": (pinned("redis:7"), ""),
     "anonymous volume of a cache": (pinned("redis:7", "/data"), ""),
-    "only backups of another image": (pinned("acme/postgres:16", "one:/backups"), "mounted at its data folder"),
+    "only backups of another image": (pinned("acme/postgres:16", "one:/backups"), "no volume for its own data"),
     "no host name": (pinned("rabbitmq:3", f"one:{MQ}"), "new in every container"),
     "host name per task": (pinned("rabbitmq:3", f"one:{MQ}", hostname="{{.Task.ID}}"), "new in every container"),
     "node name": (pinned("rabbitmq:3", f"one:{MQ}", environment={"RABBITMQ_NODENAME": "a@localhost"}), ""),

@@ -157,7 +157,7 @@ def test_another_major_version_of_postgres_is_no_problem_without_old_data_or_rep
 
     assert on_new_volume == [
         "it mounts volume site_two instead of volume site_one; "
-        "PostgreSQL 16 cannot open the files of version 15, which the baseline has"
+        "PostgreSQL cannot open the files of another major version. The baseline has version 15"
     ]
     assert moves(postgres(15), postgres(16, replicas=0)) == []
     assert len(moves(postgres(15), postgres(16))) == 1
