@@ -23,7 +23,7 @@ from .sampler import observe
 from .scenarios import Keys
 from .whole_language import coincident_times
 
-SEEDS = range(1, 121)
+SEEDS = range(1, 141)
 
 NOT_ON_REPLICAS = {
     "create_network remove_network create_volume update_volume remove_volume push": "they change no container",

@@ -41,10 +41,12 @@ def test_the_listed_verdicts_are_those_of_real_runs() -> None:
         services={"web": {"image": "nginx:1.27", "deploy": {"restart_policy": {"condition": "none"}}}},
         timeline=[{"at": "10s", "crash": "w1", "for": "1m"}],
     )
+    interrupted = fragile.but(timeline=[{"at": "10s", "crash": "leader", "for": "10s", "crash_point": True}])
     verdicts = [
         *result.verdicts,
         *(verdict for verdict in limited.verdicts if not verdict.line),
         *verdicts_of_survive(swarmsim.run(fragile), "reboot:w1"),
+        *swarmsim.run(interrupted).verdicts,
         *_unknown_result(result.trace, "it was cut off").verdicts,
     ]
     varying = {"web running 1": "EXPECTATION", "Holds": "CLASS", "survives reboot:w1": "survives NAME"}

@@ -77,7 +77,10 @@ def test_the_page_on_scenarios_contains_scenarios() -> None:
 
 
 @pytest.mark.parametrize(("page", "text"), blocks("python"))
-def test_code_that_a_page_shows_runs(page: str, text: str, clone: Path) -> None:
+def test_code_that_a_page_shows_runs(page: str, text: str, clone: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name, content in WRITTEN[page].items():
+        (clone / name).write_text(content, encoding="utf-8")
+    monkeypatch.syspath_prepend(clone)
     exec(compile(text, page, "exec"), {"__name__": "shown"})
 
 
