@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from .records import dataclass
-from .specs import ContainerSpec, Mount, is_within
+from .specs import ContainerSpec, Mount, TaskSpec, is_within
 
 
 def local_data(container: ContainerSpec) -> tuple[str, ...]:
@@ -62,3 +62,9 @@ class StorageOutage:
         stack = dict(mount.options.get("labels") or {}).get("com.docker.stack.namespace")
         is_stack_volume = mount.source == f"{stack}_{self.path}"
         return is_stack_volume or is_within(mount.source, [self.path]) or is_within(export, [self.path])
+
+
+def with_sorted_mounts(task: TaskSpec) -> TaskSpec:
+    """Sort the mounts as every `docker service update` does (docker/cli `updateMounts`). A new order is a new spec."""
+    mounts = tuple(sorted(task.container.mounts, key=lambda mount: (mount.source, mount.target)))
+    return task if mounts == task.container.mounts else replace(task, container=replace(task.container, mounts=mounts))

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
 from swarmsim.text import join_and
+from .mounts import with_sorted_mounts
 from .specs import NO_RESOURCES, EndpointSpec, ServiceSpec, TaskSpec
 from .states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
 from .values import Micros
@@ -72,7 +73,7 @@ class Failure:
 
         Placement, reservations, the restart policy and `--force` only decide where and when a container is started.
         """
-        container = task.container
+        container = with_sorted_mounts(task).container
         if self.kind is FailureKind.IMAGE:
             return container.image.partition("@")[0]
         if self.kind is FailureKind.MOUNT:

@@ -29,8 +29,17 @@ class Basis(StrEnum):
     NOT_KNOWN = "not-known"  # the input does not show whether it holds
 
 
+class Cost(NamedTuple):
+    """A harm that a fix does."""
+
+    rule: str  # of the finding that `plan` would report, such as `empty-volume` or `downtime`
+    services: tuple[str, ...]
+    text: str  # a clause, such as `db loses its data`
+    basis: Basis
+
+
 class Fix(NamedTuple):
-    """A proposed change, or a step that only looks."""
+    """A proposed change, or a step that only looks. It can be printed once `harm.judged` has given it its costs."""
 
     text: str  # an imperative sentence
     diff: tuple[str, ...] = ()  # lines of YAML, each starting with `+`, `-` or a space
@@ -40,6 +49,21 @@ class Fix(NamedTuple):
     command: str = ""  # does it, on a real swarm
     entry: Mapping[str, Any] | None = None  # the same as a timeline entry without `at`, with which it is simulated
     simulated: str = ""  # a sentence on the result of that simulation
+    is_conditional: bool = False  # it helps only if the cause is one that the simulation does not know
+    costs: tuple[Cost, ...] | None = None  # worst first
+
+    @property
+    def warning(self) -> str:
+        """The sentence that comes before the fix, or ""."""
+        assert self.costs is not None, f"the harm of this fix has not been judged: {self.text}"
+        return f"Cost: {'; '.join(cost.text for cost in self.costs)}." if self.costs else ""
+
+    @property
+    def wording(self) -> str:
+        return f"{self.warning} {self.text}".strip()
+
+    def costs_as_json(self) -> list[dict[str, Any]]:
+        return [cost._asdict() for cost in self.costs or ()]
 
     @classmethod
     def run(cls, command: str, text: str, entry: Mapping[str, Any] | None = None) -> Fix:

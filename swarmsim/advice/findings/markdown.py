@@ -57,7 +57,7 @@ def _section(finding: Finding) -> list[str]:
     if finding.explanation:
         out += [escape(" ".join(finding.explanation)), ""]
     for fix in finding.fixes:
-        out += [f"**{capitalize_first(fix.label)}:** {escape(fix.text)}", ""]
+        out += [f"**{capitalize_first(fix.label)}:** {escape(fix.wording)}", ""]
         if fix.diff:
             fence = "`" * max(3, 1 + _longest_backticks("\n".join(fix.diff)))
             out += [f"{fence}diff", *map(one_line, fix.diff), fence, ""]

@@ -45,7 +45,7 @@ def log(
 def _result(finding: Finding, default: Excerpt) -> dict[str, Any]:
     lines = [f"{finding.message}.", *finding.explanation]
     for fix in finding.fixes:
-        lines += [f"{fix.label}: {fix.text}", *fix.diff, *fix.caveats]
+        lines += [f"{fix.label}: {fix.wording}", *fix.diff, *fix.caveats]
     lines += [f"repeat with: {finding.command}"] if finding.command else []
     result = {
         "ruleId": finding.code,

@@ -59,7 +59,7 @@ def block(finding: Finding) -> list[str]:
     margin = margin_of(finding.excerpts)
     out = block_lines(_headline(finding), finding.excerpts, finding.explanation)
     for fix in finding.fixes:
-        out += paragraph(f"{fix.label}: {fix.text}", f"{margin} ", f"{margin}   ")
+        out += paragraph(f"{fix.label}: {fix.wording}", f"{margin} ", f"{margin}   ")
         out += [f"{margin}   {one_line(line)}" for line in fix.diff]
         for caveat in fix.caveats:
             out += paragraph(caveat, f"{margin}   ", f"{margin}     ")

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.harm import judged
 from swarmsim.advice.why.diagnosis import LiveFinding
 from swarmsim.api.present import CURRENT, Activity, ServiceNow
 from swarmsim.api.specs import Global, Replicated, RestartCondition
@@ -221,4 +222,4 @@ def as_repeated_failure(plan: Plan, name: str, finding: Finding) -> Finding:
         "Deploy a spec that has worked. If the cause was outside the spec and is gone, write x-sim: {accept: no-start}."
     )
     finding = replace(finding, message=message.about(finding.services), predicate=message)
-    return replace(finding, details=tuple(details), fixes=(Fix(fix), _ask(plan, name)))
+    return replace(finding, details=tuple(details), fixes=(judged(Fix(fix)), judged(_ask(plan, name))))

@@ -25,7 +25,7 @@ from .changes import Action
 from .data import data_findings
 from .flaws import flaw_findings
 from .ignored import ignored_findings
-from .locations import ORDER, ORDER_KEY, finding, quote, quote_restart, suggest
+from .locations import ORDER, ORDER_KEY, finding, quote, quote_restart, removing, suggest
 from .planner import Plan
 from .requests import request_findings
 from .rollout import Refusal
@@ -105,7 +105,7 @@ def _already_applied(plan: Plan, refusal: Refusal) -> str:
     return f"{pruned}Docker deploys services in random order, so {join_and(others, 6)} may already have changed."
 
 
-def _refused_service(plan: Plan, refusal: Refusal) -> tuple[Excerpt, str | None]:
+def _refused_service(plan: Plan, refusal: Refusal) -> tuple[Excerpt, Fix | str | None]:
     name, running = refusal.name, plan.running.services.get(refusal.name)
     new = plan.sent[name]
     if refusal.kind == "reference":
@@ -116,11 +116,12 @@ def _refused_service(plan: Plan, refusal: Refusal) -> tuple[Excerpt, str | None]
         fix = f"Remove the service first, with `docker service rm {name}`. It is down until you deploy."
         if ServiceFacts(plan.before, name).data_sources:
             fix += " Its data stays on its nodes, so a task on any other node starts empty."
-        return quote(plan, name, ("deploy", "mode")), fix
+        return quote(plan, name, ("deploy", "mode")), removing(plan, fix, name)
     if holders := plan.port_holders(name):
         holder = plan.short_name(holders[0])
         if plan.changes[holders[0]].action is Action.ORPHANED:
-            return quote(plan, name, ("ports",)), f"Remove {holder} first, with `docker service rm {holders[0]}`."
+            fix = f"Remove {holder} first, with `docker service rm {holders[0]}`."
+            return quote(plan, name, ("ports",)), removing(plan, fix, holders[0])
         fix = f"Remove the port from {holder} in a deploy of its own. Otherwise the result depends on Docker's order."
         return quote(plan, name, ("ports",)), fix
     keys = [difference.key for difference in plan.requested[name].differences]
@@ -418,4 +419,4 @@ def _orphans(plan: Plan) -> Iterator[Finding]:
     if names := [name for name in plan.with_action(Action.ORPHANED) if not plan.successors(name)]:
         message = Predicate("is no longer in the file, but keeps", "are no longer in the file, but keep", "running")
         fix = f"To remove {'them' if len(names) > 1 else 'it'}, deploy with --prune."
-        yield finding(plan, "warning", "orphaned", message, names, fix=fix)
+        yield finding(plan, "warning", "orphaned", message, names, fix=removing(plan, fix, *names))

@@ -11,7 +11,8 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from swarmsim.advice.findings.excerpts import as_mapping
-from swarmsim.advice.findings.finding import Finding, Fix, Setting
+from swarmsim.advice.findings.finding import Basis, Cost, Finding, Fix, Setting
+from swarmsim.advice.harm import DOWNTIME, cost_of, is_harm, judged
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.measured import read_measured
@@ -20,7 +21,6 @@ from swarmsim.text import format_range
 from .data import UNKNOWN_NODE
 from .findings import all_findings
 from .planner import Plan
-from .rules import DATA_RULES
 
 #: If a rule has more fixes than this, they are tested together, so that the time does not grow with their square.
 MAX_ALONE = 4
@@ -36,25 +36,19 @@ class _Offer(NamedTuple):
     details: tuple[str, ...] = ()  # why there is no fix
 
 
-def is_harm(finding: Finding) -> bool:
-    """Return whether a finding rules a change out. For data, a start or an address, a mere risk is enough."""
-    is_risk = finding.level == "warning" and finding.code in (*DATA_RULES, "no-start", "update-stuck")
-    return finding.level == "error" or is_risk
-
-
 class FixCheck:
     """The tests of the fixes for `plans`, which are on the same deploy. `by_shape` has the findings of each."""
 
     def __init__(self, plans: Sequence[Plan], by_shape: Sequence[Sequence[Finding]]) -> None:
         self._plans = plans
         self._known = [{key for each in own if is_harm(each) for key in _keys(each)} for own in by_shape]
-        self._results: dict[tuple[str, str], _Offer] = {}  # by the rule and the message
+        self._results: dict[object, _Offer] = {}  # by the finding's identity
 
     def tested(self, findings: Sequence[Finding]) -> list[Finding]:
         """Return the findings with the effect of each diff, and without the diffs that fail the test."""
         by_rule: dict[str, list[Finding]] = {}
         for each in findings:
-            if each.fixes and each.fixes[0].settings and (each.code, each.message) not in self._results:
+            if each.fixes and each.fixes[0].settings and each.identity not in self._results:
                 by_rule.setdefault(each.code, []).append(each)
         for untested in by_rule.values():
             if len(untested) > MAX_ALONE:
@@ -65,7 +59,7 @@ class FixCheck:
         return list(map(self._with_result, findings))
 
     def _with_result(self, finding: Finding) -> Finding:
-        offer = self._results.get((finding.code, finding.message))
+        offer = self._results.get(finding.identity)
         if offer is None:
             return finding
         return replace(finding, fixes=offer.fixes, details=(*finding.details, *offer.details))
@@ -77,20 +71,19 @@ class FixCheck:
             by_shape = [all_findings(plan) for plan in fixed]
         except SwarmsimError:  # the text still says what to do
             for each in batch:
-                self._results[each.code, each.message] = _Offer((each.fixes[0]._replace(diff=(), settings=()),))
+                self._results[each.identity] = _Offer((each.fixes[0]._replace(diff=(), settings=()),))
             return
         for each in batch:
             harms = list(self._harms(each, by_shape, is_alone=len(batch) == 1))
-            self._results[each.code, each.message] = _offer(each, harms, self._plans[0], fixed[0])
+            self._results[each.identity] = _offer(each, harms, self._plans[0], fixed[0])
 
     def _harms(self, fixed: Finding, by_shape: Sequence[Sequence[Finding]], is_alone: bool) -> Iterator[Finding]:
         """Yield the findings that speak against a fix: its own if that remains, and new ones."""
         for known, own in zip(self._known, by_shape, strict=True):
             for each in own:
-                remains = (each.code, each.message) == (fixed.code, fixed.message)
+                remains = each.identity == fixed.identity
                 is_related = is_alone or not set(each.services).isdisjoint(fixed.services)
-                # A deploy that was refused had no other effects yet.
-                is_new = is_harm(each) and not known.issuperset(_keys(each)) and fixed.code != "refused"
+                is_new = is_harm(each) and not known.issuperset(_keys(each))
                 if remains or (is_new and is_related):
                     yield each
 
@@ -100,23 +93,25 @@ def _keys(finding: Finding) -> set[_Key]:
 
 
 def _offer(finding: Finding, harms: Sequence[Finding], before: Plan, after: Plan) -> _Offer:
-    fix = finding.fixes[0]._replace(settings=())
-    if harms and finding.code != "downtime" and all(harm.code == "downtime" for harm in harms):
-        return _Offer((Fix(f"{fix.text} But then {harms[0].message}.", label="advice"),))
-    if harms:
+    fix, costs = finding.fixes[0]._replace(settings=()), list(map(cost_of, harms))
+    remains = any(harm.identity == finding.identity for harm in harms)
+    if harms and finding.code != DOWNTIME and all(harm.code == DOWNTIME for harm in harms):
+        fix = fix._replace(diff=(), caveats=(), label="advice")
+    elif remains or (harms and finding.code != "refused"):  # without a fix for a refusal, there is no deploy at all
         return _Offer(details=(_why_withheld(finding, harms[0]),))
-    for name in (name for name in before.sent if (before.short_name(name),) == finding.services):
-        if after.impact(name).down and not before.impact(name).down:
-            times = format_range([after.impact(name).down])
-            fix = fix._replace(text=f"{fix.text} Then {before.short_name(name)} is down for {times}.")
-    return _Offer((fix,))
+    for name in before.sent:
+        short_name, down = before.short_name(name), after.impact(name).down
+        if down and not before.impact(name).down and short_name in (finding.services or [short_name]):
+            text = f"{short_name} is down for {format_range([down])}"
+            costs.append(Cost(DOWNTIME, (short_name,), text, Basis.SIMULATED))
+    return _Offer((judged(fix, planned=costs),))
 
 
 def _why_withheld(finding: Finding, harm: Finding) -> str:
     """Name the key but not its value, so that the sentence cannot be taken for advice."""
     path, _ = finding.fixes[0].settings[0]
     result = f"then {harm.message}"
-    if (harm.code, harm.message) == (finding.code, finding.message):
+    if harm.identity == finding.identity:
         result = "the finding remains"
     return f"No fix is offered. A change of `{path[-1]}` was tested, but {result}."
 

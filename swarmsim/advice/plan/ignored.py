@@ -8,7 +8,8 @@ from ipaddress import ip_network
 from typing import Any
 
 from swarmsim.advice.findings import excerpts
-from swarmsim.advice.findings.finding import Finding, Level
+from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.harm import judged, restart_of
 from swarmsim.api.docker_json.networks import VXLAN_IDS
 from swarmsim.api.specs import NetworkSpec, Replicated
 from swarmsim.scenario.compose import Stack, origin
@@ -42,7 +43,7 @@ def ignored_findings(plan: Plan) -> Iterator[Finding]:
 
 
 def _ignored(
-    plan: Plan, message: str | Predicate, name: str, key: str, why: str, fix: str = "", item: str = ""
+    plan: Plan, message: str | Predicate, name: str, key: str, why: str, fix: Fix | str = "", item: str = ""
 ) -> Finding:
     """Warn about a dotted key of a service. `item` tells apart the entries of a list."""
     quotes, subject = [quote(plan, name, tuple(key.split(".")))], f"{key} {item}"
@@ -108,7 +109,8 @@ def _host_ports(plan: Plan, name: str) -> Iterator[Finding]:
     if is_kept and changes_endpoint(running, sent):
         message = f"the containers of {plan.short_name(name)} keep their old ports"
         why = "Docker does not replace a task for new ports if its placement changes too, and still fits its node."
-        fix = f"After the deploy, run `docker service update --force {name}`."
+        force = Fix(f"After the deploy, run `docker service update --force {name}`.")
+        fix = judged(force, [restart_of(plan.after, name)], hide=plan.hide_variables)
         yield _ignored(plan, message, name, "ports", why, fix)
 
 

@@ -26,6 +26,7 @@ unreachable only while it is down.
   Its `basis` is `simulated` (with these seeds), `docker` (by Docker's rules), `catalogue` (what is recorded about the
   program, also in `x-sim`) or `not-known` (the input does not show whether it happens).
   `tried_on` gives its level, or `null`, on the nodes of each shape that was tried.
+  A fix has `costs`, each with a `rule`, `services`, a `text` and a `basis`.
 - `shape`: unless the nodes were given, the shape that was `assumed`, `why`, and those that were `judged`.
 - `one_node`: if both shapes were judged, the other keys describe several nodes. This one then has `nodes`, `duration`,
   `services`, `refused`, `entry_points`, `requests`, `undo` and `docker_exit_code` for one node.
@@ -141,7 +142,7 @@ def _finding(finding: Finding) -> dict[str, Any]:
         "services": list(finding.services),
         "locations": [{"file": excerpt.file, "line": excerpt.line} for excerpt in finding.excerpts],
         "details": list(finding.details),
-        "fixes": [{"text": fix.text, "diff": list(fix.diff)} for fix in finding.fixes],
+        "fixes": [{"text": fix.wording, "diff": list(fix.diff), "costs": fix.costs_as_json()} for fix in finding.fixes],
         "holds_on": list(map(str, finding.shapes)),
         "tried_on": dict(finding.tried_on),
         "folded": finding.is_folded,

@@ -8,12 +8,13 @@ from typing import Any
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.advice.findings.ranking import Harm, harm_of
+from swarmsim.advice.harm import DATA_RULES, judged, removal_of
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.text import Predicate
 from .planner import Plan
-from .rules import DATA_RULES, RULES, RuleName
+from .rules import RULES, RuleName
 from .spec_diff import Key
 
 ORDER = "deploy.update_config.order"
@@ -51,6 +52,11 @@ def suggest(plan: Plan, text: str, service: str, key: str, value: Any) -> Fix:
     return Fix(text, excerpts.diff(plan.stack, settings), settings=settings)
 
 
+def removing(plan: Plan, text: str, *services: str) -> Fix:
+    """Return a fix that stops the containers of running services by hand, with what that costs."""
+    return judged(Fix(text), [removal_of(plan.before, name) for name in services], hide=plan.hide_variables)
+
+
 def finding(
     plan: Plan,
     level: Level,
@@ -76,7 +82,7 @@ def finding(
         level, details = "note", [*details, "The file accepts this finding in x-sim."]
     if isinstance(fix, str):
         fix = Fix(fix)
-    fixes = (fix,) if fix is not None and fix.text else ()
+    fixes = (judged(fix),) if fix is not None and fix.text else ()
     short_names = tuple(map(plan.short_name, services))
     version = plan.after if all(service in plan.sent for service in services) else plan.before
     harm = harm_of(version, rule, services)

@@ -230,4 +230,3 @@ RULES: dict[RuleName, Rule] = {
         ),
     ),
 }
-DATA_RULES: tuple[RuleName, ...] = ("empty-volume", "unused-volume", "two-writers", "split-data", "two-instances")

@@ -7,6 +7,7 @@ from enum import StrEnum
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import Finding, Fix
+from swarmsim.advice.harm import Restart, judged, removal_of, restart_of
 from swarmsim.api.present import CURRENT
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -133,17 +134,15 @@ def what_a_pipeline_sees(plan: Plan, name: str) -> tuple[list[str], Fix | None]:
 
 def undo_commands(plan: Plan) -> list[str]:
     """Return the commands that undo a failed deploy. A service that Docker has rolled back must be left alone."""
-    if not version_rows(plan):
-        return []
-    commands = []
-    for name, version in end_versions(plan).items():
-        if plan.changes[name].action is Action.CREATED:
-            commands.append(f"docker service rm {shell_quote(name)}")
-        elif version is not Version.OLD and roles(plan.after)[name].role is not WorkloadRole.JOB:
-            if _fails_before(plan, name):
-                continue
-            commands.append(f"docker service rollback {shell_quote(name)}")
-    return commands
+    verbs = {name: "rm" if plan.changes[name].action is Action.CREATED else "rollback" for name in _to_undo(plan)}
+    return [f"docker service {verb} {shell_quote(name)}" for name, verb in verbs.items()]
+
+
+def _to_undo(plan: Plan) -> Iterator[str]:
+    for name, version in end_versions(plan).items() if version_rows(plan) else ():
+        is_changed = version is not Version.OLD and roles(plan.after)[name].role is not WorkloadRole.JOB
+        if plan.changes[name].action is Action.CREATED or (is_changed and not _fails_before(plan, name)):
+            yield name
 
 
 def _fails_before(plan: Plan, name: str) -> bool:
@@ -166,4 +165,16 @@ def _way_back(plan: Plan) -> Fix:
         caveats.append(f"Do not roll back {broken}, which was not well before. Deploy a file that has worked instead.")
     if broken and not undo_commands(plan):
         return Fix(" ".join(caveats), label="undo")
-    return Fix(text, tuple(undo_commands(plan)), "undo", tuple(caveats))
+    restarts = [_undoing(plan, name) for name in _to_undo(plan) if plan.changes[name].action is not Action.UPDATED]
+    return judged(Fix(text, tuple(undo_commands(plan)), "undo", tuple(caveats)), restarts, hide=plan.hide_variables)
+
+
+def _undoing(plan: Plan, name: str) -> Restart:
+    """Describe the undoing of a service. One whose new tasks fail has no new container that could lose anything."""
+    rollout = _worst_rollout(plan)
+    restart = removal_of(plan.after, name)
+    if name in _failed(plan, rollout):
+        return restart._replace(stopped=0)
+    if plan.changes[name].action is Action.CREATED:
+        return restart
+    return restart_of(plan.after, name, plan.before)._replace(pace=ServiceFacts(plan.before, name).rollback)

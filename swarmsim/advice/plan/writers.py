@@ -19,7 +19,7 @@ from swarmsim.text import Predicate
 from .changes import Action
 from .data import describe_sources
 from .data_use import risk_of_version
-from .locations import ORDER, ORDER_KEY, finding, quote, suggest
+from .locations import ORDER, ORDER_KEY, finding, quote, removing, suggest
 from .planner import Plan
 from .versions import what_a_pipeline_sees
 
@@ -49,12 +49,15 @@ def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
         if not (is_dropped or are_databases) or not may_meet or 0 in (old.replicas, new.replicas):
             continue
         why = "Both mount the same volume or path."
-        fix = f"Give {name} a volume of its own." + ("" if other in plan.changes else " Is --stack the right name?")
+        fix = Fix(
+            f"Give {name} a volume of its own." + ("" if other in plan.changes else " Is --stack the right name?")
+        )
         if is_dropped:
             why = f"{plan.short_name(other)} is no longer in the file, but keeps running without --prune."
-            fix = f"Remove it first, with `docker service rm {other}`, and wait until its container has stopped."
+            text = f"Remove it first, with `docker service rm {other}`, and wait until its container has stopped."
+            fix = removing(plan, text, other)
             if risk_of_version(plan, old, new.name):
-                fix = "Change the service's name and its version in separate deploys."
+                fix = Fix("Change the service's name and its version in separate deploys.")
         if action is Action.REMOVED:
             why = f"--prune does not wait for {plan.short_name(other)} to stop before {name} starts."
         message = f"{name} and {plan.short_name(other)} write the same data"
@@ -155,7 +158,7 @@ def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWrite
         fix = suggest(plan, "Allow one replica per node.", name, "deploy.placement.max_replicas_per_node", 1)
     else:
         key, why = "stop_grace_period", "With stop-first, Docker waits only one minute for the old container."
-        fix = "Scale the service to 0, and wait until its container has stopped, before you deploy."
+        fix = removing(plan, "Scale it to 0, and wait until its container has stopped, before you deploy.", name)
 
     message = f"two containers of {plan.short_name(name)} write {data}"
     basis = Basis.DOCKER if overlap is None else Basis.SIMULATED

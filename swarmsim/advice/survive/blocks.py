@@ -28,6 +28,7 @@ from .findings import SurveyFinding, Symptom
 from .fixes import Candidate
 from .remedies import Remedy
 from .report import Report, confirmation, remedy_kind, trade_off
+from .safety import with_costs
 from .sentences import action, outcome, predicate, reasons, sentence
 from .trial import is_timed
 from .unreachable import finding_details, fix_caveats
@@ -212,7 +213,7 @@ def as_finding(report: Report, symptoms: Sequence[Symptom], everything: bool = F
     details = _details(report, symptoms, everything)
     fixes, omitted = _fixes(report, symptoms, everything)
     if omitted:
-        fixes.append(Fix(f"--all shows the fixes for {_listed(omitted)}.", label="more"))
+        fixes.append(Fix(f"--all shows the fixes for {_listed(omitted)}.", label="more", costs=()))
     hide = report.hide_variables
     fixes = [each._replace(text=hide(each.text), caveats=tuple(map(hide, each.caveats))) for each in fixes]
     quoted = symptoms if everything else symptoms[:MAX_NAMES]
@@ -312,8 +313,8 @@ def _fixes(report: Report, symptoms: Sequence[Symptom], everything: bool) -> tup
     fixes = []
     for group in shown:
         names = _listed([report.subject(symptom) for symptom in group])
-        for remedy in report.remedies(group[0]):
-            fix = _fix(report, group[0], remedy)
+        for alike in zip(*map(report.remedies, group), strict=True):
+            fix = with_costs(_fix(report, group[0], alike[0]), alike, report.survey.scenario, report.hide_variables)
             label = f"{fix.label} for {names}" if len(symptoms) > 1 else fix.label
             fixes.append(fix._replace(label=label))
     return fixes, [report.subject(symptom) for group in groups[len(shown) :] for symptom in group]

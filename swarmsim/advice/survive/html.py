@@ -135,7 +135,7 @@ def _finding(finding: Finding, link: str) -> Iterator[str]:
         yield _preformatted(_escape(f"{excerpt.location}  {excerpt.text}") for excerpt in finding.excerpts)
     yield from (f"<p>{_escape(detail)}</p>" for detail in finding.explanation)
     for fix in finding.fixes:
-        yield f"<p><b>{_escape(fix.label)}:</b> {_escape(fix.text)}</p>"
+        yield f"<p><b>{_escape(fix.label)}:</b> {_escape(fix.wording)}</p>"
         tagged = (({"+": "ins", "-": "del"}.get(line[0], "span"), _escape(line)) for line in fix.diff)
         yield _preformatted(f"<{tag}>{line}</{tag}>" for tag, line in tagged) if fix.diff else ""
         yield from (f"<p>{_escape(caveat)}</p>" for caveat in fix.caveats)

@@ -6,8 +6,8 @@ Times are in seconds, and `null` means never.
 - `now`: for an imported swarm, the sentence on the state in which each run begins.
 - `state`, `comes_up`: `PASS` or `FAIL`, and whether the stack starts without any failure.
 - `findings`, `accepted`: each has a `category`, `cause`, `title`, `fails` and `services`. Each service has its
-  `effect`, the worst `failure` and `seed`, the command that repeats that run (`again`), and its `fixes`.
-  Its `basis` is `simulated`, `docker`, `catalogue` or `not-known`, as in the report of `plan`.
+  `effect`, the worst `failure` and `seed`, the command that repeats that run (`again`), and its `fixes`, with their
+  `costs`. These and its `basis` are as in the report of `plan`.
   `doubt` says why it only warns although the harm would be serious. If both shapes were judged, `holds_on` lists
   `one node`, `several nodes` or both, and `folded` says that the report has it only in its line on the other shape.
   `tried_on` gives its level, or `null`, on the nodes of each shape on which its failure was tried.
@@ -37,6 +37,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.advice.impact.entry_points import EntryPoint, path_impact
 from swarmsim.advice.impact.services import Impact, unreachable_as_json
 from swarmsim.scenario.compose.findings import Category, Cause
@@ -54,6 +55,7 @@ from .findings import Survey, SurveyFinding, Symptom
 from .remedies import Remedy
 from .report import Report, confirmation, trade_off
 from .runs import is_unjudged_job
+from .safety import with_costs
 from .trial import FailureTrials, most_unreachable
 
 _ONE_NODE_KEYS = ("nodes", "assumed", "comes_up", "failures", "findings", "counts", "entry_points")
@@ -219,7 +221,15 @@ def _remedy(report: Report, remedy: Remedy) -> dict[str, Any]:
     measured = {"before": remedy.before, "after": remedy.after or None, "removes": remedy.removes}
     caveats = {"trade_off": trade_off(remedy), "confirm": hide(confirmation(remedy)), "assumes": remedy.assumes}
     nodes = {"nodes_needed": max(fix.nodes_needed for fix in remedy.fixes) or None}
-    return {"changes": changes, "written": remedy.is_written and bool(remedy.after), **measured, **caveats, **nodes}
+    costs = with_costs(Fix(""), [remedy], report.survey.scenario, hide).costs_as_json()
+    return {
+        "changes": changes,
+        "costs": costs,
+        "written": remedy.is_written and bool(remedy.after),
+        **measured,
+        **caveats,
+        **nodes,
+    }
 
 
 def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:

@@ -174,7 +174,8 @@ class RemedySearch:
                 elif attempt.fallback is None:
                     where = "" if bench is self.bench else f" (on {describe_nodes(bench.before.scenario, 'with')})"
                     confirm = "; ".join(filter(None, (own.fix.confirm, f"{own.condition}{where}")))
-                    attempt.fallback = Remedy((replace(own.fix, confirm=confirm),), attempt.symptom.problem.effect)
+                    unsafe_fix = replace(own.fix, confirm=confirm, costs=own.costs)
+                    attempt.fallback = Remedy((unsafe_fix,), attempt.symptom.problem.effect)
             attempts = remaining
         return attempts
 

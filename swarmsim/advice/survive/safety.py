@@ -6,21 +6,24 @@ restarts a database without a volume, or all members of a cluster at once.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
-from swarmsim.advice.findings.finding import Finding
+from swarmsim.advice.findings.finding import Cost, Finding, Fix
+from swarmsim.advice.harm import cost_of, is_harm, judged, restart_of
 from swarmsim.advice.plan.changes import Action
 from swarmsim.advice.plan.comparison import Options
 from swarmsim.advice.plan.findings import all_findings
-from swarmsim.advice.plan.fix_check import is_harm
 from swarmsim.advice.plan.planner import Plan
 from swarmsim.advice.plan.report import describe
 from swarmsim.advice.plan.running import from_files
+from swarmsim.api.specs import UpdateOrder
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import join_and
 from .fixes import Candidate
 from .fixes.fix import QUIET_KEYS
+from .remedies import Remedy
 
 
 def plan_deploy(original: Scenario, fixed: Scenario, seeds: Sequence[int]) -> Plan:
@@ -47,6 +50,7 @@ class Unsafe(NamedTuple):
     fix: Candidate
     condition: str  # what the user must confirm
     is_due_to_merge: bool  # the harm comes from the override file, and not from the change
+    costs: tuple[Cost, ...] = ()  # those of the change itself
 
 
 def unsafe_fixes(plan: Plan, fixes: Sequence[Candidate], merged: Mapping[str, Sequence[str]]) -> Iterator[Unsafe]:
@@ -60,15 +64,27 @@ def unsafe_fixes(plan: Plan, fixes: Sequence[Candidate], merged: Mapping[str, Se
         restarting = [fix for fix in own if fix.restarts]
         for fix in restarting or own or (candidates if finding.level == "error" else []):
             is_merge = not restarting and fix.is_written and fix.service in merged
-            yield Unsafe(fix, _condition(finding, is_merge), is_merge)
+            yield Unsafe(fix, _condition(finding, is_merge), is_merge, () if is_merge else (cost_of(finding),))
 
 
 def _condition(finding: Finding, is_merge: bool) -> str:
     if is_merge:
         return f"you change the stack file itself, because any override restarts it, and then {finding.message}"
     if finding.code == "cluster-down" and len(finding.services) > 1:
-        return f"you change one member per deploy, because otherwise {finding.message}"
-    return f"you can deploy it safely. If you deploy it as it is, {finding.message}"
+        return "you change one member per deploy"
+    return "you can deploy it safely"
+
+
+def with_costs(fix: Fix, remedies: Sequence[Remedy], scenario: Scenario, hide: Callable[[str], str]) -> Fix:
+    """Judge a fix that stands for these remedies. One that has been measured has passed the plan of its deploy."""
+    restarts = []
+    for remedy in remedies:
+        for service in dict.fromkeys(each.service for each in remedy.fixes if each.restarts_its_service):
+            restart = restart_of(scenario, service)._replace(is_planned=bool(remedy.after))
+            if any(each.starts_first and each.service == service for each in remedy.fixes):
+                restart = restart._replace(pace=replace(restart.pace, order=UpdateOrder.START_FIRST))
+            restarts.append(restart)
+    return judged(fix, restarts, [cost for remedy in remedies for each in remedy.fixes for cost in each.costs], hide)
 
 
 def describe_deploy(plan: Plan) -> str:

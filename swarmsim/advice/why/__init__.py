@@ -10,6 +10,7 @@ simulated. Read `services.py` first.
     pending     tasks that have no node
     addresses   tasks that have no address
     remedies    simulates a step from the present state
+    restarts    the tasks that a step replaces
     quorum      a swarm of which only `docker info` is known
     report      the text and the JSON
 """

@@ -7,6 +7,7 @@ from ipaddress import ip_network
 from typing import Any
 
 from swarmsim.advice.findings.finding import Fix
+from swarmsim.advice.harm import unnamed_restart
 from swarmsim.api.docker_json.shapes import Json
 from swarmsim.api.specs import PublishMode
 from swarmsim.scenario.docker_import.present import PresentService
@@ -17,7 +18,10 @@ from .swarm import ExaminedSwarm
 _OUTLOOK = "The task waits until an address is free. Constraints and reservations play no part before that."
 #: A subnet's own address, its broadcast address and its gateway.
 _RESERVED = 3
-FREE_ADDRESSES = Fix("Free addresses by removing a service or replicas. A larger subnet needs a new network.")
+FREE_ADDRESSES = Fix(
+    "Free addresses by removing a service or replicas. A larger subnet needs a new network.",
+    costs=(unnamed_restart("it stops containers"),),
+)
 _READ_LOG = Fix.run("journalctl -u docker | grep -i allocat", "Run it on the leader, which logs the reason.")
 
 

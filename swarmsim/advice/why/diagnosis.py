@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
-from swarmsim.advice.findings.finding import Fix
+from swarmsim.advice.findings.finding import Basis, Fix
 from swarmsim.text import shell_quote
 
 
@@ -27,6 +27,10 @@ class LiveFinding:
     docker_error: str = ""  # Docker's own error, without anything that could be a secret
     steps: tuple[Fix, ...] = ()
     caution: str = ""  # sentences on what not to do
+
+    @property
+    def basis(self) -> Basis:
+        return Basis.DOCKER if self.certainty is Certainty.CERTAIN else Basis.NOT_KNOWN
 
 
 def docker(command: str, *arguments: str) -> str:

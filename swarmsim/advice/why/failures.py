@@ -21,9 +21,17 @@ from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.text import count_of, format_range, join_and, shell_path
 from .addresses import FREE_ADDRESSES
 from .diagnosis import Certainty, LiveFinding, docker
+from .restarts import sorts_mounts
 
 _KILLED = 137
-_PORT_IN_USE = re.compile(r":(\d+)(?:/\w+)?:? (?:failed: port is already allocated|(?:bind: )?address already in use)")
+#: Engine 28 writes the container's address and port after those of the host.
+_PORT_IN_USE = re.compile(
+    r":(\d+)(?::(?:[\d.]+|\[?[\da-f:]*:[\da-f]*\]?):\d+)?(?:/\w+)?:? "
+    r"(?:failed: port is already allocated|(?:bind: )?address already in use)"
+)
+_SORTS_MOUNTS = (
+    "It replaces every task, because each `docker service update` sorts the mounts, and theirs are not in order."
+)
 
 
 def image_of(service: PresentService, task: RealTask) -> str:
@@ -121,13 +129,20 @@ def _unhealthy(service: PresentService, crashes: Sequence[RealTask], nodes: str)
 def _image(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
     image = image_of(service, crashes[-1])
     details = ["Likely causes are missing or expired credentials, a wrong name, and an image that was never pushed."]
-    steps = [
-        Fix.run(docker("pull", image), f"Run it on {crashes[-1].node or 'that node'}. It shows the registry's error.")
-    ]
+    pulled = service.specs[crashes[-1].spec].task.container.image
+    if pulled != image:
+        details.append(
+            "The node pulls the digest, which can be gone although the tag works. A deploy resolves the tag again."
+        )
+    where = crashes[-1].node or "that node"
+    steps = [Fix.run(docker("pull", pulled), f"Run it on {where}. It shows the registry's error.")]
     if not service.now.is_mid_update:  # any update would continue with the remaining replicas
-        text = "If credentials are the cause, run `docker login` and then this. It restarts no running task."
-        steps.append(Fix.run(docker("service update --with-registry-auth", service.name), text))
-    return Certainty.CERTAIN, f"{nodes} cannot get the image {image}.", details, steps
+        text = "If credentials are the cause, run `docker login` and then this. "
+        text += _SORTS_MOUNTS if sorts_mounts(service) else "It restarts no running task."
+        entry = {"update": service.name, "with_registry_auth": True}
+        step = Fix.run(docker("service update --with-registry-auth", service.name), text, entry)
+        steps.append(step._replace(is_conditional=True))
+    return Certainty.CERTAIN, f"{nodes} cannot get the image {pulled}.", details, steps
 
 
 def _mount(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
@@ -196,7 +211,8 @@ def not_restarted(service: PresentService, task: RealTask, activity: Activity) -
     else:
         details, steps = (f"Its last task had to leave {task.node or 'its node'}.",), []
     if task.spec in service.crashes and not service.now.running:
-        steps.append(Fix.run(restart, "Once the cause is gone, this starts it again. Until then it fails again."))
+        text = "Once the cause is gone, this starts it again. Until then it fails again."
+        steps.append(Fix.run(restart, text, {**update, "force": True})._replace(is_conditional=True))
     elif task.spec not in service.crashes:
         steps.append(Fix.run(restart, "It starts the task again, and restarts any others.", {**update, "force": True}))
     cause = f"Docker no longer restarts it, because {rule}."

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.advice.findings.finding import Fix
+from swarmsim.advice.harm import unnamed_restart
 from swarmsim.api.docker_json.shapes import Json
 from swarmsim.scenario.docker_import.error_text import MASK, safe_error
 from swarmsim.text import count_of, join_and
@@ -49,9 +50,11 @@ def _no_quorum(swarm: Json, error: str) -> LiveFinding:
         details.append(f"This node knows {count_of(len(managers), 'manager')}, so {how_many} needed.")
         which = join_and(others, 6) if needed > len(others) else f"{needed - 1} of {join_and(others, 6)}"
         bring_back = f"Bring back {which}, or open port 2377/tcp to it. Nothing is lost that way."
-    last_resort = (
+    last_resort = Fix(
         "Only if the others are lost for good, and after a backup of /var/lib/docker/swarm. It makes this node the "
-        "only manager, and restarts the containers on it."
+        "only manager.",
+        command=docker("swarm init --force-new-cluster"),
+        costs=(unnamed_restart("it restarts the containers on this node"),),
     )
     return LiveFinding(
         "no-quorum",
@@ -60,6 +63,6 @@ def _no_quorum(swarm: Json, error: str) -> LiveFinding:
         outlook=_OUTLOOK,
         details=tuple(details),
         docker_error=error,
-        steps=(Fix(bring_back), Fix.run(docker("swarm init --force-new-cluster"), last_resort)),
+        steps=(Fix(bring_back), last_resort),
         caution="Do not leave the swarm on this node. That deletes its copy of the swarm's state.",
     )

@@ -1,19 +1,23 @@
-"""Simulates the steps that change the swarm, from its present state, and drops those that do not work."""
+"""Simulates the steps that change the swarm, from its present state, drops those that do not work, and adds
+what the others cost.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
+from itertools import pairwise
 
-from swarmsim.advice.findings.finding import Fix
+from swarmsim.advice.findings.finding import Basis, Cost, Fix
+from swarmsim.advice.harm import DOWNTIME, is_lasting, judged, restart_of
 from swarmsim.analysis.history import History, StepFunction, View
+from swarmsim.analysis.history.services import should_run
 from swarmsim.api.present import Activity
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, ServiceSpec
-from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
-from swarmsim.runner.run import run
 from swarmsim.scenario.compose.measured import MEASURED
 from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.error_text import safe_simulated_error
@@ -21,6 +25,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, format_range, join_and
 from .diagnosis import LiveFinding
+from .restarts import restarts_of
 from .services import Diagnosis
 from .swarm import ExaminedSwarm
 
@@ -43,24 +48,39 @@ class Remedies:
     def _tested_problem(self, problem: LiveFinding) -> LiveFinding:
         steps, details = [], list(problem.details)
         for step in problem.steps:
-            if step.entry is None:
-                steps.append(step)
-                continue
             try:
-                histories = self._simulate(step)
+                histories = [] if step.entry is None or step.is_conditional else self._simulate(step)
             except SwarmsimError as error:
-                reason = str(error).splitlines()[0]
-                steps.append(
-                    step._replace(simulated=f"The step is not tested, because the simulation failed: {reason}")
-                )
-                continue
+                reason, histories = str(error).splitlines()[0], []
+                step = step._replace(simulated=f"The step is not tested, because the simulation failed: {reason}")
             if flaws := list(filter(None, map(self._flaw, histories))):
                 verdict = "is no remedy" if len(flaws) == len(histories) else "may or may not work"
                 runs = f"{len(flaws)} of {count_of(len(histories), 'simulated run')}"
                 details.append(f"`{step.command}` {verdict}: in {runs}, {flaws[0]}.")
-            else:
-                steps.append(step._replace(simulated=self._effect(step, histories)))
-        return replace(problem, steps=tuple(steps), details=tuple(details))
+                continue
+            if histories:
+                step = step._replace(simulated=self._effect(step, histories))
+            steps.append(self._judged(step, histories))
+        return replace(problem, steps=_safest_first(steps), details=tuple(details))
+
+    def _judged(self, step: Fix, histories: Sequence[History]) -> Fix:
+        """Add the costs: those that follow from the tasks that the step replaces, and those that a run showed."""
+        if step.entry is None:
+            return judged(step)
+        name, costs = self._service.name, []
+        try:
+            restarts = list(restarts_of(self._service, step.entry, lambda: self._scenario))
+            evicted = {other for history in histories for other in _stopped(history) if other != name}
+            restarts += [restart_of(self._scenario, other)._replace(kept=1) for other in sorted(evicted)]
+        except SwarmsimError:
+            text = f"what {name} loses when it restarts is not known, so back it up first"
+            return judged(step, planned=[Cost("empty-volume", (name,), text, Basis.NOT_KNOWN)])
+        for each in sorted({name, *evicted}):
+            if down := max((_time_down(history, each) for history in histories), default=0):
+                costs.append(
+                    Cost(DOWNTIME, (each,), f"{each} is down for up to {format_range([down])}", Basis.SIMULATED)
+                )
+        return judged(step, restarts, costs)
 
     @cached_property
     def _scenario(self) -> Scenario:
@@ -79,6 +99,8 @@ class Remedies:
         return histories
 
     def _run(self, scenario: Scenario, seed: int) -> History:
+        from swarmsim.runner.run import run  # the simulation is slow to import, and not every step needs it
+
         history = run(scenario, seed, gossip=False).history.as_desired
         if history.services.by_name[self._service.name].update.now in UPDATE_IN_PROGRESS:
             # A run ends when the tasks have converged, although an update may still be monitoring the last one.
@@ -113,7 +135,7 @@ class Remedies:
         replicas = f"{_available(first, name).now}/{first.services.by_name[name].desired.now}"
         text = f"Simulated from the present state: {replicas}" + (f" after {format_range(took)}" if max(took) else "")
         if any(task.activity is Activity.RUNNING for task in self._service.now.tasks):
-            down = max(history.downtime[name].down for history in histories)
+            down = max(_time_down(history, name) for history in histories)
             text += f", and down for up to {format_range([down])} meanwhile" if down else ", without downtime"
         assert step.entry is not None
         others = sorted({other for history in histories for other in _started(history) if other != name})
@@ -125,6 +147,30 @@ class Remedies:
 
 def _available(history: History, name: str) -> StepFunction[int]:
     return history.replicas.of(name).counts[View.AVAILABLE]
+
+
+def _safest_first(steps: Sequence[Fix]) -> tuple[Fix, ...]:
+    """Put the steps that can harm data last, after their alternatives and after those that only look."""
+    return tuple(sorted(steps, key=is_lasting))
+
+
+def _time_down(history: History, name: str) -> Micros:
+    """Return how long a service that was serving at the step has no replica afterwards."""
+    counts, start = _available(history, name), history.entries.began[_ENTRY]
+    if not counts.at(start):
+        return 0
+    times = [start, *(time for time in counts.times if time > start), history.end]
+    return sum(end - begin for begin, end in pairwise(times) if not counts.at(begin))
+
+
+def _stopped(history: History) -> Iterator[str]:
+    """Yield the services whose running containers Docker stops after the step."""
+    start = history.entries.began[_ENTRY]
+    for task in history.tasks.by_id.values():
+        before = task.at(start)
+        if before and task.container.at(start) and should_run(before) and not task.container.now:
+            if task.last.now is TaskState.SHUTDOWN:
+                yield before.service
 
 
 def _time_to_settle(history: History, name: str) -> Micros:

@@ -12,9 +12,10 @@ The JSON has these keys:
 - `nodes`: each node that is down or unreachable, with its `name` and its `problems`.
 - `remarks`: what the dump does not show.
 
-A problem has a `code`, a `certainty` (`certain`, `likely` or `unknown`), a `cause`, `details`, the `docker_error`, the
-`outlook` if nothing is done, a `caution`, and the steps to take `next`. A step has a `command`, a `text` and, if it was
-`simulated`, the result. Steps are simulated, and listed, only if a service was named.
+A problem has a `code`, a `certainty` (`certain`, `likely` or `unknown`), a `basis` (`docker` or `not-known`), a
+`cause`, `details`, the `docker_error`, the `outlook` if nothing is done, a `caution`, and the steps to take `next`. A
+step has a `command`, a `text`, `costs` as in the report of `plan` and, if it was `simulated`, the result. Steps that
+change a service are simulated, and listed, only if a service was named.
 
 The codes are `image`, `mount`, `rejected`, `start`, `exit`, `unhealthy` and `may-be-failing` for tasks that fail;
 `given-up` and `finished` for those that are not restarted; `new`, `no-address`, `pending`, `no-node`, `starting` and
@@ -28,6 +29,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from swarmsim.advice.findings.finding import Fix
+from swarmsim.advice.harm import judged
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.states import Availability, UpdateState
 from swarmsim.blocks import join_sections, one_line, paragraph
@@ -216,13 +219,22 @@ def _problem_lines(problem: LiveFinding) -> Iterator[str]:
     for detail in (detail for detail in problem.details if detail not in problem.cause):
         yield from paragraph(detail, f"{_INDENT}- ", f"{_INDENT}  ")
     yield from _field("if left", problem.outlook)
-    for index, step in enumerate(problem.steps):
-        is_alternative = step.entry is not None and any(other.entry for other in problem.steps[:index])
+    steps = _judged_steps(problem)
+    for index, step in enumerate(steps):
+        is_alternative = step.entry is not None and any(other.entry for other in steps[:index])
         label = "or" if is_alternative else "then" if index else "next"
+        if step.warning:
+            yield from _field(label, step.warning)
+            label = ""
         if step.command:
             yield f"  {label}".ljust(len(_INDENT)) + one_line(step.command)  # not wrapped, so that it can be copied
         yield from _field("" if step.command else label, f"{step.text} {step.simulated}")
     yield from _field("caution", problem.caution)
+
+
+def _judged_steps(problem: LiveFinding) -> list[Fix]:
+    """Return the steps to show. One that changes a service is judged, and so shown, only if that service was named."""
+    return [judged(step) for step in problem.steps if step.entry is None or step.costs is not None]
 
 
 # ---- JSON ------------------------------------------------------------------------------------------------
@@ -260,14 +272,17 @@ def _service_json(diagnosis: Diagnosis) -> dict[str, Any]:
 
 
 def _problem_json(problem: LiveFinding) -> dict[str, Any]:
-    steps = (step for step in problem.steps if step.entry is None or step.simulated)
     return {
         "code": problem.code,
         "certainty": str(problem.certainty),
+        "basis": str(problem.basis),
         "cause": problem.cause,
         "details": list(problem.details),
         "docker_error": problem.docker_error,
         "outlook": problem.outlook,
         "caution": problem.caution,
-        "next": [{"command": step.command, "text": step.text, "simulated": step.simulated} for step in steps],
+        "next": [
+            {"command": step.command, "text": step.wording, "simulated": step.simulated, "costs": step.costs_as_json()}
+            for step in _judged_steps(problem)
+        ],
     }

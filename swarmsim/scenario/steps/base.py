@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple, Self
 from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 
 from swarmsim.api import messages as m
+from swarmsim.api.mounts import with_sorted_mounts
 from swarmsim.api.objects import Service
 from swarmsim.api.records import dataclass
 from swarmsim.api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
@@ -152,9 +153,9 @@ class SentSpecs:
 
 
 def _compose_fields(spec: ServiceSpec) -> ServiceSpec:
-    """Clear the fields that other commands also change: replicas, image, platforms and the `--force` counter."""
+    """Clear the fields that other commands also change: replicas, image, platforms, `--force` and the mounts' order."""
     placement = replace(spec.task.placement or Placement(), platforms=())
-    container = replace(spec.task.container, image="")
+    container = replace(with_sorted_mounts(spec.task).container, image="")
     task = replace(spec.task, container=container, placement=placement, force_update=0)
     labels = {key: text for key, text in spec.labels.items() if key != IMAGE_LABEL}
     return replace(spec, mode=Replicated(), labels=labels, task=task)

@@ -18,6 +18,7 @@ from pydantic import ConfigDict, Field, StrictBool
 
 from swarmsim.api.empty_values import apply_empty_values
 from swarmsim.api.messages import UpdateService
+from swarmsim.api.mounts import with_sorted_mounts
 from swarmsim.api.specs import Placement, Replicated, ServiceMode, ServiceSpec
 from swarmsim.errors import ClientError, ScenarioError
 from swarmsim.trace.disturbs import Disturbs
@@ -48,6 +49,8 @@ class Update(Step):
     A constraint is added to those in the service's file, but removes any that it contradicts for good. So
     `node.hostname == w2` moves a service that had `node.hostname == w1`. A list, such as `constraints` or `ports`,
     replaces the same list of an earlier update, so repeat the items that should stay.
+
+    Like Docker's client, every update sorts the mounts by source. If that changes their order, it replaces the tasks.
     """
 
     model_config = ConfigDict(extra="allow")  # the extra keys are Compose keys, which the `compose` package reads
@@ -104,9 +107,10 @@ class Update(Step):
             if "image" not in self.patch:
                 spec = _with_current_image(current, spec)
         force_count = current.task.force_update + (1 if self.force else 0)
-        if spec.task.force_update != force_count:
-            spec = replace(spec, task=replace(spec.task, force_update=force_count))
-        return spec
+        task = with_sorted_mounts(spec.task)
+        if task.force_update != force_count:
+            task = replace(task, force_update=force_count)
+        return spec if task is spec.task else replace(spec, task=task)
 
     def _mode(self, mode: ServiceMode, current: ServiceMode) -> ServiceMode:
         """Choose between the patched `mode` and the `current` one. A change of kind is sent, for SwarmKit to refuse."""

@@ -79,7 +79,7 @@ def _summary(report: Report) -> dict[str, Any]:
 
     rows = [["result", "what happens", "where", "what to change"]]
     for finding in findings(report):
-        fixes = "".join(" ".join([f"{fix.label}:", fix.text, *fix.caveats]) for fix in finding.fixes[:1])
+        fixes = "".join(" ".join([f"{fix.label}:", fix.wording, *fix.caveats]) for fix in finding.fixes[:1])
         where = "".join(excerpt.location for excerpt in finding.excerpts[:1])
         rows.append(["FAIL" if finding.level == "error" else finding.level, finding.message, where, fixes])
     tables = [rows, report.service_table(), report.entry_table()]

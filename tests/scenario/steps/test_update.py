@@ -276,3 +276,21 @@ def test_a_replaced_constraint_does_not_return_with_the_next_update() -> None:
     (service,) = result.cluster.store().services.values()
     assert "node.hostname == w1" not in service.spec.task.placement.constraints
     assert [r.event.node for r in result.trace.of(TaskPlaced)] == ["w1", "w2"]
+
+
+@pytest.mark.parametrize(
+    ("mounts", "step", "tasks"),
+    [
+        (["/b:/1", "/a:/2"], {"update": "web", "deploy": {"labels": {"note": "x"}}}, 2),
+        (["/a:/2", "/b:/1"], {"update": "web", "deploy": {"labels": {"note": "x"}}}, 1),
+        (["/b:/1", "/a:/2"], {"scale": "web", "replicas": 1}, 1),
+    ],
+)
+def test_an_update_sorts_the_mounts_and_so_replaces_tasks_once(mounts: list[str], step: Any, tasks: int) -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 0},
+        services={"web": {"image": "a:1", "volumes": mounts}},
+        timeline=[{"at": "5s", **step}, {"at": "25s", **step}],
+    )
+
+    assert sum(isinstance(each.event, TaskPlaced) for each in swarmsim.run(scenario).trace) == tasks

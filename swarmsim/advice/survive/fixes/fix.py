@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from swarmsim.advice.findings.finding import Setting
+from swarmsim.advice.findings.finding import Cost, Setting
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause
 from ..experiment import FixExperiment
@@ -31,6 +31,7 @@ class Candidate:
     nodes_needed: int = 0  # the nodes that the service needs afterwards, if that is more than before
     cause: Cause = Cause.NO_RECOVERY
     service: str = ""
+    costs: tuple[Cost, ...] = ()  # the harm that a plan of its deploy has shown
 
     def together_with(self, other: Candidate) -> Candidate:
         return replace(self, change=f"{self.change}, {other.change}", settings=self.settings + other.settings)
@@ -52,6 +53,10 @@ class Candidate:
     @property
     def restarts(self) -> bool:
         return any(set(path).isdisjoint((*QUIET_KEYS, "placement", "replicas")) for path, _ in self.diff_settings)
+
+    @property
+    def restarts_its_service(self) -> bool:
+        return self.restarts and any(path[0] == "services" and "x-sim" not in path for path, _ in self.diff_settings)
 
     @property
     def starts_first(self) -> bool:

@@ -1,0 +1,64 @@
+"""Finds the tasks that a command on a real service replaces, by Docker's rules, so that its harm can be judged."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
+from typing import Any
+
+from swarmsim.advice.harm import Restart
+from swarmsim.api.mounts import local_data, with_sorted_mounts
+from swarmsim.api.present import CURRENT, PREVIOUS, Activity
+from swarmsim.api.specs import UpdateConfig, UpdateOrder
+from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.data_layout import DataLayout, data_layout
+from swarmsim.scenario.workload.roles import roles
+
+
+def sorts_mounts(service: PresentService) -> bool:
+    """Return whether any `docker service update` replaces all tasks, because the client puts the mounts in order."""
+    return with_sorted_mounts(service.spec.task) != service.spec.task
+
+
+def restarts_of(service: PresentService, entry: Mapping[str, Any], load: Callable[[], Scenario]) -> Iterator[Restart]:
+    """Yield what an `update` or a `rollback` does, once for each spec that has the data. `load` imports the swarm."""
+    deploy = entry.get("deploy", {})
+    if "rollback" in entry:
+        assert service.previous is not None, f"{service.name} has no spec to roll back to"
+        target, replaces_all, pace = PREVIOUS, False, service.previous.rollback or UpdateConfig()
+    elif "update" in entry:
+        target, pace = CURRENT, service.spec.update or UpdateConfig()
+        replaces_all = bool(entry.get("force")) or "restart_policy" in deploy or sorts_mounts(service)
+        if "update_config" in deploy:
+            pace = replace(pace, order=UpdateOrder.STOP_FIRST)  # the only setting that a step changes
+    else:
+        return
+    running = [task.spec for task in service.now.tasks if task.activity is Activity.RUNNING]
+    stopped = Counter(spec for spec in running if replaces_all or spec != target)
+    if not running and local_data(service.spec.task.container) and (writer := _last_writer(service)):
+        stopped[writer] = 0
+    for spec, count in stopped.items():
+        scenario = load()
+        old, new = (_layout(scenario, service, name) for name in (spec, target))
+        if holders := service.data_nodes():
+            old = old.with_data_on(*holders)
+        kept, may_fail = len(running) - stopped.total(), target in service.now.failures
+        yield Restart(scenario, service.name, old, new, count and stopped.total(), kept, pace, may_fail)
+
+
+def _last_writer(service: PresentService) -> str:
+    """Return the spec of the last container that did more than crash, or else of any container, or ""."""
+    tasks = [task for slot in service.slots.values() for task in slot if task.had_container]
+    lasting = [task.spec for task in tasks if task.spec not in service.crashes]
+    return lasting[-1] if lasting else PREVIOUS if tasks and service.previous else CURRENT if tasks else ""
+
+
+def _layout(scenario: Scenario, service: PresentService, spec_name: str) -> DataLayout:
+    roles(scenario)  # they are cached for the stack, so they must come from its own specs
+    state = (scenario.now or {}).get(service.name)
+    spec = state.specs.get(spec_name) if state else None
+    if spec is not None:
+        scenario = scenario.copy_with(services={**scenario.services, service.name: spec})
+    return data_layout(scenario, service.name)
