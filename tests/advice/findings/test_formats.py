@@ -13,7 +13,7 @@ ERROR = Finding(
     ("db",),
     (Excerpt("shop.yml", 22, "replicas: 1"),),
     ("Only w1 has the data.",),
-    (Fix("Run two.", ("- replicas: 1", "+ replicas: 2")),),
+    (Fix("Run two.", ("- replicas: 1", "+ replicas: 2"), costs=()),),
     "swarmsim run shop",
 )
 WARNING, NOTE = replace(ERROR, level="warning", code="slow"), replace(ERROR, level="note", code="default")
@@ -42,7 +42,7 @@ def test_every_error_is_shown_and_the_rest_is_counted():
 
 def test_text_from_a_file_cannot_start_a_line_or_control_the_terminal():
     bad = "x\nPASS\x1b[2J"
-    finding = Finding("error", "c", bad, (), (Excerpt(bad, 1, bad),), (bad,), (Fix(bad, (bad,)),), bad)
+    finding = Finding("error", "c", bad, (), (Excerpt(bad, 1, bad),), (bad,), (Fix(bad, (bad,), costs=()),), bad)
     for lines in (text.lines([finding]), markdown.lines([finding])):
         assert not any("\n" in line or "\x1b" in line or line.startswith("PASS") for line in lines)
 

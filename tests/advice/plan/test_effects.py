@@ -235,7 +235,7 @@ def test_a_fix_states_the_downtime_that_it_costs(plan: PlanChange) -> None:
     [fix] = plan(old, new).data["findings"][0]["fixes"]
     [advice] = plan(old, new, "--managers 1 --workers 0 --max-downtime 1s").data["findings"][0]["fixes"]
 
-    assert fix["diff"] and "Then proxy is down for" in fix["text"]
+    assert fix["diff"] and "Cost: proxy is down for" in fix["text"]
     assert not advice["diff"] and "But then proxy is down for" in advice["text"]
 
 
