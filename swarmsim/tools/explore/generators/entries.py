@@ -147,5 +147,6 @@ def _schema(verb: Verb) -> Mapping[str, Any]:
 def _settings(verb: Verb) -> Mapping[str, Mapping[str, Any]]:
     """Return the schema of each setting's type. In the verb's schema, a field's description hides that of its type."""
     verb.model_rebuild()
-    fields = verb.model_fields.items()
-    return {info.alias or name: TypeAdapter(info.rebuild_annotation()).json_schema() for name, info in fields}
+    fields = dict(verb.model_fields)
+    fields.pop("crash_point", None)  # it changes how a run is judged, and is no property of the fault
+    return {info.alias or name: TypeAdapter(info.rebuild_annotation()).json_schema() for name, info in fields.items()}
