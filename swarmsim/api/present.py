@@ -78,8 +78,9 @@ class Failure:
             return container.image.partition("@")[0]
         if self.kind is FailureKind.MOUNT:
             return container.mounts
-        if self.kind is FailureKind.START:  # no program has read the other variables yet
-            container = replace(container, env=tuple(text for text in container.env if text.startswith(_RUNTIME_ENV)))
+        if not self.kind.is_in_program:  # no program has read the variables yet, but Docker has expanded templates
+            env = tuple(text for text in container.env if text.startswith(_RUNTIME_ENV) or "{{" in text)
+            container = replace(container, env=env)
         limits = task.resources.limits if task.resources else NO_RESOURCES
         ports = endpoint.ports if endpoint and not self.kind.is_in_program else ()
         return container, limits, task.networks, task.log_driver, ports
@@ -95,6 +96,7 @@ class TaskNow:
     spec: str = CURRENT
     attempts: int = 0  # the restarts of the slot that count towards `max_attempts`
     data_on: str = ""  # the node with the slot's local volumes, if this task does not run there
+    is_dropped: bool = False  # it waits for a node, but the scheduler no longer tries (`pending-task-not-retried`)
 
     @property
     def place(self) -> int | str:
@@ -110,6 +112,8 @@ class ServiceNow:
     failures: Mapping[str, Failure] = field(default_factory=dict)  # by the name of the spec
     update: UpdateState | None = None
     unknown_slots: int = 0  # the replicas for which a dump has no task; `tasks` lacks them
+    completions: int = 0  # of a job, the number of tasks that have to finish
+    max_concurrent: int = 0  # of a replicated job, if its Compose keys do not give it
 
     @property
     def desired(self) -> int:
@@ -161,6 +165,9 @@ class ServiceNow:
             remark = state
         if not remark and CURRENT in self.failures:
             remark = "but new tasks fail"
+        if self.completions:
+            finished = sum(task.activity is Activity.FINISHED for task in self.tasks)
+            return f"{name} {finished}/{self.completions} completed" + (f", {remark}" if remark else "")
         running = "?" if self.unknown_slots and not self.tasks else self.running
         return f"{name} {running}/{self.desired + self.unknown_slots}" + (f", {remark}" if remark else "")
 

@@ -25,13 +25,14 @@ from swarmsim.api.ids import new_id
 from swarmsim.api.mounts import local_data
 from swarmsim.api.objects import Node, Service, Task, TaskStatus, UpdateStatus
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, ServiceNow, TaskNow
-from swarmsim.api.specs import Replicated, RestartCondition
+from swarmsim.api.specs import Replicated, ReplicatedJob, RestartCondition
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, Availability, NodeState, TaskState, UpdateState
 from swarmsim.machine import SECOND, Batch, Machine, Micros
 from swarmsim.swarm.manager.orchestrator.event_loop import EventLoop
 from swarmsim.swarm.manager.orchestrator.task import constraints_of, delete_task, is_job, new_task, restart_condition
+from swarmsim.swarm.manager.scheduler.scheduler import Scheduler
 from swarmsim.swarm.store import Transaction
-from swarmsim.trace.events import StateRestored
+from swarmsim.trace.events import StateRestored, TaskNotPlaced
 from swarmsim.world.sim import rng
 
 if TYPE_CHECKING:
@@ -42,13 +43,16 @@ Waiting = Generator[simpy.Event, Any, None]
 StoreChange = Callable[[Transaction], Any]
 
 _ORCHESTRATORS = ("orchestrator", "global_orchestrator")
+_JOBS_ORCHESTRATOR = "jobs_orchestrator"
 #: Any later update gets a higher version, because that is an index of the Raft log. Older specs have none.
 _SPEC_VERSIONS = {PREVIOUS: 1, CURRENT: 2}
+_DROPPED_ERROR = "no suitable node (the scheduler no longer tries, because the service has changed)"
 _POLL_INTERVAL: Micros = 50_000
 #: In this time the allocator and the scheduler judge the waiting tasks, as the real ones have done long ago.
 _SCHEDULING_TIME: Micros = 150_000
-#: The longest wait for a leader, or for progress of the running tasks. One that gets no address never makes any.
+#: The longest wait for a leader, or for a node that has lost its manager to start the running tasks.
 _LEADER_TIMEOUT: Micros = 60 * SECOND
+#: The longest wait for running tasks that have no node yet. One that gets no address never makes progress.
 _PROGRESS_TIMEOUT: Micros = 2 * SECOND
 
 
@@ -61,6 +65,8 @@ class StartingState:
         self._paused = [host.name for host in scenario.hosts if host.availability == "pause"]
         self._random = rng.stream(cluster.seed, "starting state")
         self._leader = ""
+        has_job = any(state.completions for state in self._now.values())
+        self._orchestrators = (*_ORCHESTRATORS, _JOBS_ORCHESTRATOR) if has_job else _ORCHESTRATORS
         self._in_flight: set[str] = set()  # the new tasks for which an update waits
         for name, service in self._now.items():
             for spec_name, failure in service.failures.items():
@@ -73,7 +79,7 @@ class StartingState:
             yield self._env.timeout(_POLL_INTERVAL)
         if self._has_working_leader():
             self._leader = self._cluster.leader() or ""
-            for name in _ORCHESTRATORS:
+            for name in self._orchestrators:
                 self._cluster.hosts[self._leader].halt(name, 0)
 
     def _has_working_leader(self) -> bool:
@@ -86,13 +92,13 @@ class StartingState:
             return False
         cluster, store = self._cluster, self._cluster.store()
         down = [name for name, host in cluster.hosts.items() if not host.up]
-        services = [service for service in store.services.values() if not is_job(service)]
+        services = [service for service in store.services.values() if service.name in self._now or not is_job(service)]
         states = {service.id: self._now.get(service.name) or self._ordinary(service, down) for service in services}
 
         changes: list[StoreChange] = [partial(_mark_down, name) for name in down]
         changes += [partial(_set_availability, name, Availability.ACTIVE) for name in self._paused]
         for service in services:
-            changes.append(partial(_set_version, service.id))
+            changes.append(partial(_set_spec, service.id, states[service.id]))
             changes += self._first_tasks(service, states[service.id])
         yield from self._write(changes)
         yield from self._wait_for_running_tasks()
@@ -146,26 +152,42 @@ class StartingState:
                 self._in_flight.add(task.id)
             elif entry.activity is not Activity.WAITING:
                 is_periodic = entry.activity is Activity.RESTARTING and restart_condition(task) is RestartCondition.ANY
-                is_complete = is_periodic or entry.activity is Activity.FINISHED
-                task = _ended(task, TaskState.COMPLETE if is_complete else TaskState.FAILED, TaskState.RUNNING)
+                is_complete = (is_periodic and not is_job(service)) or entry.activity is Activity.FINISHED
+                task = _ended(task, TaskState.COMPLETE if is_complete else TaskState.FAILED, task.desired_state)
             yield _creation(task)
+            if entry.is_dropped:
+                yield partial(self._drop, task)
+
+    def _drop(self, task: Task, tx: Transaction) -> None:
+        """Keep a new task out of the scheduler's queue, with the error of its last attempt."""
+        scheduler = self._cluster.hosts[self._leader].drivers["scheduler"].machine
+        assert isinstance(scheduler, Scheduler), f"the scheduler is {scheduler!r}"
+        scheduler.dropped.add(task.id)
+        self._cluster.trace.record(TaskNotPlaced(task.id, task.name, _DROPPED_ERROR), self._env.now, 0)
 
     def _task(self, service: Service, state: ServiceNow, entry: TaskNow) -> Task:
-        version: Any = _SPEC_VERSIONS.get(entry.spec)
+        version: Any = 0 if entry.is_dropped else _SPEC_VERSIONS.get(entry.spec)
         source = service.evolve(spec=state.specs.get(entry.spec, service.spec), spec_version=version)
         swarm = self._cluster.store().cluster
-        return new_task(swarm, source, entry.slot, entry.node, self._env.now, new_id(self._random))
+        task = new_task(swarm, source, entry.slot, entry.node, self._env.now, new_id(self._random))
+        if is_job(service):  # its slots begin with 0
+            slot = max(0, entry.slot - 1)
+            return task.evolve(slot=slot, desired_state=TaskState.COMPLETE, job_iteration=service.job_iteration)
+        return task
 
     def _wait_for_running_tasks(self) -> Waiting:
         tasks = self._cluster.store().tasks
         waiting = sorted(self._cluster.known_failures.already_running)
         last_progress = self._env.now
-        while waiting and self._env.now - last_progress < _PROGRESS_TIMEOUT:
+        timeout = _PROGRESS_TIMEOUT
+        while waiting and self._env.now - last_progress < timeout:
             yield self._env.timeout(_POLL_INTERVAL)
             remaining = [id for id in waiting if id in tasks and _is_on_its_way(tasks[id])]
             if len(remaining) < len(waiting):
                 last_progress = self._env.now
             waiting = remaining
+            is_assigned = any(tasks[id].status.state >= TaskState.ASSIGNED for id in waiting)
+            timeout = _LEADER_TIMEOUT if is_assigned else _PROGRESS_TIMEOUT
 
     def _replacements_for_refused_tasks(self) -> Iterator[StoreChange]:
         """Let the scheduler place each replica that its node cannot take, as after an edit of the service."""
@@ -186,7 +208,7 @@ class StartingState:
         host, manager = self._cluster.hosts[self._leader], self._cluster.nodes[self._leader].manager.machine
         if manager is None or self._cluster.leader() != self._leader:
             return  # a new leader starts its own
-        for name in (name for name in _ORCHESTRATORS if name not in host.drivers):
+        for name in (name for name in self._orchestrators if name not in host.drivers):
             orchestrator = manager.factory(name)
             assert isinstance(orchestrator, EventLoop), f"{name} is {orchestrator!r}"
             orchestrator.updates.in_flight = self._in_flight
@@ -231,9 +253,12 @@ def _set_availability(name: str, availability: Availability, tx: Transaction) ->
         tx.update(node.evolve(spec=replace(node.spec, availability=availability)))
 
 
-def _set_version(service_id: str, tx: Transaction) -> None:
+def _set_spec(service_id: str, state: ServiceNow, tx: Transaction) -> None:
     if (service := tx.get(Service, service_id)) is not None:
-        tx.update(service.evolve(spec_version=_SPEC_VERSIONS[CURRENT]))
+        spec = service.spec
+        if state.max_concurrent and isinstance(spec.mode, ReplicatedJob):
+            spec = replace(spec, mode=replace(spec.mode, max_concurrent=state.max_concurrent))
+        tx.update(service.evolve(spec=spec, spec_version=_SPEC_VERSIONS[CURRENT]))
 
 
 def _set_update(service_id: str, state: ServiceNow, tx: Transaction) -> None:

@@ -1,6 +1,7 @@
 """Reports the services that are not well before the deploy, and what the deploy makes of them.
 
-No limit is passed by a service that is down already. One that is meant to end, such as a migration, is not down.
+A service that is down already passes a limit only if Docker's rules repair it. One that is meant to end, such as a
+migration, is not down.
 """
 
 from __future__ import annotations
@@ -8,17 +9,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.advice.harm import judged
-from swarmsim.advice.why.diagnosis import LiveFinding
+from swarmsim.advice.why.diagnosis import Certainty, LiveFinding
 from swarmsim.api.present import CURRENT, Activity, ServiceNow
-from swarmsim.api.specs import Global, Replicated, RestartCondition
+from swarmsim.api.specs import Global, Placement, Replicated, RestartCondition
 from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import Predicate, format_range, join_and, shell_quote
-from .changes import Action
+from .changes import Action, changes_endpoint
 from .locations import finding, quote
 from .planner import Plan
 from .rollout import Rollout, simulate
@@ -28,6 +29,14 @@ from .sick_start import assumes_cure, failed_before, is_outdated
 
 #: The problems that end by themselves, and those that concern only the service's history.
 _PASSING = ("starting", "restarting", "updating", "rolled-back")
+#: The problems that the simulation does not reproduce, because the dump does not show their cause.
+_DOUBTS = {
+    "may-be-failing": "the tasks of {} may be in a crash loop",
+    "stalled": "a task of {} has stalled on its node, and a new one may stall too",
+    "new": "a task of {} has no address, and a new one may get none either",
+    "pending": "a task of {} has no node for a reason that is not known, and a new one may get none either",
+}
+_NEEDS_FORCE = "The scheduler can drop a waiting task when its service changes. The task then needs --force."
 _REPAIR_FIRST = "Repair it in a deploy of its own, and plan that one without --max-downtime."
 
 
@@ -41,6 +50,10 @@ def present_findings(plan: Plan) -> Iterator[Finding]:
         if problem is not None and not _is_meant_to_end(plan, name) and plan.sent[name].mode != Replicated(0):
             yield from _findings_of(plan, name, problem, uncured)
     for name in (name for name in plan.sent if name in plan.running.services):
+        running = plan.running.services[name]
+        if running.problem is not None and running.state is None:
+            message, again = f"the job {plan.short_name(name)} has not completed", "The deploy runs it from its start."
+            yield _finding(plan, "warning", "already-broken", message, name, running.problem, details=[again])
         yield from _not_in_dump(plan, name)
         yield from _kept_on_paused_nodes(plan, name)
 
@@ -52,7 +65,18 @@ def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Finding]:
     if nodes := join_and([node for node in paused if node in plan.running.services[name].nodes]):
         message = f"the old task of {plan.short_name(name)} stays on {nodes}"
         why = "Docker does not update a global service on a paused node until that is active again."
-        yield finding(plan, "warning", "update-stuck", message, [name], [quote(plan, name)], details=[why])
+        quotes = [quote(plan, name)]
+        yield finding(
+            plan,
+            "warning",
+            "update-stuck",
+            message,
+            [name],
+            quotes,
+            details=[why],
+            subject="paused",
+            basis=Basis.DOCKER,
+        )
 
 
 def _not_in_dump(plan: Plan, name: str) -> Iterator[Finding]:
@@ -63,29 +87,44 @@ def _not_in_dump(plan: Plan, name: str) -> Iterator[Finding]:
         why = "Its update is unfinished, or a task has just ended, so it may be down or go down."
         level: Level = "warning" if plan.options.max_downtime is None else "error"
         rule: RuleName = "already-broken" if level == "warning" else "downtime"
-        yield finding(plan, level, rule, message, [name], quotes, details=[why], fix="Read the swarm again.")
+        yield finding(
+            plan, level, rule, message, [name], quotes, details=[why], fix="Read the swarm again.", subject="dump"
+        )
     is_freed = not ServiceFacts(plan.before, name).matching and ServiceFacts(plan.after, name).matching
     if running.has_unlocated_data and is_freed:
         why = "No node meets its old constraints. If it has run before, its data stayed on a node that is not listed."
         fix = "Bring that node back, or restore the data on the new one first."
         predicate = Predicate("may start without its data", "may start without their data")
-        yield finding(plan, "warning", "empty-volume", predicate, [name], quotes, details=[why], fix=fix)
+        yield finding(
+            plan, "warning", "empty-volume", predicate, [name], quotes, details=[why], fix=fix, subject="dump"
+        )
 
 
 def _findings_of(plan: Plan, name: str, problem: LiveFinding, uncured: Sequence[Rollout]) -> Iterator[Finding]:
     is_reported = problem.code in _PASSING or _is_reported(plan, name)
-    end = _worst_end(plan, name)
-    if _state(plan, name).is_down and plan.options.max_downtime is not None:
+    end, state = _worst_end(plan, name), _state(plan, name)
+    is_understood = problem.certainty is Certainty.CERTAIN and CURRENT not in state.failures
+    is_repaired = end is None and is_understood and problem.code in ("pending", "given-up")
+    if state.is_down and plan.options.max_downtime is not None and not is_repaired:
         yield _limit_is_broken(plan, name, problem)
     elif end is not None and not is_reported and not assumes_cure(plan, name):
         yield _stays_broken(plan, name, problem, *end)
     if assumes_cure(plan, name):
         yield _assumed_cure(plan, name, problem, uncured)
-    elif problem.code == "update-stuck" and end is None and not is_outdated(plan, name, CURRENT):
-        yield _may_stay_pending(plan, name, problem)
-    elif problem.code == "may-be-failing":
-        message = f"the tasks of {plan.short_name(name)} may be in a crash loop"
-        yield _finding(plan, "warning", "already-broken", message, name, problem)
+    elif problem.code in _DOUBTS and problem.certainty is not Certainty.CERTAIN:
+        message = _DOUBTS[problem.code].format(plan.short_name(name))
+        yield _finding(plan, "warning", "already-broken", message, name, problem, subject="doubt")
+    elif problem.code in ("update-stuck", "pending") and end is None and not is_reported:
+        if _keeps_waiting_task(plan, name):
+            yield _may_stay_pending(plan, name, problem)
+
+
+def _keeps_waiting_task(plan: Plan, name: str) -> bool:
+    """Return whether a task has no node, and the deploy does not replace it."""
+    waiting = [task for task in _state(plan, name).tasks if task.activity is Activity.WAITING and not task.node]
+    running, sent = plan.running.services[name], plan.sent[name]
+    is_replaced = (running.spec.task.placement or Placement()) != sent.task.placement or changes_endpoint(running, sent)
+    return not is_replaced and any(not is_outdated(plan, name, task.spec) for task in waiting)
 
 
 def _finding(
@@ -97,12 +136,13 @@ def _finding(
     problem: LiveFinding,
     *,
     details: Sequence[str] = (),
+    subject: str = "present",
+    basis: Basis = Basis.NOT_KNOWN,
 ) -> Finding:
     """Return a finding with the problem's cause. It is never joined with another."""
-    cause = plan.hide_variables(problem.cause)
-    return finding(
-        plan, level, rule, message, [name], [quote(plan, name)], details=[cause, *details], fix=_ask(plan, name)
-    )
+    details = [*filter(None, (plan.hide_variables(problem.cause), problem.limitation_text)), *details]
+    quotes, fix = [quote(plan, name)], _ask(plan, name)
+    return finding(plan, level, rule, message, [name], quotes, details=details, fix=fix, subject=subject, basis=basis)
 
 
 def _state(plan: Plan, name: str) -> ServiceNow:
@@ -154,9 +194,10 @@ def _stays_broken(plan: Plan, name: str, problem: LiveFinding, available: int, d
         outcome = "it stays down"
     message = f"the service {short_name} is at {state.running}/{state.desired} now, and {outcome} after this deploy"
     hints = ["If it is meant to end, write x-sim: {role: job}."] if problem.code == "finished" else []
-    return _finding(
-        plan, level, "no-start" if state.failures else "already-broken", message, name, problem, details=hints
-    )
+    if _keeps_waiting_task(plan, name):
+        hints.append(_NEEDS_FORCE)
+    rule: RuleName = "no-start" if state.failures else "already-broken"
+    return _finding(plan, level, rule, message, name, problem, details=hints, basis=Basis.SIMULATED)
 
 
 def _limit_is_broken(plan: Plan, name: str, problem: LiveFinding) -> Finding:
@@ -166,14 +207,15 @@ def _limit_is_broken(plan: Plan, name: str, problem: LiveFinding) -> Finding:
     available, desired = _worst_end(plan, name) or (1, 1)
     details = ["This downtime began before the deploy, but it counts against the limit."]
     if available >= desired:
-        details.append("It is expected to run after this deploy. To judge a repair, leave out --max-downtime.")
+        details.append("That this deploy repairs it is only assumed. To accept that, leave out --max-downtime.")
     elif available:
         details += [f"It is left at {available}/{desired} after this deploy.", _REPAIR_FIRST]
     else:
         details += ["It stays down after this deploy.", _REPAIR_FIRST]
     if problem.code == "finished":
         details.append("If it is meant to end, write x-sim: {role: job}.")
-    return _finding(plan, "error", "downtime", message, name, problem, details=details)
+    basis = Basis.SIMULATED if available < desired else Basis.NOT_KNOWN
+    return _finding(plan, "error", "downtime", message, name, problem, details=details, basis=basis)
 
 
 def _assumed_cure(plan: Plan, name: str, problem: LiveFinding, uncured: Sequence[Rollout]) -> Finding:
@@ -187,9 +229,9 @@ def _assumed_cure(plan: Plan, name: str, problem: LiveFinding, uncured: Sequence
     images = {spec.task.container.image for spec in (plan.running.services[name].spec, plan.sent[name])}
     if goes_down and limit is not None and len(images) == 1:
         message = f"the {format_duration(limit)} of --max-downtime is met only if the new settings cure {short_name}"
-        return _finding(plan, "error", "downtime", message, name, problem, details=[otherwise])
+        return _finding(plan, "error", "downtime", message, name, problem, details=[otherwise], subject="cure")
     message = f"the tasks of {short_name} are failing now, and the plan assumes that the deploy cures that"
-    return _finding(plan, "warning", "no-start", message, name, problem, details=[otherwise])
+    return _finding(plan, "warning", "no-start", message, name, problem, details=[otherwise], subject="cure")
 
 
 def _may_stay_pending(plan: Plan, name: str, problem: LiveFinding) -> Finding:
@@ -197,10 +239,27 @@ def _may_stay_pending(plan: Plan, name: str, problem: LiveFinding) -> Finding:
 
     The scheduler drops a task with an older spec version if any other event makes it run before the old task stops.
     """
-    message = f"the waiting task of {plan.short_name(name)} may stay pending after its old task has stopped"
-    why = "The scheduler can drop a waiting task when its service changes. Only an update that replaces it is safe."
-    level: Level = "warning" if plan.options.max_downtime is None else "error"
-    return _finding(plan, level, "update-stuck", message, name, problem, details=[why])
+    message = f"the waiting task of {plan.short_name(name)} may stay pending, although the deploy frees its place"
+    level: Level = "error" if problem.code == "update-stuck" else "warning"  # it stops a task that serves
+    return _finding(plan, level, "update-stuck", message, name, problem, details=[_NEEDS_FORCE], basis=Basis.DOCKER)
+
+
+def as_dropped_task(plan: Plan, name: str, finding: Finding) -> Finding:
+    """Say in the finding about a blocked update that its task was waiting already, and that only --force starts it."""
+    running = plan.running.services.get(name)
+    if running is None or running.state is None or running.problem is None or not _keeps_waiting_task(plan, name):
+        return finding
+    state, message, cause = running.state, finding.message, plan.hide_variables(running.problem.cause)
+    available, desired = _worst_end(plan, name) or (state.running, state.desired)
+    is_dropped = any(task.is_dropped for task in state.tasks)
+    if available < state.running and running.problem.code == "update-stuck":
+        counts = f"from {state.running}/{state.desired} to {available}/{desired}"
+        message = f"the deploy {'takes' if is_dropped else 'can take'} {plan.short_name(name)} {counts}"
+        cause = "Docker stops the old task and calls the update completed, but the new task stays pending."
+    elif not is_dropped:
+        return finding
+    fixes = (judged(_ask(plan, name)),)
+    return replace(finding, message=message, predicate=None, details=(cause, _NEEDS_FORCE), fixes=fixes)
 
 
 def as_repeated_failure(plan: Plan, name: str, finding: Finding) -> Finding:
@@ -221,5 +280,5 @@ def as_repeated_failure(plan: Plan, name: str, finding: Finding) -> Finding:
     fix = (
         "Deploy a spec that has worked. If the cause was outside the spec and is gone, write x-sim: {accept: no-start}."
     )
-    finding = replace(finding, message=message.about(finding.services), predicate=message)
+    finding = replace(finding, message=message.about(finding.services), predicate=message, basis=Basis.SIMULATED)
     return replace(finding, details=tuple(details), fixes=(judged(Fix(fix)), judged(_ask(plan, name))))

@@ -20,7 +20,7 @@ from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, describe_nodes
 from swarmsim.text import Predicate, capitalize_first, join_and, shell_quote
-from .already_broken import as_repeated_failure, present_findings
+from .already_broken import as_dropped_task, as_repeated_failure, present_findings
 from .changes import Action
 from .data import data_findings
 from .flaws import flaw_findings
@@ -223,7 +223,7 @@ def _never_finishing(plan: Plan) -> Iterator[Finding]:
         if running and running.state and running.state.is_wrong and plan.changes[name].action is Action.UPDATED:
             failed = ""  # it gets no new spec for its tasks, so `already_broken.py` reports it
         if plan.why_blocked(name):
-            yield _blocked(plan, new)
+            yield as_dropped_task(plan, name, _blocked(plan, new))
         elif plan.is_locked_out(name):
             continue  # `writers.py` reports it, with its cause
         elif failed:

@@ -91,7 +91,7 @@ class RealSwarm:
 
     def _if_wrong(self, name: str) -> PresentService | None:
         service = self._present.services[name]
-        return service if service.now.is_wrong and not service.is_job else None
+        return service if service.now.is_wrong else None
 
     def _assumptions(self) -> Iterator[str]:
         if down := self._importer.nodes.down:
@@ -125,15 +125,17 @@ class RealSwarm:
             has_data_copies=present.has_data_copies,
             may_hide_a_fault=present.may_hide_a_fault,
         )
-        if present.is_job or (present.now.is_ordinary and not present.doubtful):
+        if present.now.is_ordinary and not (present.doubtful or present.unexplained):
             return service
+        service = replace(service, problem=next(iter(diagnose(self._examined, present).problems), None))
+        if present.is_job:
+            return service  # a deploy runs it from its start
         last_ended = []
         for slot in present.slots.values():
             last_ended += [task for task in slot if task.has_ended][-1:]
         return replace(
             service,
             state=self._state(present),
-            problem=next(iter(diagnose(self._examined, present).problems), None),
             stored_specs=stored,
             causes={name: crash_problem(present, crashes, "").cause for name, crashes in present.crashes.items()},
             failed_on={name: tuple({t.node: None for t in crashes}) for name, crashes in present.crashes.items()},

@@ -350,7 +350,7 @@ def _is_lacking(service: ServiceHistory, available: StepFunction[int]) -> bool:
 
 def _old_tasks(history: History, service: ServiceHistory, start: Micros) -> int:
     tasks = (history.tasks.by_id[task] for task in service.tasks)
-    return sum(task.created_at < start and should_run(task.last) for task in tasks)
+    return sum(task.created_at < start and should_run(task.last) and bool(task.container.now) for task in tasks)
 
 
 def _has_failed_task(history: History, spec: ServiceSpec, start: Micros) -> bool:

@@ -108,7 +108,10 @@ RULES: dict[RuleName, Rule] = {
     "update-stuck": Rule(
         "the deploy never finishes",
         basis=Basis.DOCKER,
-        errors=("a task never gets a node, a port or an address", "a task may stay pending, and a limit is given"),
+        errors=(
+            "a task never gets a node, a port or an address",
+            "an old task stops, and the new one may not start",
+        ),
         warnings=(
             "that happens only for lack of made-up nodes",
             "the deploy finishes, but blocks every later update",
@@ -149,7 +152,8 @@ RULES: dict[RuleName, Rule] = {
         errors=("it loses its last running replica",),
         warnings=(
             "it keeps lacking replicas, or its update stays unfinished",
-            "it may be in a crash loop",
+            "it may be in a crash loop, or a task waits for a reason that is not known",
+            "it is a job that has failed or waits",
             "the dump lacks some of its tasks, and there are signs of a problem",
         ),
     ),
@@ -180,7 +184,7 @@ RULES: dict[RuleName, Rule] = {
         basis=Basis.SIMULATED,
         errors=(
             "a service or entry point is down for longer than `--max-downtime`",
-            "that option is given, and a service is down already or is scaled to 0",
+            "that option is given, and a service is scaled to 0, or is down and not certain to be repaired",
             "a failing image is deployed with other settings, and its service goes down if they do not cure it",
             "the only measured starts are too long to simulate, and would break the limit",
         ),

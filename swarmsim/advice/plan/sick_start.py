@@ -6,12 +6,14 @@ from dataclasses import replace
 
 from swarmsim.api.present import CURRENT, Failure, ServiceNow
 from swarmsim.api.specs import Placement, ServiceSpec, UpdateOrder
+from swarmsim.api.states import UPDATE_IN_PROGRESS
 from swarmsim.scenario.docker_import.earlier_specs import fails_alike, marked, with_shared_failures
 from swarmsim.scenario.sections.now import with_running_slots
 from swarmsim.scenario.workload.facts import ServiceFacts
 from .changes import compare
 from .comparison import Comparison, with_container
 from .running import RunningService
+from .spec_diff import differences
 
 #: The name of the spec that the deploy sends, among those of a `ServiceNow`.
 SENT = "sent"
@@ -106,8 +108,17 @@ def _own_state(plan: Comparison, name: str, state: ServiceNow, is_cured: bool) -
             failures[SENT] = state.failures[CURRENT]
         for key in failures.keys() - {SENT}:  # a marker does not change the image or the mounts
             failures[key] = replace(failures[key], nodes=_seen_nodes(plan, name, key, failures[key]))
+        if _is_sent_again(plan, name):  # an update that is in progress is then not canceled
+            specs[CURRENT] = specs[SENT]
     current = specs.pop(CURRENT)
     return _completed(current, replace(state, specs=specs, failures=failures))
+
+
+def _is_sent_again(plan: Comparison, name: str) -> bool:
+    running, sent = plan.running.services[name], plan.sent[name]
+    is_updating = running.state is not None and running.state.update in UPDATE_IN_PROGRESS
+    is_same = not differences(running.spec, sent) and running.spec.labels == sent.labels
+    return is_updating and is_same and not is_outdated(plan, name, CURRENT)
 
 
 def _seen_nodes(plan: Comparison, name: str, key: str, failure: Failure) -> tuple[str, ...]:

@@ -8,6 +8,7 @@ simulated. Read `services.py` first.
     services    what a service really runs, and the state of its update
     failures    tasks that fail, or are no longer restarted
     pending     tasks that have no node
+    jobs        jobs that wait for a node, or whose failed task is not replaced
     addresses   tasks that have no address
     remedies    simulates a step from the present state
     restarts    the tasks that a step replaces

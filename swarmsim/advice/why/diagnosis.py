@@ -27,6 +27,12 @@ class LiveFinding:
     docker_error: str = ""  # Docker's own error, without anything that could be a secret
     steps: tuple[Fix, ...] = ()
     caution: str = ""  # sentences on what not to do
+    limitation: str = ""  # the name of the SwarmKit limitation that it shows, as in `analysis.invariants.limitations`
+
+    @property
+    def limitation_text(self) -> str:
+        name = self.limitation
+        return f"This is the SwarmKit limitation `{name}`; see `swarmsim list limitations {name}`." if name else ""
 
     @property
     def basis(self) -> Basis:

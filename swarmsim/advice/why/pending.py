@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.constraints import node_properties
 from swarmsim.api.objects import Service
 from swarmsim.api.present import CURRENT, Activity, TaskNow
-from swarmsim.api.specs import Global, Replicated, UpdateConfig, UpdateOrder
+from swarmsim.api.specs import Global, GlobalJob, Replicated, UpdateConfig, UpdateOrder
 from swarmsim.api.states import Availability, NodeState
 from swarmsim.api.unmet_constraints import describe_unmet, label_of
 from swarmsim.scenario.docker_import.present import PresentService
@@ -21,13 +22,36 @@ from .failures import error_of
 from .swarm import ExaminedSwarm, as_task
 
 _WAITS = "The task waits until a node can take it. There is no timeout."
+_DROPS = "The service has changed while the task was waiting, and the scheduler then drops such a task."
+NOT_RETRIED = "pending-task-not-retried"
 
 
 def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask) -> LiveFinding:
     verdicts = judge_nodes(as_task(service, task), swarm.store)
-    error, details = error_of(service, task), describe_verdicts(verdicts)
     if any(not verdict.obstacles for verdict in verdicts):
-        return _without_obstacle(service, task, tuple(details))
+        return _without_obstacle(service, task, tuple(describe_verdicts(verdicts)))
+    problem = _with_obstacle(swarm, service, state, task, verdicts)
+    if not state.is_dropped or problem.code == "update-stuck":  # whose step has --force already
+        return problem
+    # Neither step helps alone, so neither can be simulated.
+    steps = (*problem.steps, _force(service, "Once a node can take the task, this replaces it."))
+    return replace(
+        problem,
+        outlook="The task probably stays pending even when a node can take it.",
+        details=(*problem.details, _DROPS),
+        steps=tuple(step._replace(is_conditional=True) for step in steps),
+        limitation=NOT_RETRIED,
+    )
+
+
+def _force(service: PresentService, text: str) -> Fix:
+    return Fix.run(docker("service update --force", service.name), text, {"update": service.name, "force": True})
+
+
+def _with_obstacle(
+    swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask, verdicts: Sequence[NodeVerdict]
+) -> LiveFinding:
+    error, details = error_of(service, task), describe_verdicts(verdicts)
     order = (service.spec.update or UpdateConfig()).order
     has_old_task = any(other.place == state.place and other.activity is Activity.RUNNING for other in service.now.tasks)
     if any(verdict.fits_without_old_task for verdict in verdicts) and order is UpdateOrder.START_FIRST and has_old_task:
@@ -85,10 +109,12 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
 
 def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
     """Diagnose a global service that has no task, because no available node meets its constraints."""
-    assert isinstance(service.spec.mode, Global)
+    assert isinstance(service.spec.mode, Global | GlobalJob)
     verdicts = judge_nodes(new_task(None, Service(service.data["ID"], service.spec), 0, "", 0, ""), swarm.store)
     steps = tuple(_steps(swarm, service, verdicts, has_data=False))
     outlook = "It gets a task as soon as a node qualifies."
+    if service.is_job:
+        outlook, steps = "A job gets no task on a node that qualifies later, until it is deployed again.", ()
     cause = "No available node meets its constraints, so it has no task."
     return LiveFinding("no-node", Certainty.CERTAIN, cause, outlook, tuple(describe_verdicts(verdicts)), steps=steps)
 
@@ -96,24 +122,18 @@ def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
 def _without_obstacle(service: PresentService, task: RealTask, details: tuple[str, ...]) -> LiveFinding:
     error = error_of(service, task)
     again = Fix.run(docker("service ps --no-trunc", service.name), "It shows whether the task still waits.")
-    was_updated = service.update is not None or service.now.is_mid_update
-    if error and was_updated and "volume" not in error and "plugin" not in error:
-        cause = "A node could take the task, but the scheduler no longer tries to place it."
-        why = "It drops a waiting task when the service is changed, unless that change replaces the task."
-        force = Fix.run(
-            docker("service update --force", service.name),
-            "If it does, this replaces it.",
-            {"update": service.name, "force": True},
-        )
-        outlook = "The task waits for ever, unless the swarm changed while the dump was taken."
+    is_dropped = service.is_dropped(task)
+    if (is_dropped or (error and service.now.update)) and "volume" not in error and "plugin" not in error:
+        force = _force(service, "It replaces the waiting task, and restarts any others.")
         return LiveFinding(
             "pending",
-            Certainty.LIKELY,
-            cause=cause,
-            outlook=outlook,
-            details=(*details, why),
+            Certainty.CERTAIN if is_dropped else Certainty.LIKELY,
+            cause="A node could take the task, but the scheduler no longer tries to place it.",
+            outlook="The task waits until it is replaced, or until another manager becomes the leader.",
+            details=(*details, _DROPS),
             docker_error=error,
-            steps=(again, force),
+            steps=(force,) if is_dropped else (again, force),
+            limitation=NOT_RETRIED,
         )
     cause = "The task has no node, although the dump shows one that could take it."
     why = "The swarm may have changed meanwhile. Cluster volumes and network plugins are not checked here."
@@ -172,7 +192,7 @@ def _make_available(swarm: ExaminedSwarm, verdict: NodeVerdict) -> Fix:
     node = verdict.node
     if node.status.state is not NodeState.READY:
         text = f"Bring {node.hostname} back: check its power, its Docker engine, and port 2377/tcp to the managers."
-        then = "Then make it active." if len(verdict.obstacles) > 1 else "The task then starts by itself."
+        then = "Then make it active." if len(verdict.obstacles) > 1 else "A node can then take the task."
         return Fix(f"{text} {then}")
     state = "paused" if node.spec.availability is Availability.PAUSE else "drained"
     text = f"Unless {node.hostname} was {state} for work that is still going on. It then accepts all services again."

@@ -33,6 +33,7 @@ _SEEDS = (1, 2, 3)
 #: With more services than this in the simulation, one seed has to do.
 _MANY_SERVICES = 12
 _ENTRY = "remedy"
+_LABELS = "labels"
 _UPDATE_MARGIN: Micros = 180_000_000
 
 
@@ -41,8 +42,11 @@ class Remedies:
 
     def __init__(self, swarm: ExaminedSwarm, service: PresentService) -> None:
         self._swarm, self._service = swarm, service
+        self._changes_node = False
 
     def tested(self, diagnosis: Diagnosis) -> Diagnosis:
+        entries = (step.entry for problem in diagnosis.problems for step in problem.steps if step.entry)
+        self._changes_node = any(self._service.name not in entry.values() for entry in entries)
         return replace(diagnosis, problems=tuple(map(self._tested_problem, diagnosis.problems)))
 
     def _tested_problem(self, problem: LiveFinding) -> LiveFinding:
@@ -85,7 +89,10 @@ class Remedies:
     @cached_property
     def _scenario(self) -> Scenario:
         services = self._swarm.present.services.values()
-        names = {each.name for each in services if each is self._service or _competes(each.spec)}
+        own = self._service
+        needs = {need for spec in (own.spec, *own.now.specs.values()) for need in _needs(spec)} - {_LABELS}
+        rivals = (each for each in services if _needs(each.spec) & needs or (self._changes_node and _needs(each.spec)))
+        names = {own.name, *(each.name for each in rivals)}
         importer = SwarmImporter(self._swarm.inspected, keep_text=True, only=names, present=self._swarm.present)
         return Scenario.from_data(importer.scenario_keys(), "the swarm")
 
@@ -121,6 +128,8 @@ class Remedies:
             counts = _available(history, other.name)
             if other is not own and not other.is_job and counts.now < min(counts.at(start), other.desired.now):
                 return f"{other.name} loses replicas"
+        if own.is_job:
+            return "" if any(time >= start for time in own.started) else f"no task of {name} starts"
         available = _available(history, name)
         is_mid_update = own.update.now in (*UPDATE_IN_PROGRESS, *UPDATE_PAUSED)
         has_gained = available.now > available.at(start) and not is_mid_update
@@ -131,6 +140,8 @@ class Remedies:
 
     def _effect(self, step: Fix, histories: Sequence[History]) -> str:
         name, first = self._service.name, histories[0]
+        if self._service.is_job:
+            return "Simulated from the present state: a task starts."
         took = [_time_to_settle(history, name) for history in histories]
         replicas = f"{_available(first, name).now}/{first.services.by_name[name].desired.now}"
         text = f"Simulated from the present state: {replicas}" + (f" after {format_range(took)}" if max(took) else "")
@@ -185,9 +196,10 @@ def _started(history: History) -> list[str]:
     return [name for name in names if _available(history, name).times[-1] > start]
 
 
-def _competes(spec: ServiceSpec) -> bool:
-    """Return whether the service holds resources or ports of its nodes, or depends on their labels."""
-    task = spec.task
-    has_host_port = spec.endpoint is not None and any(p.publish_mode is PublishMode.HOST for p in spec.endpoint.ports)
-    reserves = task.resources is not None and task.resources.reservations != NO_RESOURCES
-    return has_host_port or reserves or bool(task.placement and task.placement.constraints)
+def _needs(spec: ServiceSpec) -> set[int | str]:
+    """Return what the service needs of its nodes: the numbers of ports, resources or labels."""
+    task, ports = spec.task, spec.endpoint.ports if spec.endpoint else ()
+    needs: set[int | str] = {port.published_port for port in ports if port.publish_mode is PublishMode.HOST}
+    if task.resources is not None and task.resources.reservations != NO_RESOURCES:
+        needs.add("resources")
+    return needs | {_LABELS} if task.placement and task.placement.constraints else needs

@@ -17,9 +17,11 @@ A problem has a `code`, a `certainty` (`certain`, `likely` or `unknown`), a `bas
 step has a `command`, a `text`, `costs` as in the report of `plan` and, if it was `simulated`, the result. Steps that
 change a service are simulated, and listed, only if a service was named.
 
+A problem's `limitation` names the SwarmKit limitation that it shows (docs/reference/limitations.md), or is `null`.
+
 The codes are `image`, `mount`, `rejected`, `start`, `exit`, `unhealthy` and `may-be-failing` for tasks that fail;
-`given-up` and `finished` for those that are not restarted; `new`, `no-address`, `pending`, `no-node`, `starting` and
-`restarting` for those that wait; `updating`, `update-stuck`, `update-paused` and `rolled-back`; and
+`given-up` and `finished` for those that are not restarted; `new`, `no-address`, `pending`, `no-node`, `starting`,
+`stalled` and `restarting` for those that wait; `updating`, `update-stuck`, `update-paused` and `rolled-back`; and
 `data-left-behind`, `node-down`, `no-quorum` and `locked`.
 """
 
@@ -218,10 +220,12 @@ def _problem_lines(problem: LiveFinding) -> Iterator[str]:
     yield from _field("cause", f"{capitalize_first(problem.certainty)}: {problem.cause}")
     for detail in (detail for detail in problem.details if detail not in problem.cause):
         yield from paragraph(detail, f"{_INDENT}- ", f"{_INDENT}  ")
-    yield from _field("if left", problem.outlook)
+    yield from _field("if left", f"{problem.outlook} {problem.limitation_text}")
     steps = _judged_steps(problem)
     for index, step in enumerate(steps):
-        is_alternative = step.entry is not None and any(other.entry for other in steps[:index])
+        is_alternative = step.entry is not None and any(
+            each.entry and not each.is_conditional for each in steps[:index]
+        )
         label = "or" if is_alternative else "then" if index else "next"
         if step.warning:
             yield from _field(label, step.warning)
@@ -277,6 +281,7 @@ def _problem_json(problem: LiveFinding) -> dict[str, Any]:
         "certainty": str(problem.certainty),
         "basis": str(problem.basis),
         "cause": problem.cause,
+        "limitation": problem.limitation or None,
         "details": list(problem.details),
         "docker_error": problem.docker_error,
         "outlook": problem.outlook,

@@ -8,8 +8,10 @@ from dataclasses import dataclass, replace
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
-from swarmsim.api.specs import Global, Replicated
+from swarmsim.api.specs import FailureAction, Global, GlobalJob, Replicated, UpdateConfig, UpdateOrder
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.machine import SECOND
 from swarmsim.scenario.docker_import.earlier_specs import with_shared_failures
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, slow_failures
@@ -17,11 +19,15 @@ from swarmsim.text import count_of, format_range, join_and
 from .addresses import unallocated
 from .diagnosis import Certainty, LiveFinding, docker
 from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted, with_full_error
+from .jobs import abandoned, waits_for_node
 from .pending import pending, without_nodes
 from .swarm import ExaminedSwarm
 
 #: The order of a service's problems.
 _WORST_FIRST = (Activity.FAILING, Activity.GIVEN_UP, Activity.WAITING, Activity.RESTARTING, Activity.FINISHED)
+#: A task that is still on its way after this time, besides its restart delay and its health check, has stalled.
+_LONG_WAIT: Micros = 600 * SECOND
+_UNITS = {"day": 86_400 * SECOND, "hour": 3600 * SECOND, "minute": 60 * SECOND, "second": SECOND}
 _SPEC_TEXTS = {CURRENT: "", PREVIOUS: ", the previous spec"}
 _DO_NOT_UPDATE = (
     "Do not deploy this spec again, and do not use --force. Any update goes on to the next old task, and replaces the "
@@ -46,8 +52,22 @@ def diagnose(swarm: ExaminedSwarm, service: PresentService) -> Diagnosis:
         is_failing_update = problem.code == "may-be-failing" and service.now.is_mid_update
         problems.append(_in_update(service, problem) if is_failing_update else problem)
     problems = [with_full_error(service, problem) for problem in problems]
+    problems = [replace(each, limitation=each.limitation or _limitation(service, each)) for each in problems]
     runs = _what_runs(swarm, service) if swarm.present.has_tasks else ()
     return Diagnosis(service, tuple(runs), tuple(problems), tuple(_history(service)))
+
+
+def _limitation(service: PresentService, problem: LiveFinding) -> str:
+    """Return the SwarmKit limitation that keeps the service's update from ending, or ""."""
+    if service.update in UPDATE_PAUSED:
+        return "update-paused"
+    if service.now.update not in UPDATE_IN_PROGRESS:
+        return ""
+    if problem.code in ("update-stuck", "pending", "no-address", "stalled"):
+        return "update-waits-forever"
+    config = service.spec.update or UpdateConfig()
+    retries = (config.order, config.failure_action) == (UpdateOrder.START_FIRST, FailureAction.CONTINUE)
+    return "start-first-retries-forever" if retries and CURRENT in service.now.failures else ""
 
 
 def _what_runs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[str]:
@@ -64,6 +84,8 @@ def _what_runs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[str]:
     looping = [task for state, task in service.holders if state.activity is Activity.FAILING and task.record.is_running]
     if looping:
         yield f"{count_of(len(looping), 'task')} at the moment, which will probably end like the earlier ones."
+    elif not by_spec and service.is_job and service.holders and not service.now.is_wrong:
+        yield f"No task. The job has completed {count_of(len(service.holders), 'task')}."
     elif not by_spec:
         yield "No task, because it is scaled to 0." if service.spec.mode == Replicated(0) else "No task."
     tasks = [task for slot in service.slots.values() for task in slot]
@@ -78,25 +100,51 @@ def _task_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[Li
     """Yield one problem for each kind of trouble that its slots have."""
     seen: set[object] = set()
     wrong = {state for state in service.now.tasks if state.activity in _WORST_FIRST}
+    if service.is_job:
+        wrong = {state for state in wrong if state.activity is not Activity.FINISHED}
     troubled = [pair for pair in service.holders if pair[0] in wrong]
     for state, task in sorted(troubled, key=lambda pair: _WORST_FIRST.index(pair[0].activity)):
         kind = state.activity, task.spec, task.state if state.activity is Activity.WAITING else "", state.data_on
         if kind not in seen and len(seen) < len(_WORST_FIRST):
             seen.add(kind)
-            yield _task_problem(swarm, service, state, task)
+            problem = _task_problem(swarm, service, state, task)
+            age = service.age_of(task)
+            if state.activity is Activity.WAITING and age is not None:
+                text = f"The task is {'' if swarm.present.has_clock else 'at least '}{_rounded(age)} old."
+                problem = replace(problem, details=(*problem.details, text))
+            yield problem
+
+
+def _rounded(age: Micros) -> str:
+    unit = next((unit for unit, length in _UNITS.items() if age >= 2 * length), "second")
+    return count_of(max(0, age) // _UNITS[unit], unit)
 
 
 def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask) -> LiveFinding:
     if state.activity is Activity.FAILING:
         return failing(service, task)
+    if service.is_abandoned(task):
+        return abandoned(service, task)
     if state.activity.has_ended:
-        return not_restarted(service, task, state.activity)
+        is_used_up = state.activity is Activity.GIVEN_UP and 0 < service.policy_of(task).max_attempts <= state.attempts
+        return replace(
+            not_restarted(service, task, state.activity), limitation="attempts-used-up" if is_used_up else ""
+        )
+    if service.is_job and swarm.present.is_down(task.record.node):
+        return waits_for_node(service, task)
     if task.state == "new":
         return unallocated(swarm, service)
     if task.state == "pending":
-        return pending(swarm, service, state, task)
+        problem = pending(swarm, service, state, task)
+        if task.node in (*swarm.present.paused, *swarm.present.drained):
+            return replace(problem, limitation=f"{'job' if service.is_job else 'global-task'}-waits-for-node")
+        return problem
+    if task in service.unexplained:
+        return _without_history(swarm, service)
     again = Fix.run(docker("service ps", service.name), "It shows whether the task has started by now.")
-    if state.activity is Activity.RESTARTING:
+    expected = task.record.settings.restart_delay + task.time_until_unhealthy + _LONG_WAIT
+    is_late = (service.age_of(task) or 0) > expected
+    if state.activity is Activity.RESTARTING and not is_late:
         delay = format_range([task.record.settings.restart_delay])
         cause = f"A task has ended, and its successor waits for the restart delay of {delay}."
         problem = LiveFinding("restarting", Certainty.CERTAIN, cause, "It starts after that delay.")
@@ -115,8 +163,25 @@ def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow,
         "starting": " It may be waiting for its health check.",
     }
     cause = f"A task is {task.state} on {task.node or 'a node that the dump lacks'}.{reasons.get(task.state, '')}"
+    if is_late:
+        node = task.node or "its node"
+        cause = f"A task has been {task.state} on {node} for much longer than usual, so look at that node."
+        look = Fix.run("journalctl -u docker", f"Run it on {node}. A pull, a volume or the engine itself may hang.")
+        outlook = "It may never start. Docker has no timeout for this, and does not try another node."
+        return LiveFinding("stalled", Certainty.UNKNOWN, cause, outlook, steps=(look,))
     outlook = "It may yet start. The managers do not see how far it has come."
     return LiveFinding("starting", Certainty.UNKNOWN, cause, outlook, steps=(again,))
+
+
+def _without_history(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
+    limit = swarm.present.history_limit
+    why = "the dump lacks them" if limit is None else f"the task history limit is {limit}, so they are not kept"
+    cause = f"A task has just replaced another. Earlier failures are not known, because {why}."
+    text = "It keeps the next failures, and their containers. Ask again after a minute."
+    entry = {"update_swarm": "default", "task_history_limit": 5}
+    keep = Fix.run(docker("swarm update --task-history-limit 5"), text, entry)._replace(is_conditional=True)
+    outlook = "This is how a crash loop looks without its history, but also a single restart."
+    return LiveFinding("may-be-failing", Certainty.UNKNOWN, cause, outlook, steps=(logs(service), keep))
 
 
 # ---- updates ---------------------------------------------------------------------------------------------
@@ -220,6 +285,8 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding
         else:
             details += ("With `docker info` in the dump, its age would be known.",)
         return replace(problem, code="may-be-failing", certainty=Certainty.UNKNOWN, cause=cause, details=details)
+    if service.unexplained:
+        return _without_history(swarm, service)
     if service.update in UPDATE_PAUSED:
         return _paused(service)
     if service.update is UpdateState.ROLLBACK_COMPLETED:
@@ -232,7 +299,7 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding
         if all(task.spec == CURRENT for task in service.now.tasks):
             outlook = "All tasks run with the new spec. If the status does not change soon, the next deploy clears it."
         return LiveFinding("updating", Certainty.CERTAIN, cause, outlook, steps=(step,))
-    if isinstance(service.spec.mode, Global) and not service.desired and not service.now.tasks:
+    if isinstance(service.spec.mode, Global | GlobalJob) and not service.desired and not service.holders:
         return without_nodes(swarm, service)
     if (move := _last_move(service)) and move[0] in (*swarm.present.down, *swarm.present.drained):
         state = "down" if move[0] in swarm.present.down else "drained"

@@ -146,19 +146,22 @@ class SwarmImporter:
             networks=escaped(self._network_section(versions)),
             **escaped({key: _section(versions, key) for key in ("volumes", "secrets", "configs")}),
         )
-        if self.objects["task"]:
+        if self.objects["task"] and self.objects["service"]:
             data["now"] = {name: state.keys for name, state in states.items() if state}
         return data | omit_empty(timeline=self.timeline)
 
     def _state(self, service: ServiceImport) -> ImportedState | None:
         present = self.present.services[service.spec.name]
-        if present.is_job or present.now.is_ordinary:
+        if present.now.is_ordinary:
             return None
 
         def convert(spec: ServiceSpec) -> ServiceImport:
             return import_service(docker_json.service_spec_to_json(spec), self.nodes, self.network_name, self.keep_text)
 
-        return import_state(present, service, convert, self.notes.append)
+        state = import_state(present, service, convert, self.notes.append)
+        if isinstance(mode := present.spec.mode, ReplicatedJob):
+            state.keys["max_concurrent"] = mode.max_concurrent
+        return state
 
     def guessed_needs(self) -> dict[str, dict[str, str]]:
         """Return the value of `uses` for each service. The guess needs the values that a scenario will lack."""
@@ -325,15 +328,14 @@ class SwarmImporter:
                 continue
             self.notes += [f"service {name}: {note}" for note in service.notes]
             present, mode = self.present.services[name], service.spec.mode
-            if isinstance(mode, ReplicatedJob) and mode.max_concurrent != mode.total_completions:
+            is_ordinary = present.now.is_ordinary
+            if isinstance(mode, ReplicatedJob) and mode.max_concurrent != mode.total_completions and is_ordinary:
                 entry = {"at": "0s", "name": f"job-{len(self.timeline) + 1}", "create": name}
                 self.timeline.append({**entry, "max_concurrent": mode.max_concurrent})
             if isinstance(mode, Replicated) and self.objects["task"]:
                 self._record_placement(service, present.now)
             if name in self.times.services and (measured := self.times.services[name].keys):
                 service.keys.setdefault("x-sim", {})[MEASURED] = measured
-            if present.is_job and present.now.is_wrong:
-                self.notes.append(f"service {name}: the job's tasks fail or wait; the simulated ones do not")
             yield service
 
     def _record_placement(self, service: ServiceImport, state: ServiceNow) -> None:

@@ -26,10 +26,11 @@ from swarmsim.api.specs import Global, GlobalJob, Replicated, ReplicatedJob, Res
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, Availability, NodeState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.errors import ApiError, InputError
+from swarmsim.machine import SECOND
 from swarmsim.swarm.manager.orchestrator.task import constraints_of
 from swarmsim.text import count_of, join_and
 from ..language.now_schema import MAX_ATTEMPTS
-from ..sections.now import is_restarted
+from ..sections.now import completions_of, is_restarted
 from .inspect_output import SAVE_COMMANDS, InspectedObjects, stack_of
 from .nodes import ImportedNodes, as_node
 from .stored_data import StoredData
@@ -44,10 +45,13 @@ from .task_endings import (
     measure_lifetimes,
     slow_failures,
 )
-from .task_records import TaskRecord, TaskRecords, parse_timestamp
+from .task_records import SAME_TIME, TaskRecord, TaskRecords, parse_timestamp
 
 _UPDATE_STATES = {state.name.lower(): state for state in UpdateState if state}
+_ROLLBACKS = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED)
 _NO_TIME = -1
+#: The managers react to a change within this time, even if they first have to elect a leader.
+_REACTION_TIME: Micros = 30 * SECOND
 
 
 def read_present(inspected: InspectedObjects) -> PresentSwarm:
@@ -73,6 +77,9 @@ class PresentSwarm:
         self.has_tasks = bool(objects["task"])
         clocks = [parse_timestamp(info.get("SystemTime")) for info in inspected.infos]
         self.has_clock = any(clocks)
+        settings = (data["Spec"].get("Orchestration", {}) for data in objects["swarm"])
+        #: The number of tasks that Docker keeps in a slot, if the dump shows it.
+        self.history_limit: int | None = next((each.get("TaskHistoryRetentionLimit") for each in settings), None)
         stamps = [parse_timestamp(item.get("UpdatedAt")) for item in (*objects["node"], *objects["service"])]
         #: When the dump was taken. Without `docker info`, it may have been any time after this.
         self.time = max(filter(None, (*clocks, *stamps, *(task.updated_at for task in records.tasks))), default=0)
@@ -108,16 +115,20 @@ class PresentSwarm:
 
     def describe(self, stack: str = "") -> str:
         """Return the sentence with which a report begins. The services of `stack` lose its name."""
+        lacking = "" if self.services or self._unreadable else "services"
         if not self.has_tasks and any(service.desired for service in self.services.values()):
+            lacking = "tasks"
+        if lacking:
             nodes = describe_now({}, {"down": self.down}).removeprefix("Now: ") if self.down else ""
-            return f"Now: not known, because the dump has no tasks{f'; {nodes}' if nodes else '.'}"
+            return f"Now: not known, because the dump has no {lacking}{f'; {nodes}' if nodes else '.'}"
         services = {name.removeprefix(f"{stack}_"): service.now for name, service in self.services.items()}
         others = {
             name: each for name, each in zip(services, self.services.values(), strict=True) if not each.now.is_wrong
         }
         states = {
-            "possibly failing": [name for name, each in others.items() if each.doubtful],
+            "possibly failing": [name for name, each in others.items() if each.doubtful or each.unexplained],
             "not fully known": [name for name, each in others.items() if each.remarks] + self._unreadable,
+            "not known": ["a service that the dump lacks"] if self._has_unsaved_service else [],
         }
         return describe_now(services, {**states, "down": self.down, "paused": self.paused})
 
@@ -163,6 +174,8 @@ class PresentService:
         self._find_crashes()
         #: The tasks that hold a slot, each with its state.
         self.holders = [pair for key, slot in self.slots.items() for pair in self._holders(key, slot)]
+        #: The young tasks whose predecessors Docker has not kept. That is all that a crash loop leaves of them.
+        self.unexplained = [task for _, task in self.holders if self._may_follow_crashes(task)]
         self.now = self._state()
 
     # -- specs --
@@ -216,6 +229,8 @@ class PresentService:
     def _find_crashes(self) -> None:
         by_spec: dict[str, list[RealTask]] = {}
         for slot in self.slots.values():
+            if self.is_job and slot[-1].state == "complete":
+                continue
             for task in slot:
                 by_spec.setdefault(task.spec, []).append(task)
             newest = slot[-1]
@@ -232,7 +247,7 @@ class PresentService:
                 self.crashes[name] = crashes
         for name, crashes in list(self.crashes.items()):
             crashes.sort(key=lambda task: _age_order(task.record))
-            if crashes[-1].state == "complete" and (self.is_job or not self._is_restarted(crashes[-1], attempts=0)):
+            if crashes[-1].state == "complete" and not self._is_restarted(crashes[-1], attempts=0):
                 del self.crashes[name]  # it has finished
 
     def _is_in_loop(self, running: RealTask, crashes: list[RealTask]) -> bool:
@@ -245,6 +260,31 @@ class PresentService:
             return True
         self.doubtful = crashes
         return False
+
+    def _may_follow_crashes(self, task: RealTask) -> bool:
+        """Return whether the task is young, came without an update, and has too short a history to show why."""
+        limit, age = self._swarm.history_limit, self.age_of(task)
+        if limit is None:  # then only the wait for a restart delay shows that there was a predecessor
+            limit = 1 if task.record.data["DesiredState"] == "ready" else -1
+        is_young = age is not None and age <= SHORT_RUN + task.record.settings.restart_delay
+        if not 0 <= limit < LOOP_LENGTH or not is_young or task.has_ended or self.update in UPDATE_IN_PROGRESS:
+            return False
+        slot = self.slot_of(task)
+        is_cut = len(slot) >= limit and all(each.has_ended_by_itself for each in slot[:-1]) and not self.is_job
+        updated_at = parse_timestamp(self.data.get("UpdatedAt")) or 0
+        return is_cut and (slot[0].record.created_at or 0) > updated_at + SAME_TIME
+
+    def is_dropped(self, task: RealTask) -> bool:
+        """Return whether the service has changed while the task had no node.
+
+        The scheduler drops such a task at its next attempt that finds no node. A dump does not show the attempts, but
+        any change of a node or a task causes one. A rollback restores an older version, so it does not count.
+        """
+        if task.state != "pending" or task.record.node or not task.error or self.update in _ROLLBACKS:
+            return False
+        # An update writes its status later on, and any other change clears that status.
+        changed_at = parse_timestamp(self.data["UpdateStatus"].get("StartedAt") or self.data.get("UpdatedAt")) or 0
+        return (task.record.created_at or changed_at) + SAME_TIME < changed_at
 
     def age_of(self, task: RealTask) -> Micros | None:
         """Return the time since the task was created. Without a clock, it may be older."""
@@ -276,9 +316,11 @@ class PresentService:
         return min(len(restarts), policy.max_attempts, MAX_ATTEMPTS)
 
     def _holders(self, key: int | str, slot: list[RealTask]) -> Iterator[tuple[TaskNow, RealTask]]:
-        if isinstance(key, str) and not self._has_slot_on(key, slot):
+        holders = [task for task in slot if task.is_desired]
+        # A job keeps its tasks, whatever becomes of their nodes.
+        is_kept = self.is_job and holders and key in self._swarm.names
+        if isinstance(key, str) and not is_kept and not self._has_slot_on(key, slot):
             return
-        holders = [task for task in (slot[-1:] if self.is_job else slot) if task.is_desired]
         if not holders:
             activity = self._activity(slot, slot[-1])
             # In a crash loop, a task often ends between the commands that list the tasks and that inspect them.
@@ -289,12 +331,13 @@ class PresentService:
         for task in holders:
             activity = self._activity(slot, task)
             keeps_node = activity in (Activity.RUNNING, Activity.WAITING) or activity.has_ended or isinstance(key, str)
-            is_usable = activity.has_ended or not self._swarm.is_down(task.record.node)
+            is_usable = activity.has_ended or self.is_job or not self._swarm.is_down(task.record.node)
             node = task.node if keeps_node and is_usable else ""
             is_away = activity is not Activity.RUNNING and isinstance(key, int)
             data_on = self.stored.node_of(slot) if is_away and local_data(self.spec.task.container) else ""
             number = key + self.is_job if isinstance(key, int) else 0  # the slots of a job begin with 0
-            yield TaskNow(number, node, activity, self._stated_spec(task), self._attempts(slot, task), data_on), task
+            spec, attempts = self._stated_spec(task), self._attempts(slot, task)
+            yield TaskNow(number, node, activity, spec, attempts, data_on, self.is_dropped(task)), task
 
     def _has_slot_on(self, node_id: str, slot: list[RealTask]) -> bool:
         """Return whether a global service is meant to have a task on this node."""
@@ -322,7 +365,11 @@ class PresentService:
         if has_ended and not self._is_restarted(task, self._attempts(slot, task)):
             is_clean = task.state == "complete" and (self.is_job or task.kind is FailureKind.EXIT)
             return Activity.FINISHED if is_clean else Activity.GIVEN_UP
-        if task.record.is_running or (self.is_job and task.state == "running"):
+        if self.is_abandoned(task):
+            return Activity.GIVEN_UP
+        if self.is_job and not has_ended and self._swarm.is_down(task.record.node):
+            return Activity.WAITING
+        if task.record.is_running or (self.is_job and task.state == "running" and task.is_desired):
             if not self._swarm.is_down(task.record.node):
                 return Activity.FAILING if task in self._looping else Activity.RUNNING
         has_no_place = task.state in ("new", "pending") and (task.error or not task.record.node)
@@ -332,6 +379,18 @@ class PresentService:
         follows_an_exit = has_ended or (slot[0] is not task and slot[slot.index(task) - 1].has_ended_by_itself)
         is_unplaced = task.error.startswith("no suitable node")
         return Activity.RESTARTING if is_delayed and follows_an_exit and not is_unplaced else Activity.WAITING
+
+    def is_abandoned(self, task: RealTask) -> bool:
+        """Return whether a job's task failed a while ago, and the managers have neither replaced it nor given up."""
+        has_failed = self.is_job and task.is_desired and task.state in ("failed", "rejected")
+        return has_failed and (self.runs_twice or self._swarm.time - (task.record.updated_at or 0) > _REACTION_TIME)
+
+    @cached_property
+    def runs_twice(self) -> bool:
+        """Whether a job has more unfinished tasks than it may. The orchestrator then gives up (`count_new_tasks`)."""
+        tasks = (task for slot in self.slots.values() for task in slot)
+        unfinished = sum(task.is_desired and task.state != "complete" for task in tasks)
+        return isinstance(self.spec.mode, ReplicatedJob) and unfinished > self.spec.mode.max_concurrent
 
     def _stated_spec(self, task: RealTask) -> str:
         """Return the spec by which the managers judge the task (`IsTaskDirty`), as far as a dump shows that."""
@@ -412,11 +471,15 @@ class PresentService:
     def may_hide_a_fault(self) -> bool:
         """Whether the dump lacks a task, although an unfinished update or the end of a task points to a problem."""
         has_ending = any(slot[-1].has_ended_by_itself for slot in self.slots.values())
-        return self.now.unknown_slots > 0 and (self.now.is_mid_update or has_ending)
+        return self.now.unknown_slots > 0 and not self.is_job and (self.now.is_mid_update or has_ending)
 
     def _state(self) -> ServiceNow:
         tasks = tuple(task for task, _ in self.holders)
-        unknown_slots = 0 if self.is_job else max(0, self.desired - len({task.place for task in tasks}))
+        unknown_slots = max(0, self.desired - len({task.place for task in tasks}))
+        completions = completions_of(self.spec, tasks)
+        if self.is_job:  # it gets its tasks by and by, and none on a node that has joined since
+            is_over = all(task.activity is Activity.FINISHED for task in tasks)
+            unknown_slots = max(0, (completions or self.desired) - len(tasks)) if is_over else 0
         if unknown_slots:
             self.remarks.append(
                 f"the dump shows no present task for {count_of(unknown_slots, 'replica')} of {self.name}, "
@@ -424,13 +487,13 @@ class PresentService:
             )
         if any(task.record.node and task.record.node not in self._swarm.nodes for _, task in self.holders):
             self.remarks.append(f"{self.name} has tasks on a node that the dump lacks; run: {SAVE_COMMANDS['node']}")
-        if lost := [task.node for _, task in self.holders if task.is_desired and self._swarm.is_down(task.record.node)]:
+        lost = [task.node for _, task in self.holders if task.is_desired and self._swarm.is_down(task.record.node)]
+        if lost and not self.is_job:
             self.remarks.append(
                 f"{self.name} still has a task on {join_and(lost)}, which is down; it counts as waiting"
             )
-        if self.is_job:  # only what is wrong with a job is part of the state
-            ordinary = (Activity.FINISHED, Activity.RUNNING, Activity.RESTARTING)
-            tasks = tuple(task for task in tasks if task.activity not in ordinary)
+        if self.is_job and all(task.activity in (Activity.FINISHED, Activity.RUNNING) for task in tasks):
+            return ServiceNow(unknown_slots=unknown_slots)  # nothing is wrong, so a simulation runs it from its start
         update = self.update
         has_old_task = any(task.spec != CURRENT for task in tasks)
         has_waiting_task = any(task.spec == CURRENT and task.activity is Activity.WAITING for task in tasks)
@@ -439,7 +502,7 @@ class PresentService:
         failures = self._failures(tasks)
         specs = {name: self.specs[name] for name in (*(task.spec for task in tasks), *failures) if name in self.specs}
         specs.pop(CURRENT, None)
-        state = ServiceNow(tasks, specs, failures, None if self.is_job else update, unknown_slots)
+        state = ServiceNow(tasks, specs, failures, None if self.is_job else update, unknown_slots, completions)
         if not state.is_ordinary and self.previous is not None:
             specs[PREVIOUS] = self.previous
         return state
@@ -463,11 +526,7 @@ class PresentService:
         """Return how the last task failed, with the shortest run. The others may include a pull, or a wait."""
         failure = crashes[-1].as_failure()
         after = min(task.as_failure().after for task in crashes if task.kind is failure.kind)
-        has_stopped_update = self.update in (
-            *UPDATE_PAUSED,
-            UpdateState.ROLLBACK_STARTED,
-            UpdateState.ROLLBACK_COMPLETED,
-        )
+        has_stopped_update = self.update in (*UPDATE_PAUSED, *_ROLLBACKS)
         if has_stopped_update and failure.kind is FailureKind.EXIT:  # so it ended while the update monitored it
             after = min(after, max(MIN_RUN, monitor_period(self.spec.update) // 2))
         return replace(failure, after=after)

@@ -65,7 +65,7 @@ def import_service(
     if is_job and "run" not in settings_from_labels({**spec.labels, **container.labels}):
         run_time = format_duration(DEFAULT_JOB_RUN_TIME)
         keys["x-sim"] = {"run": run_time}
-        notes.append(f"the job runs again from the start, and each task is assumed to take {run_time}")
+        notes.append(f"unless it is in `now`, the job runs again; each task is assumed to take {run_time}")
     named_volumes = [mount for mount in container.mounts if mount.type == "volume" and mount.source]
     sections = {
         "volumes": {mount.source: volume_keys(mount) for mount in named_volumes},

@@ -40,6 +40,15 @@ _IMAGE_ERROR = re.compile(
     r"no matching manifest|image .* not found",
     re.IGNORECASE,
 )
+#: Since Engine 29.6, a task has the pull's own error. It comes from a registry's URL, or has the words of a pull.
+_REGISTRY_URL = re.compile(r"https?://[^\s/]+/(v2/|token\b|jwt/auth\b)")
+_PULL_TEXT = re.compile(
+    r"\b(image|manifest|registry|repository|layer|blob|pull(ing)?|platform|toomanyrequests|unauthorized|x509|tls)\b|"
+    r"^denied\b|authentication required|auth credentials|unexpected HTTP status",
+    re.IGNORECASE,
+)
+#: The other things that a node prepares for a task. Their names and their plugins' errors may have any word.
+_OTHER_PREPARATION = re.compile(r"\b(network (?!is unreachable)|(volume|secret|config|plugin|mount)\b)|Driver\.\w")
 _MOUNT_ERROR = re.compile(r"invalid (bind |volume )?mount|error while mounting volume|failed to mount local volume")
 
 
@@ -94,7 +103,7 @@ class RealTask:
         return self.state in ("starting", "running", "complete", "shutdown", "orphaned")
 
     @property
-    def _time_until_unhealthy(self) -> Micros:
+    def time_until_unhealthy(self) -> Micros:
         check = health_check(self.record.settings.container)
         return 0 if check is None else first_verdict(check, _NEVER_READY).after
 
@@ -103,7 +112,7 @@ class RealTask:
         is_periodic = self.state == "complete" and self.record.settings.restart_delay >= LONG_DELAY
         if not self.has_ended_by_itself or is_periodic:
             return False
-        return not self.kind.is_in_program or (self.lifetime or 0) <= SHORT_RUN + self._time_until_unhealthy
+        return not self.kind.is_in_program or (self.lifetime or 0) <= SHORT_RUN + self.time_until_unhealthy
 
     @property
     def has_lost_power(self) -> bool:
@@ -125,18 +134,26 @@ class RealTask:
         if _MOUNT_ERROR.search(self.error):
             return FailureKind.MOUNT
         if self.state == "rejected":
-            return FailureKind.REJECTED
+            return FailureKind.IMAGE if self._has_error_of_pull() else FailureKind.REJECTED
         if self.error.startswith("starting container failed"):
             return FailureKind.START
         has_run = self.record.data["Status"].get("Message") == "started" or not self.error
         return FailureKind.EXIT if has_run else FailureKind.START
+
+    def _has_error_of_pull(self) -> bool:
+        """Return whether the error names the registry of the task's image, or is otherwise about a pull."""
+        host, slash, _ = self.record.settings.container.image.partition("/")
+        names_registry = slash and ("." in host or ":" in host) and host.partition(":")[0] in self.error
+        if _REGISTRY_URL.search(self.error):
+            return True
+        return bool(names_registry or _PULL_TEXT.search(self.error)) and not _OTHER_PREPARATION.search(self.error)
 
     def _ends_with_its_check(self) -> bool:
         """Return whether it ended just when its health check would give up.
 
         A program that exits with 0 when Docker stops it as unhealthy leaves a Complete task, without any error.
         """
-        earliest, check = self._time_until_unhealthy, health_check(self.record.settings.container)
+        earliest, check = self.time_until_unhealthy, health_check(self.record.settings.container)
         if check is None or self.lifetime is None:
             return False
         # Probes that time out make the verdict later, and an engine before 25.0 has no start interval.
@@ -158,7 +175,7 @@ def measure_lifetimes(slot: Sequence[RealTask]) -> None:
     for index, task in enumerate(slot):
         record = task.record
         # The successor of a failed task is created when that is reported. A later write may have changed the others.
-        is_replaced = task.has_ended_by_itself and index + 1 < len(slot)
+        is_replaced = task.has_ended_by_itself and not task.is_desired and index + 1 < len(slot)
         end = slot[index + 1].record.created_at if is_replaced else record.reached_at or record.updated_at
         if end is None or record.created_at is None or task.state == "running":
             continue

@@ -41,10 +41,16 @@ class TaskKeys(ScenarioModel):
     spec: StrictStr = Field("current", description="`current`, or a name from `specs`.")
     attempts: StrictInt = Field(0, ge=0, le=MAX_ATTEMPTS, description="The restarts that count for `max_attempts`.")
     data_on: _NodeName = Field("", description="The node that has the slot's local volumes, if it does not run there.")
+    dropped: StrictBool = Field(
+        False, description="It waits for a node, but the scheduler no longer tries, because the service has changed."
+    )
 
 
 class ServiceKeys(ScenarioModel):
-    """The state of one service. The replicas that `tasks` does not list are running, with the current spec."""
+    """The state of one service. The replicas that `tasks` does not list are running, with the current spec.
+
+    A job has only the listed tasks, and goes on from there. A job that is not listed runs from its start.
+    """
 
     update: (
         Literal["updating", "paused", "completed", "rollback_started", "rollback_paused", "rollback_completed"] | None
@@ -56,3 +62,4 @@ class ServiceKeys(ScenarioModel):
     )
     fails: dict[StrictStr, FailureKeys] = Field({}, description="The specs that fail: `current`, or one of `specs`.")
     tasks: list[TaskKeys] = Field([], description="Its tasks. A global service that has this key lists all of them.")
+    max_concurrent: StrictInt = Field(0, ge=0, description="The tasks that a job runs at once. 0 means `replicas`.")

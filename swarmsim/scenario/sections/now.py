@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.present import CURRENT, Activity, Failure, FailureKind, ServiceNow, TaskNow
-from swarmsim.api.specs import Global, Replicated, RestartCondition, RestartPolicy, ServiceSpec
+from swarmsim.api.specs import (
+    Global,
+    GlobalJob,
+    Replicated,
+    ReplicatedJob,
+    RestartCondition,
+    RestartPolicy,
+    ServiceSpec,
+)
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import format_duration
 from swarmsim.errors import ScenarioError
@@ -33,8 +42,6 @@ def parse_now(
         if spec is None:
             hint = suggest(str(name), services, f"the services are {format_names(list(services))}")
             problems.add(path, f"`now`: there is no service `{name}`; {hint}")
-        elif not isinstance(spec.mode, Replicated | Global):
-            problems.add(path, f"`now`: {name} is a job, which always runs from the start; remove it here")
         elif keys := problems.validate(ServiceKeys, data, path, f"`{name}` in `now`"):
             reader = _ServiceReader(spec, path, known, problems)
             stacks += reader.read_specs(keys, stack)
@@ -78,7 +85,8 @@ class _ServiceReader:
             if task.activity is Activity.FAILING and task.spec not in failures:
                 self._report(f"say how this task fails, for example: fails: {{{task.spec}: {{how: exit}}}}", "tasks", i)
         update = None if keys.update is None else UpdateState[keys.update.upper()]
-        return ServiceNow(with_running_slots(tasks, self._spec), self._specs, failures, update)
+        state = ServiceNow(with_running_slots(tasks, self._spec), self._specs, failures, update)
+        return replace(state, completions=completions_of(self._spec, tasks), max_concurrent=keys.max_concurrent)
 
     def _node(self, name: str, *path: Any) -> str:
         if name:
@@ -91,15 +99,18 @@ class _ServiceReader:
 
     def _task(self, index: int, keys: TaskKeys) -> TaskNow:
         path, activity = ("tasks", index), Activity(keys.state)
-        if isinstance(self._spec.mode, Global) and (keys.slot or not keys.node):
+        if isinstance(self._spec.mode, Global | GlobalJob) and (keys.slot or not keys.node):
             self._report("a task of a global service has a `node`, and no `slot`", *path)
-        elif isinstance(self._spec.mode, Replicated) and not keys.slot:
+        elif isinstance(self._spec.mode, Replicated | ReplicatedJob) and not keys.slot:
             self._report("`slot` is missing; write the replica's number, such as slot: 1", *path)
         policy = self._specs.get(keys.spec, self._spec).task.restart or RestartPolicy()
-        if activity.has_ended and is_restarted(policy, activity is Activity.FINISHED, attempts=MAX_ATTEMPTS):
+        is_job = isinstance(self._spec.mode, ReplicatedJob | GlobalJob)
+        if keys.dropped and (activity is not Activity.WAITING or keys.node):
+            self._report("only a task with `state: waiting` and no `node` can be `dropped`", *path)
+        if activity.has_ended and not is_job and is_restarted(policy, activity is Activity.FINISHED, MAX_ATTEMPTS):
             self._report(f"this task cannot be {activity}, because its restart_policy would restart it", *path)
         node, data_on = self._node(keys.node, *path, "node"), self._node(keys.data_on, *path, "data_on")
-        return TaskNow(keys.slot or 0, node, activity, keys.spec, keys.attempts, data_on)
+        return TaskNow(keys.slot or 0, node, activity, keys.spec, keys.attempts, data_on, keys.dropped)
 
 
 def is_restarted(policy: RestartPolicy, is_complete: bool, attempts: int) -> bool:
@@ -107,6 +118,13 @@ def is_restarted(policy: RestartPolicy, is_complete: bool, attempts: int) -> boo
     if policy.condition is RestartCondition.NONE or (policy.condition is RestartCondition.ON_FAILURE and is_complete):
         return False
     return not policy.max_attempts or attempts < policy.max_attempts
+
+
+def completions_of(spec: ServiceSpec, tasks: Sequence[TaskNow]) -> int:
+    """Return the number of tasks that a job has to finish, or 0 for any other service."""
+    if isinstance(spec.mode, GlobalJob):
+        return len({task.place for task in tasks})
+    return spec.mode.total_completions if isinstance(spec.mode, ReplicatedJob) else 0
 
 
 def with_running_slots(tasks: list[TaskNow], spec: ServiceSpec) -> tuple[TaskNow, ...]:
@@ -123,7 +141,7 @@ def now_keys(state: ServiceNow, specs: Mapping[str, Any]) -> dict[str, Any]:
         update=state.update and state.update.name.lower(),
         specs=dict(specs),
         fails={name: _failure_keys(failure) for name, failure in state.failures.items()},
-        tasks=[_task_keys(task) for task in state.tasks if task != TaskNow(task.slot)],
+        tasks=[_task_keys(task) for task in state.tasks if state.completions or task != TaskNow(task.slot)],
     )
 
 
@@ -137,4 +155,4 @@ def _failure_keys(failure: Failure) -> dict[str, Any]:
 def _task_keys(task: TaskNow) -> dict[str, Any]:
     spec = "" if task.spec == CURRENT else task.spec
     keys = {"slot": task.slot, "node": task.node, "state": str(task.activity), "spec": spec}
-    return omit_empty(**keys, attempts=task.attempts, data_on=task.data_on)
+    return omit_empty(**keys, attempts=task.attempts, data_on=task.data_on, dropped=task.is_dropped)

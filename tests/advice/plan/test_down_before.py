@@ -1,4 +1,4 @@
-"""A service that is down before the deploy fails `--max-downtime`, and the report says what to do."""
+"""A service that is down, and whose repair is not certain, fails `--max-downtime`. The report says what to do."""
 
 from __future__ import annotations
 

@@ -137,14 +137,13 @@ def test_moving_a_database_off_its_lost_node_loses_the_data(command: Command) ->
     assert "empty-volume" in plan(command, {"db": {**DATABASE, **on()}}).rules("error")
 
 
-@pytest.mark.parametrize(("options", "level"), [(LIMIT, "error"), ("", "warning")])
-def test_stop_first_alone_may_leave_the_waiting_task_pending(command: Command, options: str, level: str) -> None:
+def test_stop_first_alone_may_leave_the_waiting_task_pending(command: Command) -> None:
     def index(image: str, order: str) -> Services:
         return {"index": {"image": image, **reserving("5g", update_config={"order": order})}}
 
     save_dump(index("index:7", "start-first"), index("index:8", "start-first"), cluster={"managers": 1})
 
-    assert plan(command, index("index:8", "stop-first"), options).rules(level) == ["update-stuck"]
+    assert plan(command, index("index:8", "stop-first")).rules("error") == ["update-stuck"]
 
 
 def test_an_undone_change_may_come_from_the_last_deploy(command: Command) -> None:

@@ -77,6 +77,8 @@ class Scheduler(Machine):
         self.volumes = self.nodes.volumes
         self.tasks: dict[str, Task] = {}  # tasks from PENDING to RUNNING, including uncommitted decisions
         self.unassigned: dict[str, Task] = {}
+        #: The IDs of tasks that `_no_suitable_node` had dropped before the simulation began. This is not SwarmKit's.
+        self.dropped: set[str] = set()
         self.preassigned: dict[str, None] = {}
         self.pending_preassigned: dict[str, Task] = {}
         self._causes: dict[str, int] = {}  # pending task ID -> the event that made it pending
@@ -208,6 +210,9 @@ class Scheduler(Machine):
             self._forget(tracked)
         self.tasks[task.id] = task
         self._causes[task.id] = change.cause
+        if task.id in self.dropped:
+            self.dropped.remove(task.id)  # a later write to the task queues it again
+            return False
         if not task.node_id:
             self.unassigned[task.id] = task
             return True
