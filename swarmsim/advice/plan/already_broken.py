@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.advice.harm import judged
@@ -66,38 +67,25 @@ def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Finding]:
         message = f"the old task of {plan.short_name(name)} stays on {nodes}"
         why = "Docker does not update a global service on a paused node until that is active again."
         quotes = [quote(plan, name)]
-        yield finding(
-            plan,
-            "warning",
-            "update-stuck",
-            message,
-            [name],
-            quotes,
-            details=[why],
-            subject="paused",
-            basis=Basis.DOCKER,
-        )
+        yield finding(plan, "warning", "update-stuck", message, [name], quotes, details=[why], subject="paused")
 
 
 def _not_in_dump(plan: Plan, name: str) -> Iterator[Finding]:
     """Report what the plan cannot judge, because the dump lacks a task or the node of the data."""
     running, short_name, quotes = plan.running.services[name], plan.short_name(name), [quote(plan, name)]
+    report = partial(finding, plan, services=[name], quotes=quotes, subject="dump", basis=Basis.NOT_KNOWN)
     if running.may_hide_a_fault:
         message = f"the state of {short_name} is not known, because the dump lacks some of its tasks"
         why = "Its update is unfinished, or a task has just ended, so it may be down or go down."
         level: Level = "warning" if plan.options.max_downtime is None else "error"
         rule: RuleName = "already-broken" if level == "warning" else "downtime"
-        yield finding(
-            plan, level, rule, message, [name], quotes, details=[why], fix="Read the swarm again.", subject="dump"
-        )
+        yield report(level, rule, message, details=[why], fix="Read the swarm again.")
     is_freed = not ServiceFacts(plan.before, name).matching and ServiceFacts(plan.after, name).matching
     if running.has_unlocated_data and is_freed:
         why = "No node meets its old constraints. If it has run before, its data stayed on a node that is not listed."
         fix = "Bring that node back, or restore the data on the new one first."
         predicate = Predicate("may start without its data", "may start without their data")
-        yield finding(
-            plan, "warning", "empty-volume", predicate, [name], quotes, details=[why], fix=fix, subject="dump"
-        )
+        yield report("warning", "empty-volume", predicate, details=[why], fix=fix)
 
 
 def _findings_of(plan: Plan, name: str, problem: LiveFinding, uncured: Sequence[Rollout]) -> Iterator[Finding]:
@@ -196,6 +184,8 @@ def _stays_broken(plan: Plan, name: str, problem: LiveFinding, available: int, d
     hints = ["If it is meant to end, write x-sim: {role: job}."] if problem.code == "finished" else []
     if _keeps_waiting_task(plan, name):
         hints.append(_NEEDS_FORCE)
+    if level == "error" and (count := sum(name in rollout.lacking for rollout in plan.rollouts)):
+        hints.append(plan.describe_seeds(count))
     rule: RuleName = "no-start" if state.failures else "already-broken"
     return _finding(plan, level, rule, message, name, problem, details=hints, basis=Basis.SIMULATED)
 
