@@ -236,7 +236,7 @@ def test_a_fix_states_the_downtime_that_it_costs(plan: PlanChange) -> None:
     [advice] = plan(old, new, "--managers 1 --workers 0 --max-downtime 1s").data["findings"][0]["fixes"]
 
     assert fix["diff"] and "Cost: proxy is down for" in fix["text"]
-    assert not advice["diff"] and "But then proxy is down for" in advice["text"]
+    assert not advice["diff"] and "Cost: proxy is down for" in advice["text"]
 
 
 def test_a_fix_that_fails_its_test_is_replaced_by_the_reason(plan: PlanChange) -> None:
