@@ -98,11 +98,11 @@ def _data_costs(restart: Restart, hide: Callable[[str], str]) -> Iterator[Cost]:
         applies = restart.stopped if risk.kind.ends_with_container else new is not None
         if applies and not risk.is_minor:
             text = f"{name} {risk.effect} ({masked_reason(risk, hide)}), so back it up first"
-            yield Cost("empty-volume", (name,), text, Basis.CATALOGUE if risk.is_certain else Basis.NOT_KNOWN)
+            yield Cost("empty-volume", (name,), text, Basis(risk.basis))
     if new is not None and share_files(data_mounts(old.container), new.container.mounts):
-        if role.store and (version := version_risk(old.container, new.container)):
+        if (role.store or new.container.behaviour.upgrade) and (version := version_risk(old.container, new.container)):
             text = f"{name} may not start on the files that it has written ({version.reason.removesuffix('.')})"
-            yield Cost("no-start", (name,), text, Basis.CATALOGUE)
+            yield Cost("no-start", (name,), text, Basis(version.basis))
         if restart.stopped and starts_first and minds_two_writers(role):
             text = f"with start-first, two containers of {name} can write its data at once"
             yield Cost("two-writers", (name,), text, Basis.DOCKER)

@@ -128,6 +128,14 @@ class ServiceNow:
         return {task.spec for task in self.tasks if task.activity is Activity.RUNNING}
 
     @property
+    def spec_with_data(self) -> str:
+        """The spec that has written the data. An update of which no task runs has not got to it yet."""
+        if CURRENT in self.running_specs or not self.is_mid_update:
+            return CURRENT
+        has_stopped = self.update in (UpdateState.UPDATING, UpdateState.PAUSED) and PREVIOUS in self.specs
+        return min(self.running_specs, default=PREVIOUS if has_stopped else CURRENT)
+
+    @property
     def is_down(self) -> bool:
         return bool(self.tasks) and not self.running
 

@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from swarmsim.api.behaviour import settings_from_labels
+from swarmsim.api.present import CURRENT
 from swarmsim.api.specs import FailureAction, Mount, Placement, Replicated, ServiceSpec, UpdateOrder
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
@@ -123,6 +124,17 @@ class Comparison:
             behaviour = replace(behaviour, needs=needs, starts_on=service.nodes or own.starts_on)
             specs.append(self.running.adapt_service(with_container(service.spec, behaviour=behaviour)))
         return self._with_services([*specs, *self.running.other_services])
+
+    @cached_property
+    def with_data(self) -> Scenario:
+        """The stack as `before`, but a service in an unfinished update has the spec that has written its data."""
+        specs = dict(self.before.services)
+        for name, service in self.running.services.items():
+            if service.state and service.state.spec_with_data != CURRENT:
+                older = self.running.adapt_service(service.spec_named(service.state.spec_with_data))
+                task = with_container(older, behaviour=specs[name].task.container.behaviour).task
+                specs[name] = replace(specs[name], task=task)
+        return self.before if specs == self.before.services else self._with_services([*specs.values()])
 
     @cached_property
     def _old_settings(self) -> dict[str, Settings]:

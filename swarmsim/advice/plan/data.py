@@ -43,6 +43,7 @@ from .data_use import (
 from .host_paths import folder_of, is_relative
 from .locations import finding, quote, quote_restart, suggest
 from .planner import Plan
+from .sick_start import stops_a_container
 
 _CONSTRAINTS = ("deploy", "placement", "constraints")
 #: The constraint that a fix prints if the node with the data is not known.
@@ -62,13 +63,13 @@ def data_findings(plan: Plan) -> Iterator[Finding]:
     predecessors = {name: _predecessor(plan, name) for name in plan.changes}
     risks = {name: _risks(plan, old, name) for name, old in predecessors.items() if old}
     affected = {
-        predecessors[name]: ServiceFacts(plan.before, predecessors[name]).size
+        predecessors[name]: ServiceFacts(plan.with_data, predecessors[name]).size
         for name, own in risks.items()
         if any(risk.is_certain for risk in own)
     }
     for name, own in risks.items():
-        old = ServiceFacts(plan.before, predecessors[name])
-        reported = sparing_minorities(plan.before, old.name, own, affected)
+        old = ServiceFacts(plan.with_data, predecessors[name])
+        reported = sparing_minorities(plan.with_data, old.name, own, affected)
         is_removed = plan.changes[name].action is Action.REMOVED
         if not is_removed and (name == old.name or name in plan.successors(old.name)):
             yield from _with_old_data(plan, old, ServiceFacts(plan.after, name), reported)
@@ -117,19 +118,21 @@ def _predecessor(plan: Plan, name: str) -> str:
         dropped = plan.with_action(Action.REMOVED, Action.ORPHANED)
         new = data_layout(plan.after, name)
         same_data = (old for old in dropped if name in plan.successors(old))
-        alike = (old for old in dropped if not plan.successors(old) and new.may_succeed(data_layout(plan.before, old)))
+        alike = (
+            old for old in dropped if not plan.successors(old) and new.may_succeed(data_layout(plan.with_data, old))
+        )
         return next(same_data, "") or next(alike, "")
-    if action in (Action.UNCHANGED, Action.ORPHANED) or roles(plan.before)[name].role is WorkloadRole.JOB:
+    if action in (Action.UNCHANGED, Action.ORPHANED) or roles(plan.with_data)[name].role is WorkloadRole.JOB:
         return ""
     return name
 
 
 def _risks(plan: Plan, old_name: str, name: str) -> list[DataRisk]:
     """Return the risks that the deploy takes: those of containers that it stops, and those of the ones it starts."""
-    action, old = plan.changes[name].action, ServiceFacts(plan.before, old_name)
+    action, old = plan.changes[name].action, ServiceFacts(plan.with_data, old_name)
     holders, is_known = plan.data_nodes(old_name)
     has_moved = any(move[0] == name for rollout in plan.rollouts for move in rollout.moves)
-    before = data_layout(plan.before, old_name)
+    before = data_layout(plan.with_data, old_name)
     before = before.with_data_on(*holders, is_known=is_known and not (has_moved and len(holders) > 1))
     if action is Action.REMOVED:
         return restart_losses(before) if old.replicas != 0 else []
@@ -139,7 +142,7 @@ def _risks(plan: Plan, old_name: str, name: str) -> list[DataRisk]:
         starts = new.replicas is None or (old.replicas == 0 and new.replicas != 0)
     else:
         assert action in (Action.CREATED, Action.REPLACED), f"{name} is {action}, so none of its data is at stake"
-        stops, starts = action is Action.REPLACED, True
+        stops, starts = action is Action.REPLACED and stops_a_container(plan, name), True
     risks = []
     for risk in data_risks(before, data_layout(plan.after, name)):
         if risk.kind.ends_with_container:
@@ -268,7 +271,7 @@ def _pin(plan: Plan, old_name: str, name: str, node: str) -> Fix:
 
 def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
     """Note a cache that keeps no files. It is meant to start empty, but may hold sessions or queued work."""
-    role = roles(plan.before)[old.name]
+    role = roles(plan.with_data)[old.name]
     if role.store == "cache" and not (old.has_volume or role.group or role.role is WorkloadRole.STATELESS):
         message, why = Predicate("starts", "start", "empty"), "It is a cache without a volume."
         fix = "If it may start empty, write x-sim: {accept: empty-volume}."
@@ -278,12 +281,12 @@ def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
 
 def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
     """Warn about files that may be in the old container. A volume that is already in use is meant to provide files."""
-    role = roles(plan.before)[old.name]
+    role = roles(plan.with_data)[old.name]
     if role.store or old.replicas == 0 or (role.declared and role.role is WorkloadRole.STATELESS):
         return
-    running = plan.before.services.items()
+    running = plan.with_data.services.items()
     in_use = {expanded(mount, name).source for name, spec in running for mount in spec.task.container.mounts}
-    mounts = first_mounts(data_layout(plan.before, old.name), data_layout(plan.after, old.name))
+    mounts = first_mounts(data_layout(plan.with_data, old.name), data_layout(plan.after, old.name))
     if paths := [mount.target for mount in mounts if mount.source not in in_use]:
         shown = plan.hide_variables(join_and(paths, 3))
         message = Predicate("may start without its", "may start without their", f"files in {shown}")
@@ -302,7 +305,7 @@ def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -
     left = [mount for mount in mounts if not share_files([mount], new.container.mounts)]
     if not left:
         return
-    for name in (name for name in plan.sent if name in plan.before.services):
+    for name in (name for name in plan.sent if name in plan.with_data.services):
         own = ServiceFacts(plan.after, name).container.mounts
         if kept := [label_of(mount) for mount in left if share_files([mount], own)]:
             message = Predicate("still mounts", "still mount", describe_sources(plan, kept))
@@ -328,7 +331,7 @@ def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: l
 def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
     secrets = {secret.name: secret.data for secret in plan.stack.secrets if secret.data not in (STAND_IN, b"")}
     variables = ignored_variables(old.container, new.container, roles(plan.after)[new.name], secrets)
-    if not variables or not finds_its_data(data_layout(plan.before, old.name), data_layout(plan.after, new.name)):
+    if not variables or not finds_its_data(data_layout(plan.with_data, old.name), data_layout(plan.after, new.name)):
         return
     message = Predicate("ignores", "ignore", f"the change of {join_and(variables, 4)}")
     why = "The image reads such a variable only if its data folder is empty. Clients that need the new value fail."

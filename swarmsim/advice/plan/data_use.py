@@ -30,7 +30,7 @@ _KEEP_THE_DATA = {
 
 def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
     """Report a database that sees its old files, but cannot write them."""
-    if roles(plan.before)[old.name].store != "database" or new.has_volume:
+    if roles(plan.with_data)[old.name].store != "database" or new.has_volume:
         return
     if any(replace(mount, read_only=True) in new.container.mounts for mount in data_mounts(old.container)):
         message = Predicate("cannot write its data", "cannot write their data")
@@ -41,14 +41,14 @@ def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Find
 
 def risk_of_version(plan: Plan, old: ServiceFacts, name: str) -> VersionRisk | None:
     new = ServiceFacts(plan.after, name).container
-    return version_risk(old.container, new) if roles(plan.before)[old.name].store or new.behaviour.upgrade else None
+    return version_risk(old.container, new) if roles(plan.with_data)[old.name].store or new.behaviour.upgrade else None
 
 
 def misses_old_files(plan: Plan, old: ServiceFacts, risk: DataRisk) -> bool:
     """Return whether a risk leaves the program with other files than before. One to its backups, say, does not."""
     if risk.kind in (RiskKind.ANY_NODE, RiskKind.REDEFINED, RiskKind.HOSTNAME):
         return False
-    layout = data_layout(plan.before, old.name)
+    layout = data_layout(plan.with_data, old.name)
     if layout.program is None or risk.old is None:
         return True
     return risk.old == mount_at(layout.container.mounts, layout.program.path)
@@ -59,7 +59,7 @@ def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Finding |
     risk = risk_of_version(plan, old, new.name)
     if risk is None or new.replicas == 0 == old.replicas:
         return None
-    if not _gets_old_files(data_layout(plan.before, old.name), data_layout(plan.after, new.name)):
+    if not _gets_old_files(data_layout(plan.with_data, old.name), data_layout(plan.after, new.name)):
         return None
     if old.replicas == 0:
         reason = f"{risk.reason} The service is scaled to 0, so you may have converted the data already."
@@ -110,7 +110,7 @@ def mount_hint(plan: Plan, name: str) -> list[str]:
 
 def later_losses(plan: Plan, old: ServiceFacts, new: ServiceFacts, accepted: Sequence[DataRisk]) -> Iterator[Finding]:
     """Report a program that will lose its data again, although it has a volume. The file has accepted only one loss."""
-    before, after = data_layout(plan.before, old.name), data_layout(plan.after, new.name)
+    before, after = data_layout(plan.with_data, old.name), data_layout(plan.after, new.name)
     risk = next((risk for risk in data_risks(after, after) if risk.is_certain), None)
     if risk is None or after.program is None or not new.data_mounts:
         return

@@ -62,6 +62,14 @@ def is_outdated(plan: Comparison, name: str, spec_name: str) -> bool:
     return compare(version, plan.sent[name], ()).outdated is not None
 
 
+def stops_a_container(plan: Comparison, name: str) -> bool:
+    """Return False if a deploy that replaces tasks only takes back an update, and leaves those that run alone."""
+    state = plan.running.services[name].state
+    if state is None or state.spec_with_data == CURRENT:
+        return True
+    return any(is_outdated(plan, name, spec_name) for spec_name in state.running_specs)
+
+
 def replaced_slots(plan: Comparison, name: str) -> int | None:
     """Return the number of slots that get a new task, if an unfinished update has given some the new spec already."""
     state = plan.running.services[name].state if name in plan.running.services else None

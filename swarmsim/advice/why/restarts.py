@@ -37,8 +37,8 @@ def restarts_of(service: PresentService, entry: Mapping[str, Any], load: Callabl
         return
     running = [task.spec for task in service.now.tasks if task.activity is Activity.RUNNING]
     stopped = Counter(spec for spec in running if replaces_all or spec != target)
-    if not running and local_data(service.spec.task.container) and (writer := _last_writer(service)):
-        stopped[writer] = 0
+    if not running and (service.data_nodes() or service.has_unlocated_data) and local_data(service.spec.task.container):
+        stopped[service.now.spec_with_data] = 0
     for spec, count in stopped.items():
         scenario = load()
         old, new = (_layout(scenario, service, name) for name in (spec, target))
@@ -46,13 +46,6 @@ def restarts_of(service: PresentService, entry: Mapping[str, Any], load: Callabl
             old = old.with_data_on(*holders)
         kept, may_fail = len(running) - stopped.total(), target in service.now.failures
         yield Restart(scenario, service.name, old, new, count and stopped.total(), kept, pace, may_fail)
-
-
-def _last_writer(service: PresentService) -> str:
-    """Return the spec of the last container that did more than crash, or else of any container, or ""."""
-    tasks = [task for slot in service.slots.values() for task in slot if task.had_container]
-    lasting = [task.spec for task in tasks if task.spec not in service.crashes]
-    return lasting[-1] if lasting else PREVIOUS if tasks and service.previous else CURRENT if tasks else ""
 
 
 def _layout(scenario: Scenario, service: PresentService, spec_name: str) -> DataLayout:
