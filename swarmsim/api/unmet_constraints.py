@@ -68,9 +68,9 @@ def _remarks(text: str, nodes: NamedNodes, only_near_misses: bool) -> list[str]:
     """Return a clause for each group of nodes that differ from the constraint in the same way."""
     (constraint,), groups = parse_constraints((text,)), dict[str, list[str]]()
     for name, node in nodes:
-        found = Difference() if matches([constraint], node) else difference(constraint, node)
-        if found.text and (found.is_near_miss or not only_near_misses):
-            groups.setdefault(found.text, []).append(name)
+        unmet = Difference() if matches([constraint], node) else difference(constraint, node)
+        if unmet.text and (unmet.is_near_miss or not only_near_misses):
+            groups.setdefault(unmet.text, []).append(name)
     return [f"on {join_and(names)}, {clause}" for clause, names in groups.items()][:_MAX_REMARKS]
 
 

@@ -56,7 +56,7 @@ class Pause:
             trace.amend(client.seq, client.event._replace(until=client.event.until + self.until - self.since))
         self._over.succeed()
 
-    def _has_begun(self) -> bool:
+    def _has_started(self) -> bool:
         return self.since is not None
 
     def _is_in_order(self, names: tuple[str, ...]) -> bool:
@@ -81,12 +81,12 @@ class Pause:
 
     def send(self, via: str | None, request: Any, timeout: Micros, cause: int) -> Generator[simpy.Event, Any, Any]:
         """Send a request like `Cluster.send`, but not during the pause, and once more if the pause cuts it off."""
-        if not self._has_begun():
+        if not self._has_started():
             events_before = len(self.cluster.trace)
             try:
                 return (yield from self.cluster.send(via, request, timeout, cause))
             except ApiError:
-                if not self._has_begun():
+                if not self._has_started():
                     raise
             yield from self.delay(0)
             for recorded in self.cluster.trace.events[events_before:]:

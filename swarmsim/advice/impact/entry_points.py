@@ -142,8 +142,8 @@ def settings_of(spec: ServiceSpec) -> dict[str, str]:
 def rules_in(settings: Mapping[str, str]) -> dict[str, list[str]]:
     """Return the rules of the routes, by the image of their proxy."""
     enabled = ((image, pattern) for image, pattern in _ROUTES if settings.get(f"{image}.enable", "").lower() != "false")
-    found = {image: [settings[key] for key in settings if re.fullmatch(pattern, key)] for image, pattern in enabled}
-    return {image: rules for image, rules in found.items() if rules}
+    by_image = {image: [settings[key] for key in settings if re.fullmatch(pattern, key)] for image, pattern in enabled}
+    return {image: rules for image, rules in by_image.items() if rules}
 
 
 def addresses_in(rule: str) -> list[tuple[str, str]]:

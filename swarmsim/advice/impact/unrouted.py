@@ -39,8 +39,8 @@ def unrouted(scenario: Scenario, other_services: Sequence[ServiceSpec] = ()) -> 
         doubt = "" if all(route.mistake for route in routes) else _UNKNOWN_VERSION
         if mistake is Mistake.NOT_A_BOOLEAN and _labels_use_variables(scenario, service.name):
             doubt = _UNKNOWN_VALUE
-        one, several = ("may get", "may get") if doubt else ("gets", "get")
-        predicate = Predicate(one, several, "no route from Traefik")
+        singular, plural = ("may get", "may get") if doubt else ("gets", "get")
+        predicate = Predicate(singular, plural, "no route from Traefik")
         yield service.name, Flaw(predicate, mistake.value, _ADVICE[mistake], doubt)
 
 

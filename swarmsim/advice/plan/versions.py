@@ -162,7 +162,9 @@ def _way_back(plan: Plan) -> Fix:
     if removed := [*map(plan.short_name, plan.with_action(Action.REMOVED))]:
         caveats.append(f"Only a deploy of the old file brings back {join_and(removed)}.")
     if broken := join_and([plan.short_name(name) for name in end_versions(plan) if _fails_before(plan, name)]):
-        caveats.append(f"Do not roll back {broken}, which was not well before. Deploy a file that has worked instead.")
+        caveats.append(
+            f"Do not roll back {broken}, because the previous spec was not well. Deploy a file that has worked instead."
+        )
     if broken and not undo_commands(plan):
         return Fix(" ".join(caveats), label="undo")
     restarts = [_undoing(plan, name) for name in _to_undo(plan) if plan.changes[name].action is not Action.UPDATED]

@@ -34,6 +34,5 @@ def abandoned(service: PresentService, task: RealTask) -> LiveFinding:
     problem = replace(crash, code="given-up", certainty=Certainty.CERTAIN, cause=cause, details=details, steps=steps)
     if service.runs_twice:
         why = "It has more tasks than it may run at once, which keeps the managers from restarting any of them."
-        caution = "Restart the engine of the leader first, unless the leader has changed. Otherwise this can recur."
-        return replace(problem, details=(why, *details), caution=caution, limitation="job-runs-twice")
+        return replace(problem, details=(why, *details), limitation="job-runs-twice")
     return problem

@@ -121,7 +121,7 @@ def _strings(data: object) -> Iterator[str]:
             yield from _strings(item)
 
 
-def _words(text: str) -> list[str]:
+def _tokens(text: str) -> list[str]:
     return re.findall(r"[^\W_]+", text.lower())
 
 
@@ -130,14 +130,14 @@ class _Values:
 
     def __init__(self, values: list[str]) -> None:
         self._whole = {word for value in values for word in value.split()}
-        self._words = {word for value in values for word in _words(value)}
-        self._letters = " ".join("".join(_words(value)) for value in values)
+        self._tokens = {word for value in values for word in _tokens(value)}
+        self._letters = " ".join("".join(_tokens(value)) for value in values)
 
     def has(self, text: str) -> bool:
         """Return whether the text has a short value, or a short piece of one. Shorter pieces match by chance."""
-        pieces = [*_words(text), "".join(_words(text))]
+        pieces = [*_tokens(text), "".join(_tokens(text))]
         is_piece = any(len(piece) > 3 and piece in self._letters for piece in pieces)
-        return is_piece or text in self._whole or any(len(piece) == 3 and piece in self._words for piece in pieces)
+        return is_piece or text in self._whole or any(len(piece) == 3 and piece in self._tokens for piece in pieces)
 
     def positions_in(self, error: str) -> set[int]:
         """Return the positions of the error's letters and digits that spell a part of a value, even across words."""
