@@ -74,7 +74,7 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
 
 def _summary(report: Report) -> dict[str, Any]:
     """Return the verdict, remarks and tables. The first row of each table is its header."""
-    from swarmsim.advice.findings.folding import folded_line
+    from swarmsim.advice.findings.folding import folded_line, sections
     from swarmsim.advice.survive.blocks import findings, verdict
 
     rows = [["result", "what happens", "where", "what to change"]]
@@ -86,8 +86,8 @@ def _summary(report: Report) -> dict[str, Any]:
     remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
     if report.guess is not None:
         remarks.append(f"Assumed: {report.guess.likely}, as {report.guess.reason}.")
-    if report.other is not None:
-        remarks.append(folded_line(report.other.shape, findings(report, is_folded=True)))
+    for heading, folded in sections(report.other_nodes, findings(report, is_folded=True)).items():
+        remarks.append(folded_line(heading, report.other_nodes, folded))
     if report.not_judged:
         remarks.append(f"Runs that could not be judged: {len(report.not_judged)}")
     shown = [table for table in tables if len(table) > 1]
