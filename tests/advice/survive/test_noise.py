@@ -114,7 +114,9 @@ def test_a_fix_is_not_blamed_for_another_kind_of_failure(survive: Survive) -> No
 
 @pytest.mark.slow
 def test_a_change_that_only_another_change_needs_is_explained(survive: Survive) -> None:
-    task = {"x-sim": {"run": "3s"}, "deploy": {"restart_policy": {"condition": "on-failure"}}}
+    # With a longer `monitor`, `failure_action: rollback` would also undo every good update.
+    deploy = {"restart_policy": {"condition": "on-failure"}, "update_config": {"monitor": "2s"}}
+    task = {"x-sim": {"run": "3s"}, "deploy": deploy}
 
     out = survive({"task": task}, "--workers 3 --failure broken-image --seeds 1..3 --fix fix.yml")
 

@@ -59,7 +59,7 @@ def test_a_fix_whose_deploy_can_lose_data_on_either_shape_has_no_diff(
 
     out = survive({"db": db}, f"{nodes} --failure clean-exit")
 
-    assert ("+ condition: any" in out.text, "without its data (on 3 managers with 3 workers)" in out.text) == (
+    assert ("+ condition: any" in out.text, "safely (on 3 managers with 3 workers)" in out.text) == (
         is_offered,
         not is_offered,
     )
