@@ -106,8 +106,8 @@ class Finding:
         if not self.tried_on:
             return self.details
         levels = ((nodes, level) for nodes, level in self.tried_on if level)
-        found = [f"on {nodes}" + ("" if level == self.level else f" (as {level})") for nodes, level in levels]
-        where = f"This was found {join_and(found)}"
+        places = [f"on {nodes}" + ("" if level == self.level else f" (as {level})") for nodes, level in levels]
+        where = f"This was found {join_and(places)}"
         if spared := " or ".join(nodes for nodes, level in self.tried_on if level is None):
             where += f", but not on {spared}"
             if self.code == "two-writers" and self.shapes == (Shape.ONE_NODE,):

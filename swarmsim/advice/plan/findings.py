@@ -62,8 +62,8 @@ def on_all_shapes(plans: Sequence[Plan], by_shape: Sequence[list[Finding]]) -> l
             if any(level and LEVELS.index(level) <= LEVELS.index(each.level) for level in levels[:index]):
                 continue
             levels[index] = each.level
-            found = [shape for shape, level in zip(shapes, levels, strict=True) if level]
-            holds_on = [shape for shape in MAIN_SHAPES if shape in found and Shape.ONE_NODE in shapes]
+            affected = [shape for shape, level in zip(shapes, levels, strict=True) if level]
+            holds_on = [shape for shape in MAIN_SHAPES if shape in affected and Shape.ONE_NODE in shapes]
             if index > 0:  # it is milder on the earlier shapes
                 holds_on = [shape for shape in holds_on if shape is shapes[index]]
             breaks_limit = each.code == "downtime" and each.level == "error" and shapes[index] is Shape.SEVERAL

@@ -386,8 +386,8 @@ class _Diagnosis:
             is_spared = not self.impacts.get(name, Impact()).is_permanent
             is_alone = facts.replicas == 1 and role.role is not WorkloadRole.JOB and not role.group
             if is_spared and is_alone and any(host.name == node for host in facts.eligible):
-                one, several = "does not come back if it runs", "do not come back if they run"
-                lost = Predicate(one, several, f"on {node} and that node is lost")
+                singular, plural = "does not come back if it runs", "do not come back if they run"
+                lost = Predicate(singular, plural, f"on {node} and that node is lost")
                 effect = f"down forever if it runs on {node}"
                 yield ServiceProblem(Cause.NO_MANAGER, name, effect, (), True, predicate=lost)
 

@@ -101,8 +101,8 @@ def predicate(report: Report, symptom: Symptom, time: Callable[[Micros], str] = 
     if problem.risk is not None:
         return problem.risk._replace(kind=RiskKind.ANY_NODE).predicate
     if cause is Cause.EMPTY_VOLUME:
-        one, several = "leaves its files behind if Swarm moves it", "leave their files behind if Swarm moves them"
-        return Predicate(one, several, "to another node")
+        singular, plural = "leaves its files behind if Swarm moves it", "leave their files behind if Swarm moves them"
+        return Predicate(singular, plural, "to another node")
     if cause is Cause.KILLED:
         return Predicate("is killed before it has", "are killed before they have", "shut down")
     if cause is Cause.ALREADY_BROKEN or (is_timed(cause) and not problem.weight):  # no failure has shown it
