@@ -257,7 +257,9 @@ def _other_files(folder: Folder, mount: Mount, path: str, old: DataLayout, new: 
     """Explain why the new container sees other files at `path` than the old one saw in its folder."""
     place, replacement = label_of(mount), mount_at(new.container.mounts, path)
     # To abandon a volume is a decision of this deploy, so it counts unless the files are known to be replaceable.
-    doubt = _DOUBTS[folder.worth] if folder.worth is Worth.REPLACEABLE else ""
+    # A path beside the stack file often provides files instead of keeping them.
+    is_shipped = mount.type == "bind" and mount.source.startswith(".")
+    doubt = _DOUBTS[folder.worth] if folder.worth is Worth.REPLACEABLE or is_shipped else ""
     risk = DataRisk(RiskKind.OTHER_STORAGE, place, "", folder.worth, doubt=doubt, old=mount, new=replacement)
     # The same files at another path may be a mistake or its correction, unless the program's folder is known.
     if not folder.is_programs:

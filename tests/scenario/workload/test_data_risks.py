@@ -55,6 +55,8 @@ def test_the_risks_of_a_restart(keys: Keys, expected: list[str]) -> None:
     ("old", "mounts", "expected"),
     [
         (POSTGRES, [f"more:{PG}"], ["other-storage docker"]),
+        (service(OWN, "./a/users:/users"), ["./b/users:/users"], ["other-storage not-known"]),
+        (service(OWN, "./a/uploads:/uploads"), ["./b/uploads:/uploads"], ["other-storage docker"]),
         (POSTGRES, [], ["other-storage docker"]),
         (POSTGRES, ["rows:/pg"], ["other-storage catalogue"]),
         (POSTGRES, [f"rows:{PG}", "more:/backups"], []),
