@@ -16,12 +16,12 @@ _CONTROL = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u20
 class Predicate(NamedTuple):
     """A sentence without its subject, such as `loses its data`, so that it can be said of one service or of several."""
 
-    one: str
-    several: str
+    singular: str
+    plural: str
     rest: str = ""  # follows either form, after a space
 
     def form(self, count: int = 1) -> str:
-        return f"{self.several if count > 1 else self.one} {self.rest}".rstrip()
+        return f"{self.plural if count > 1 else self.singular} {self.rest}".rstrip()
 
     def about(self, names: Sequence[str], limit: int = 6) -> str:
         return f"{join_and(names, limit)} {self.form(len(names))}"
