@@ -21,7 +21,7 @@ from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import Predicate, format_range, join_and, shell_quote
 from .changes import Action, changes_endpoint
-from .locations import finding, quote
+from .locations import about
 from .planner import Plan
 from .rollout import Rollout, simulate
 from .rules import RuleName
@@ -66,26 +66,25 @@ def _kept_on_paused_nodes(plan: Plan, name: str) -> Iterator[Finding]:
     if nodes := join_and([node for node in paused if node in plan.running.services[name].nodes]):
         message = f"the old task of {plan.short_name(name)} stays on {nodes}"
         why = "Docker does not update a global service on a paused node until that is active again."
-        quotes = [quote(plan, name)]
-        yield finding(plan, "warning", "update-stuck", message, [name], quotes, details=[why], subject="paused")
+        yield about(plan, name, "warning", "update-stuck", message, why, subject="paused")
 
 
 def _not_in_dump(plan: Plan, name: str) -> Iterator[Finding]:
     """Report what the plan cannot judge, because the dump lacks a task or the node of the data."""
-    running, short_name, quotes = plan.running.services[name], plan.short_name(name), [quote(plan, name)]
-    report = partial(finding, plan, services=[name], quotes=quotes, subject="dump", basis=Basis.NOT_KNOWN)
+    running, short_name = plan.running.services[name], plan.short_name(name)
+    report = partial(about, plan, name, subject="dump", basis=Basis.NOT_KNOWN)
     if running.may_hide_a_fault:
         message = f"the state of {short_name} is not known, because the dump lacks some of its tasks"
         why = "Its update is unfinished, or a task has just ended, so it may be down or go down."
         level: Level = "warning" if plan.options.max_downtime is None else "error"
         rule: RuleName = "already-broken" if level == "warning" else "downtime"
-        yield report(level, rule, message, details=[why], fix="Read the swarm again.")
+        yield report(level, rule, message, why, fix="Read the swarm again.")
     is_freed = not ServiceFacts(plan.before, name).matching and ServiceFacts(plan.after, name).matching
     if running.has_unlocated_data and is_freed:
         why = "No node meets its old constraints. If it has run before, its data stayed on a node that is not listed."
         fix = "Bring that node back, or restore the data on the new one first."
         predicate = Predicate("may start without its data", "may start without their data")
-        yield report("warning", "empty-volume", predicate, details=[why], fix=fix)
+        yield report("warning", "empty-volume", predicate, why, fix=fix)
 
 
 def _findings_of(plan: Plan, name: str, problem: LiveFinding, uncured: Sequence[Rollout]) -> Iterator[Finding]:
@@ -128,9 +127,8 @@ def _finding(
     basis: Basis = Basis.NOT_KNOWN,
 ) -> Finding:
     """Return a finding with the problem's cause. It is never joined with another."""
-    details = [*filter(None, (plan.hide_variables(problem.cause), problem.limitation_text)), *details]
-    quotes, fix = [quote(plan, name)], _ask(plan, name)
-    return finding(plan, level, rule, message, [name], quotes, details=details, fix=fix, subject=subject, basis=basis)
+    details = [plan.hide_variables(problem.cause), problem.limitation_text, *details]
+    return about(plan, name, level, rule, message, *details, fix=_ask(plan, name), subject=subject, basis=basis)
 
 
 def _state(plan: Plan, name: str) -> ServiceNow:

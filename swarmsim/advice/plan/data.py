@@ -41,11 +41,10 @@ from .data_use import (
     risk_of_version,
 )
 from .host_paths import folder_of, is_relative
-from .locations import finding, quote, quote_restart, suggest
+from .locations import CONSTRAINTS, about, finding, quote, restart_key, suggest
 from .planner import Plan
 from .sick_start import stops_a_container
 
-_CONSTRAINTS = ("deploy", "placement", "constraints")
 #: The constraint that a fix prints if the node with the data is not known.
 UNKNOWN_NODE = "node.hostname == NODE"
 _ACCEPT = "write x-sim: {accept: empty-volume} for this deploy."
@@ -79,8 +78,8 @@ def data_findings(plan: Plan) -> Iterator[Finding]:
             yield from _removed(plan, old, has_successor=list(predecessors.values()).count(name) > 1)
         if plan.changes[name].action is Action.REPLACED:
             yield from _first_mounts(plan, old)
-        if not own and plan.changes[name].action is Action.REPLACED:
-            yield from _emptied_cache(plan, old)
+            if not own:
+                yield from _emptied_cache(plan, old)
 
 
 def _with_old_data(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Finding]:
@@ -193,14 +192,14 @@ def _quotes(plan: Plan, name: str, risk: DataRisk) -> Iterator[Excerpt]:
     if name not in plan.sent:
         return
     if risk.kind.ends_with_container:
-        yield quote_restart(plan, name)
+        yield quote(plan, name, restart_key(plan, name))
     elif risk.setting in ("image", "hostname"):
         yield quote(plan, name, (risk.setting,))
     elif risk.setting:
         is_in_command = risk.setting.startswith("-") or risk.setting == COMMAND
         yield quote(plan, name, ("command",) if is_in_command else ("environment", risk.setting))
     elif risk.kind.is_about_nodes and ServiceFacts(plan.after, name).placement.constraints:
-        yield quote(plan, name, _CONSTRAINTS)
+        yield quote(plan, name, CONSTRAINTS)
     else:
         yield quote(plan, name, ("volumes",))
         if (path := _volume_name_path(plan, risk)) and excerpts.written(plan.stack, path):
@@ -263,7 +262,7 @@ def _pin(plan: Plan, old_name: str, name: str, node: str) -> Fix:
         text += f" `docker service ps {old_name}` shows which NODE that is."
     written = (origin.service_keys(plan.stack, name).get("deploy") or {}).get("placement") or {}
     kept = [*written.get("constraints", ()), f"node.hostname == {node}" if node else UNKNOWN_NODE]
-    return suggest(plan, text, name, ".".join(_CONSTRAINTS), list(map(plan.hide_variables, kept)))
+    return suggest(plan, text, name, CONSTRAINTS, list(map(plan.hide_variables, kept)))
 
 
 # ---- other harm to data -------------------------------------------------------------------------------------
@@ -275,8 +274,8 @@ def _emptied_cache(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
     if role.store == "cache" and not (old.has_volume or role.group or role.role is WorkloadRole.STATELESS):
         message, why = Predicate("starts", "start", "empty"), "It is a cache without a volume."
         fix = "If it may start empty, write x-sim: {accept: empty-volume}."
-        report = partial(finding, plan, "note", "empty-volume", subject="cache", basis=Basis.DOCKER)
-        yield report(message, [old.name], [quote_restart(plan, old.name)], details=[why], fix=fix)
+        report = partial(about, plan, old.name, subject="cache", basis=Basis.DOCKER)
+        yield report("note", "empty-volume", message, why, key=restart_key(plan, old.name), fix=fix)
 
 
 def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
@@ -295,8 +294,8 @@ def _first_mounts(plan: Plan, old: ServiceFacts) -> Iterator[Finding]:
             "If it has written files there, stop its writes, and copy them out with `docker cp` before the deploy, and "
             "then into the volume. For a database, take a dump instead. Scaling to 0 would remove the container."
         )
-        report = partial(finding, plan, "warning", "empty-volume", subject="first-mount", basis=Basis.NOT_KNOWN)
-        yield report(message, [old.name], [quote(plan, old.name, ("volumes",))], details=[why], fix=fix)
+        report = partial(about, plan, old.name, subject="first-mount", basis=Basis.NOT_KNOWN)
+        yield report("warning", "empty-volume", message, why, key="volumes", fix=fix)
 
 
 def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Finding]:
@@ -310,9 +309,9 @@ def _left_on_old_storage(plan: Plan, new: ServiceFacts, risks: list[DataRisk]) -
         if kept := [label_of(mount) for mount in left if share_files([mount], own)]:
             message = Predicate("still mounts", "still mount", describe_sources(plan, kept))
             why = f"{plan.short_name(new.name)} no longer writes there."
-            quotes, fix = [quote(plan, name, ("volumes",))], "If it needs the current data, change its mount too."
-            report = partial(finding, plan, "warning", "empty-volume", subject=new.name, basis=Basis.DOCKER)
-            yield report(message, [name], quotes, details=[why], fix=fix)
+            fix = "If it needs the current data, change its mount too."
+            report = partial(about, plan, name, subject=new.name, basis=Basis.DOCKER)
+            yield report("warning", "empty-volume", message, why, key="volumes", fix=fix)
 
 
 def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: list[DataRisk]) -> Iterator[Finding]:
@@ -336,9 +335,9 @@ def _first_start(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[F
     message = Predicate("ignores", "ignore", f"the change of {join_and(variables, 4)}")
     why = "The image reads such a variable only if its data folder is empty. Clients that need the new value fail."
     fix = "If the value differs, make the same change in the running program with its own tools when you deploy."
-    quotes = [quote(plan, new.name, ("environment", variables[0]))]
     basis = Basis.CATALOGUE if known_image(new.container).first_start else Basis.NOT_KNOWN
-    yield finding(plan, "warning", "first-start", message, [new.name], quotes, details=[why], fix=fix, basis=basis)
+    key = ("environment", variables[0])
+    yield about(plan, new.name, "warning", "first-start", message, why, key=key, fix=fix, basis=basis)
 
 
 def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Finding]:
@@ -346,5 +345,4 @@ def _removed(plan: Plan, old: ServiceFacts, has_successor: bool) -> Iterator[Fin
         sources = describe_sources(plan, list(map(label_of, old.data_mounts)))
         message = Predicate("leaves its", "leave their", "data behind")
         why = f"Nothing uses {sources} any more. Docker does not delete the data."
-        report = partial(finding, plan, "warning", "empty-volume", subject="removed", basis=Basis.DOCKER)
-        yield report(message, [old.name], details=[why])
+        yield about(plan, old.name, "warning", "empty-volume", message, why, subject="removed", basis=Basis.DOCKER)

@@ -18,7 +18,7 @@ from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, files_at, mount_at, share_files
 from swarmsim.scenario.workload.versions import VersionRisk, version_risk
 from swarmsim.text import Predicate, capitalize_first
-from .locations import finding, quote
+from .locations import about
 from .planner import Plan
 
 _KEEP_THE_DATA = {
@@ -35,8 +35,8 @@ def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Find
     if any(replace(mount, read_only=True) in new.container.mounts for mount in data_mounts(old.container)):
         message = Predicate("cannot write its data", "cannot write their data")
         why = "The deploy makes its data read-only."
-        report = partial(finding, plan, "error", "no-start", subject="read-only", basis=Basis.DOCKER)
-        yield report(message, [new.name], [quote(plan, new.name, ("volumes",))], details=[why], fix="Remove :ro.")
+        report = partial(about, plan, new.name, subject="read-only", basis=Basis.DOCKER)
+        yield report("error", "no-start", message, why, key="volumes", fix="Remove :ro.")
 
 
 def risk_of_version(plan: Plan, old: ServiceFacts, name: str) -> VersionRisk | None:
@@ -67,8 +67,8 @@ def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Finding |
     level: Level = "error" if risk.is_certain else "warning"
     singular, plural = ("does", "do") if risk.is_certain else ("may", "may")
     message = Predicate(f"{singular} not start on its old data", f"{plural} not start on their old data")
-    report = partial(finding, plan, level, "no-start", subject="version", basis=Basis(risk.basis))
-    return report(message, [new.name], [quote(plan, new.name, ("image",))], details=[risk.reason], fix=risk.advice)
+    report = partial(about, plan, new.name, subject="version", basis=Basis(risk.basis))
+    return report(level, "no-start", message, risk.reason, key="image", fix=risk.advice)
 
 
 def _gets_old_files(old: DataLayout, new: DataLayout) -> bool:
@@ -126,5 +126,5 @@ def later_losses(plan: Plan, old: ServiceFacts, new: ServiceFacts, accepted: Seq
         message, fix = risk.predicate, f"{capitalize_first(advice(risk, new.size))}."
     else:
         return
-    report = partial(finding, plan, level, "unused-volume", subject=risk.kind, basis=Basis(risk.basis))
-    yield report(message, [new.name], [quote(plan, new.name, ("volumes",))], details=[why], fix=fix)
+    report = partial(about, plan, new.name, subject=risk.kind, basis=Basis(risk.basis))
+    yield report(level, "unused-volume", message, why, key="volumes", fix=fix)

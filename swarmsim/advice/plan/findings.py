@@ -25,7 +25,7 @@ from .changes import Action
 from .data import data_findings
 from .flaws import flaw_findings
 from .ignored import ignored_findings
-from .locations import ORDER, ORDER_KEY, finding, quote, quote_restart, removing, suggest
+from .locations import CONSTRAINTS, ORDER, about, finding, quote, removing, restart_key, suggest
 from .planner import Plan
 from .requests import request_findings
 from .rollout import Refusal
@@ -133,12 +133,10 @@ def _refused_object(plan: Plan, refusal: Refusal) -> tuple[Excerpt, Fix | str | 
     path = (section, origin.object_key(stack, section, refusal.name))
     if refusal.name in stack.external[refusal.kind]:
         return excerpts.excerpt(stack, path), f"Create it first, with `docker {refusal.kind} create`."
-    if refusal.kind == "network":
-        if refusal.name in plan.running.networks:
-            return excerpts.excerpt(stack, path), "To use the network that exists, declare it as external."
-        return excerpts.excerpt(stack, path), None
     if refusal.name not in getattr(plan.running, section):
         return excerpts.excerpt(stack, path), None
+    if refusal.kind == "network":
+        return excerpts.excerpt(stack, path), "To use the network that exists, declare it as external."
     name = plan.hide_variables(_next_version(refusal.name))
     version = origin.required_version(stack, {section: {"example": {"name": "example"}}})
     text = f"The content of a {refusal.kind} cannot change, so give it a new name. That restarts its services."
@@ -167,7 +165,7 @@ def _lost_quorums(plan: Plan) -> Iterator[Finding]:
             fix = "Change one member per deploy, and wait until it has joined again."
             if len(restarted) == 1:
                 why, fix = "Another member is down already.", "Bring that member back before you deploy."
-            quotes = [quote_restart(plan, name) for name in restarted]
+            quotes = [quote(plan, name, restart_key(plan, name)) for name in restarted]
         else:
             why, quotes = "Too many replicas are down at once.", [quote(plan, group[0], ("deploy", "update_config"))]
             if ServiceFacts(plan.after, group[0]).update.parallelism != 1:
@@ -188,36 +186,33 @@ def _without_quorum(group: MemberGroup, impact: Impact) -> Predicate:
 
 def _shrunk_clusters(plan: Plan) -> Iterator[Finding]:
     """Report a cluster of which the deploy leaves no majority, for good or while another member restarts."""
-
-    for group in dict.fromkeys(
-        role.group for name, role in roles(plan.before).items() if role.group and name in plan.changes
-    ):
+    groups = (role.group for name, role in roles(plan.before).items() if role.group and name in plan.changes)
+    for group in dict.fromkeys(groups):
         actions = {name: plan.changes[name].action for name in group}
         is_changed = {name: action in (Action.UPDATED, Action.REPLACED) for name, action in actions.items()}
         kept = [name for name in group if actions[name] is not Action.REMOVED]
         before = sum(ServiceFacts(plan.before, name).size for name in group)
         after = sum(ServiceFacts(plan.after if is_changed[name] else plan.before, name).size for name in kept)
-        needed = group.members_needed(before)
+        needed, names = group.members_needed(before), join_and([*map(plan.short_name, group)], 6)
+        replaced = [name for name in kept if actions[name] is Action.REPLACED and ServiceFacts(plan.after, name).size]
         if 0 < after < needed:
-            message = f"only {after} of the {before} members of {join_and([*map(plan.short_name, group)], 6)} remain"
+            message = f"only {after} of the {before} members of {names} remain"
             why = "The cluster still counts the members that are gone, so it has no quorum."
             fix = "Take one member at a time out of the cluster with its own tools, and then out of the file."
-            quotes = [quote(plan, name, ("deploy", "replicas")) for name in kept if is_changed[name]]
-            yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix, subject="size")
-            continue
-        replaced = [name for name in kept if actions[name] is Action.REPLACED and ServiceFacts(plan.after, name).size]
-        if len(group) > 1 and after < before and replaced and after - len(replaced) < needed:
-            names = join_and([*map(plan.short_name, group)], 6)
+            quotes = [quote(plan, name, "deploy.replicas") for name in kept if is_changed[name]]
+        elif len(group) > 1 and after < before and replaced and after - len(replaced) < needed:
             message = f"{names} lose their quorum while {join_and([*map(plan.short_name, replaced)])} restarts"
             why = "The deploy also takes members away, and the cluster still counts them."
             fix = "Remove a member and restart another in separate deploys."
             quotes = [quote(plan, replaced[0])]
-            yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix, subject="size")
+        else:
+            continue
+        yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix, subject="size")
 
 
 def _never_finishing(plan: Plan) -> Iterator[Finding]:
     for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
-        new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
+        new = ServiceFacts(plan.after, name)
         failed = next((rollout.failed[name] for rollout in plan.rollouts if name in rollout.failed), "")
         running = plan.running.services.get(name)
         if running and running.state and running.state.is_wrong and plan.changes[name].action is Action.UPDATED:
@@ -227,31 +222,30 @@ def _never_finishing(plan: Plan) -> Iterator[Finding]:
         elif plan.is_locked_out(name):
             continue  # `writers.py` reports it, with its cause
         elif failed:
-            message, details = f"the new tasks of {short_name} fail", [f"{failed}."]
-            if why := plan.impact(name).why:
-                details.append(f"The reason: {why}.")
-            seen, check = what_a_pipeline_sees(plan, name)
-            details, quotes = [*details, *seen], [quote(plan, name)]
-            error = finding(
-                plan, "error", "no-start", message, [name], quotes, details=details, fix=check, basis=Basis.SIMULATED
-            )
-            yield as_repeated_failure(plan, name, error)
-        elif new.replicas is None and not new.matching and plan.changes[name].action is not Action.UNCHANGED:
-            was_running = name in plan.running.services and bool(plan.possible_nodes(name))
-            quotes = [quote(plan, name, ("deploy", "placement", "constraints"))]
-            nowhere = Predicate("runs", "run", "on no node")
-            details = _unmet_constraint(plan, name) or ["No node meets its constraints."]
-            level: Level = "error" if was_running else "warning"
-            yield finding(
-                plan, level, "no-start", nowhere, [name], quotes, details=details, subject="node", basis=Basis.DOCKER
-            )
+            yield as_repeated_failure(plan, name, _failing(plan, name, failed))
+        elif new.replicas is None and not new.matching:
+            yield _without_nodes(plan, name)
+
+
+def _failing(plan: Plan, name: str, how: str) -> Finding:
+    seen, check = what_a_pipeline_sees(plan, name)
+    message, why = f"the new tasks of {plan.short_name(name)} fail", plan.impact(name).why
+    details = [f"{how}.", why and f"The reason: {why}.", *seen]
+    return about(plan, name, "error", "no-start", message, *details, fix=check, basis=Basis.SIMULATED)
+
+
+def _without_nodes(plan: Plan, name: str) -> Finding:
+    level: Level = "error" if name in plan.running.services and plan.possible_nodes(name) else "warning"
+    message = Predicate("runs", "run", "on no node")
+    why = _unmet_constraint(plan, name) or "No node meets its constraints."
+    return about(plan, name, level, "no-start", message, why, key=CONSTRAINTS, subject="node", basis=Basis.DOCKER)
 
 
 def _one_offs(plan: Plan) -> Iterator[Finding]:
     """Report the tasks that are meant to end, although no job mode tells Docker so."""
-    for name in (
-        name for name in plan.with_action(Action.REPLACED) if roles(plan.after)[name].role is WorkloadRole.JOB
-    ):
+    for name in plan.with_action(Action.REPLACED):
+        if roles(plan.after)[name].role is not WorkloadRole.JOB:
+            continue
         new, monitor = ServiceFacts(plan.after, name), monitor_period(plan.sent[name].update)
         has_failed = any(name in rollout.failed or name in rollout.blocked for rollout in plan.rollouts)
         is_tolerant = new.update.failure_action is FailureAction.CONTINUE or new.update.max_failure_ratio >= 1
@@ -269,14 +263,14 @@ def _one_offs(plan: Plan) -> Iterator[Finding]:
         message = f"the update of {plan.short_name(name)} {'is' if is_seen else 'may be'} {end} when its task exits"
         text = "Let the update go on, and check the task's exit code yourself."
         fix = suggest(plan, text, name, "deploy.update_config.failure_action", "continue")
-        quotes, basis = [quote_restart(plan, name)], Basis.SIMULATED if is_seen else Basis.NOT_KNOWN
-        yield finding(plan, level, "one-off-update", message, [name], quotes, details=[why, then], fix=fix, basis=basis)
+        key, basis = restart_key(plan, name), Basis.SIMULATED if is_seen else Basis.NOT_KNOWN
+        yield about(plan, name, level, "one-off-update", message, why, then, key=key, fix=fix, basis=basis)
 
 
-def _unmet_constraint(plan: Plan, name: str) -> list[str]:
-    """Return a sentence about the constraint that leaves the service without a node, if there is one."""
-    reasons = [rollout.unmet[name] for rollout in plan.rollouts if name in rollout.unmet]
-    return [f"{capitalize_first(plan.hide_variables(reason))}." for reason in reasons[:1]]
+def _unmet_constraint(plan: Plan, name: str) -> str:
+    """Return a sentence about the constraint that leaves the service without a node, or ""."""
+    reasons = (rollout.unmet[name] for rollout in plan.rollouts if name in rollout.unmet)
+    return next((f"{capitalize_first(plan.hide_variables(reason))}." for reason in reasons), "")
 
 
 def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
@@ -286,7 +280,7 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
         message = f"the update of {name} never finishes"
         if plan.impact(new.name).ends_down:
             message += ", and the service stays down"
-    details = [f"A new task waits: {plan.why_blocked(new.name)}.", *_unmet_constraint(plan, new.name)]
+    details = [f"A new task waits: {plan.why_blocked(new.name)}.", _unmet_constraint(plan, new.name)]
     count = sum(new.name in rollout.blocked for rollout in plan.rollouts)
     has_no_room = not new.eligible or blocks_its_updates(new) or (new.replicas or 0) > (new.capacity or math.inf)
     basis = Basis.DOCKER if has_no_room and count == len(plan.rollouts) else Basis.SIMULATED
@@ -296,7 +290,7 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
     fix: Fix | str | None = None
     key = ""  # the key to blame
     if not new.eligible:
-        key, fix = "deploy.placement.constraints", "Correct the constraints, or change a node so that it meets them."
+        key, fix = CONSTRAINTS, "Correct the constraints, or change a node so that it meets them."
         if unavailable := join_and([host.name for host in new.matching]):
             fix = f"Make {unavailable} available again before you deploy."
     elif new.capacity is not None and (new.replicas or 0) > new.capacity:
@@ -313,12 +307,11 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
     elif new.has_host_port:
         key = "ports"
 
-    quotes = [quote(plan, new.name, tuple(filter(None, key.split("."))))]
     level: Level = "error"
     if new.option_for_nodes and new.replicas is not None and new.eligible and key:
         level = "warning"
         details.append(doubt_about_nodes(new.option_for_nodes))
-    return finding(plan, level, "update-stuck", message, [new.name], quotes, details=details, fix=fix, basis=basis)
+    return about(plan, new.name, level, "update-stuck", message, *details, key=key, fix=fix, basis=basis)
 
 
 def _waits_for_old_task(plan: Plan, new: ServiceFacts) -> bool:
@@ -355,19 +348,18 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
         has_room = new.capacity is None and not (new.uses_host_network or _reserves(new))
         if roles(plan.after)[name].may_run_twice and has_room and new.update.order is UpdateOrder.STOP_FIRST:
             fix = suggest(plan, "Start the new task before the old one stops.", name, ORDER, "start-first")
-        yield finding(plan, "error", "downtime", message, [name], [quote_restart(plan, name)], fix=fix)
+        yield about(plan, name, "error", "downtime", message, key=restart_key(plan, name), fix=fix)
     for name in (name for name in plan.with_action(Action.UNCHANGED) if plan.impact(name).ends_down):
         if plan.running.services[name].problem is None:  # otherwise `already_broken.py` reports it
             despite = "down for good, although the deploy does not change"
             message = Predicate(f"goes {despite} it", f"go {despite} them")
             seeds = plan.describe_seeds(sum(impact.ends_down for impact in plan.impacts_by_seed(name)))
             why = f"The reason: {plan.hide_variables(plan.impact(name).why)}. {seeds}"
-            yield finding(plan, "error", "downtime", message, [name], [quote(plan, name)], details=[why])
+            yield about(plan, name, "error", "downtime", message, why)
     for name in plan.with_action(Action.UPDATED):
         if plan.sent[name].mode == Replicated(0) != plan.running.services[name].spec.mode:
             message = Predicate("is scaled to 0, and stays", "are scaled to 0, and stay", "down despite --max-downtime")
-            quotes = [quote(plan, name, ("deploy", "replicas"))]
-            yield finding(plan, "error", "downtime", message, [name], quotes, basis=Basis.DOCKER)
+            yield about(plan, name, "error", "downtime", message, key="deploy.replicas", basis=Basis.DOCKER)
     for entry, impact in plan.entry_points:
         services = plan.down_behind(entry)
         if services and is_too_long(impact) and set(services).isdisjoint(too_long):
@@ -382,25 +374,21 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
 
 def _may_not_start(plan: Plan) -> Iterator[Finding]:
     """Warn about the services whose new containers the simulation may be too hopeful about."""
-    for name in plan.running.services:
-        if name not in plan.sent:
-            continue
-        new, short_name = ServiceFacts(plan.after, name), plan.short_name(name)
-        is_replaced = plan.changes[name].action is Action.REPLACED
-        if is_replaced and new.uses_host_network and new.update.order is UpdateOrder.START_FIRST:
+    for name in (name for name in plan.running.services if plan.changes[name].action is Action.REPLACED):
+        new = ServiceFacts(plan.after, name)
+        if new.uses_host_network and new.update.order is UpdateOrder.START_FIRST:
             why = "On the host network, it cannot open a port that the old container on its node still has."
             fix: Fix | str = suggest(plan, "Stop the old task first.", name, ORDER, "stop-first")
-            message, quotes = f"a new container of {short_name} may not start", [quote(plan, name, ORDER_KEY)]
-            yield finding(plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix, subject="port")
+            message = f"a new container of {plan.short_name(name)} may not start"
+            yield about(plan, name, "warning", "no-start", message, why, key=ORDER, fix=fix, subject="port")
         # A path that holds data has a finding of its own.
         paths = [path for path in new.assumed_host_paths if path not in new.data_sources]
-        if is_replaced and paths and new.replicas == 1:
+        if paths and new.replicas == 1:
             shown = plan.hide_variables(join_and(paths, 2))
             why = "Docker does not copy host paths, and a node rejects a task whose path it does not have."
             fix = "Pin the service, or use configs. If every node has the path, list it in x-sim: {shared: […]}."
             moves = Predicate("may move", "may move", f"to a node without {shown}")
-            quotes = [quote(plan, name, ("volumes",))]
-            yield finding(plan, "warning", "no-start", moves, [name], quotes, details=[why], fix=fix, subject="paths")
+            yield about(plan, name, "warning", "no-start", moves, why, key="volumes", fix=fix, subject="paths")
 
 
 def _manual(plan: Plan) -> Iterator[Finding]:
@@ -409,9 +397,7 @@ def _manual(plan: Plan) -> Iterator[Finding]:
             message = f"the deploy undoes a change to {plan.short_name(name)}: {join_and([*map('.'.join, keys)], 6)}"
             why = "It came from `docker service update` or `scale`, or from the last deploy, if that had another file."
             fix = "To keep the change, add it to the file."
-            yield finding(
-                plan, "warning", "manual-change", message, [name], [quote(plan, name, keys[0])], details=[why], fix=fix
-            )
+            yield about(plan, name, "warning", "manual-change", message, why, key=keys[0], fix=fix)
 
 
 def _orphans(plan: Plan) -> Iterator[Finding]:

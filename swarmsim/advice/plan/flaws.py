@@ -14,7 +14,7 @@ from swarmsim.scenario.workload.flaws import Flaw, blocks_its_updates, moving_po
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import Predicate, capitalize_first
 from .changes import Action
-from .locations import ORDER, ORDER_KEY, finding, quote, suggest
+from .locations import ORDER, about, suggest
 from .planner import Plan
 from .rules import RuleName
 
@@ -51,8 +51,8 @@ def _idle(plan: Plan, new: ServiceFacts) -> Finding:
     message = Predicate("may no longer run its program", "may no longer run their program")
     why = "Its new command only waits. The plan assumes that the service works."
     fix = "If that is left over from debugging, remove it."
-    quotes = [quote(plan, new.name, ("entrypoint" if new.container.command else "command",))]
-    return finding(plan, "warning", "no-start", message, [new.name], quotes, details=[why], fix=fix, subject="command")
+    key = "entrypoint" if new.container.command else "command"
+    return about(plan, new.name, "warning", "no-start", message, why, key=key, fix=fix, subject="command")
 
 
 def _later_updates(plan: Plan, new: ServiceFacts) -> Finding:
@@ -60,10 +60,7 @@ def _later_updates(plan: Plan, new: ServiceFacts) -> Finding:
     limit = "its host port" if new.has_host_port else "max_replicas_per_node"
     why = f"With start-first, the old task keeps its place, and because of {limit} no node has another."
     fix = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
-    quotes = [quote(plan, new.name, ORDER_KEY)]
-    return finding(
-        plan, "warning", "update-stuck", message, [new.name], quotes, details=[why], fix=fix, subject="later"
-    )
+    return about(plan, new.name, "warning", "update-stuck", message, why, key=ORDER, fix=fix, subject="later")
 
 
 def _lost_routes(plan: Plan) -> Iterator[Finding]:
@@ -85,18 +82,14 @@ def _ended_routes(plan: Plan) -> Iterator[Finding]:
         message = f"{subject} to {plan.short_name(name)} {'ends' if route.is_certain else 'may end'}"
         level: Level = "error" if route.obstacle and route.is_certain else "warning"
         why = route.obstacle or "No running service asks for it any more."
-        quotes = [quote(plan, name)] if name in plan.sent else []
         basis = Basis.CATALOGUE if route.is_certain else Basis.NOT_KNOWN
-        yield finding(plan, level, "no-route", message, [name], quotes, details=[why], subject=subject, basis=basis)
+        yield about(plan, name, level, "no-route", message, why, subject=subject, basis=basis)
 
 
 def _finding(
     plan: Plan, rule: RuleName, name: str, flaw: Flaw, key: str, fix: Fix | None = None, level: Level = "error"
 ) -> Finding:
     message = flaw.predicate._replace(rest=plan.hide_variables(flaw.predicate.rest))
-    details = filter(None, [f"{capitalize_first(flaw.reason)}.", flaw.doubt])
-    advice = Fix(f"{capitalize_first(flaw.advice)}.", label="advice")
-    quotes = [quote(plan, name, tuple(key.split(".")))]
-    return finding(
-        plan, "warning" if flaw.doubt else level, rule, message, [name], quotes, details=details, fix=fix or advice
-    )
+    why = f"{capitalize_first(flaw.reason)}."
+    fix = fix or Fix(f"{capitalize_first(flaw.advice)}.", label="advice")
+    return about(plan, name, "warning" if flaw.doubt else level, rule, message, why, flaw.doubt, key=key, fix=fix)

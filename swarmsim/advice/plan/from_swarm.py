@@ -67,6 +67,7 @@ class RealSwarm:
         secrets = [file.name for container in containers for file in container.secrets]
         configs: dict[str, ConfigSpec | None] = {f.name: None for container in containers for f in container.configs}
         networks = self._importer.networks.values()
+        neighbours = (self._present.services[spec.name] for spec in others)
         return RunningStack(
             self._description,
             services,
@@ -81,17 +82,13 @@ class RealSwarm:
             times=self._importer.times,
             now=self._present.describe(name),
             down=tuple(self._present.down),
-            other_states={spec.name: self._state(each) for spec in others if (each := self._if_wrong(spec.name))},
+            other_states={each.name: self._state(each) for each in neighbours if each.now.is_wrong},
         )
 
     def _complete_kinds(self) -> tuple[str, ...]:
         """Return the kinds of object of which all were saved. A list of all networks has the ingress network."""
         saved = {"network": any(data["Ingress"] for data in self._objects["network"]), **self._files}
         return tuple(kind for kind, is_saved in saved.items() if is_saved or self._is_live)
-
-    def _if_wrong(self, name: str) -> PresentService | None:
-        service = self._present.services[name]
-        return service if service.now.is_wrong else None
 
     def _assumptions(self) -> Iterator[str]:
         if down := self._importer.nodes.down:

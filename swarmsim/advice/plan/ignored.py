@@ -17,7 +17,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import Predicate, join_and
 from .changes import Action, changes_endpoint, has_manual_image
-from .locations import finding, quote
+from .locations import about, finding, quote
 from .planner import Plan
 from .spec_diff import COMPOSE_KEYS, Key
 
@@ -32,11 +32,9 @@ def ignored_findings(plan: Plan) -> Iterator[Finding]:
     for name in (name for name in plan.sent if name in plan.running.services):
         yield from _kept_image(plan, name)
         yield from _volumes(plan, name)
-        yield from _host_ports(plan, name)
-        if plan.changes[name].action is not Action.REPLACED and Replicated(0) not in (
-            plan.running.services[name].spec.mode,
-            plan.sent[name].mode,
-        ):
+        modes = plan.running.services[name].spec.mode, plan.sent[name].mode
+        if plan.changes[name].action is not Action.REPLACED and Replicated(0) not in modes:  # it keeps its tasks
+            yield from _host_ports(plan, name)
             yield from _edited_files(plan, name)
             yield from _kept_places(plan, name)
     yield from _unsupported_keys(plan)
@@ -46,8 +44,7 @@ def _ignored(
     plan: Plan, message: str | Predicate, name: str, key: str, why: str, fix: Fix | str = "", item: str = ""
 ) -> Finding:
     """Warn about a dotted key of a service. `item` tells apart the entries of a list."""
-    quotes, subject = [quote(plan, name, tuple(key.split(".")))], f"{key} {item}"
-    return finding(plan, "warning", "ignored", message, [name], quotes, details=[why], fix=fix, subject=subject)
+    return about(plan, name, "warning", "ignored", message, why, key=key, fix=fix, subject=f"{key} {item}")
 
 
 def _networks(plan: Plan) -> Iterator[Finding]:
@@ -104,9 +101,7 @@ def _volumes(plan: Plan, name: str) -> Iterator[Finding]:
 
 
 def _host_ports(plan: Plan, name: str) -> Iterator[Finding]:
-    running, sent = plan.running.services[name], plan.sent[name]
-    is_kept = plan.changes[name].action is Action.UPDATED and Replicated(0) not in (running.spec.mode, sent.mode)
-    if is_kept and changes_endpoint(running, sent):
+    if plan.changes[name].action is Action.UPDATED and changes_endpoint(plan.running.services[name], plan.sent[name]):
         message = f"the containers of {plan.short_name(name)} keep their old ports"
         why = "Docker does not replace a task for new ports if its placement changes too, and still fits its node."
         force = Fix(f"After the deploy, run `docker service update --force {name}`.")

@@ -18,7 +18,7 @@ from .rules import RULES, RuleName
 from .spec_diff import Key
 
 ORDER = "deploy.update_config.order"
-ORDER_KEY = tuple(ORDER.split("."))
+CONSTRAINTS = "deploy.placement.constraints"
 
 
 def key_path(plan: Plan, service: str, key: Key) -> KeyPath:
@@ -33,14 +33,16 @@ def key_path(plan: Plan, service: str, key: Key) -> KeyPath:
     return path
 
 
-def quote(plan: Plan, service: str, key: Key = ()) -> Excerpt:
+def quote(plan: Plan, service: str, key: Key | str = ()) -> Excerpt:
+    """Quote a key of the service, or else its name. A string is a dotted key."""
+    if isinstance(key, str):
+        key = tuple(filter(None, key.split(".")))
     return excerpts.excerpt(plan.stack, key_path(plan, service, key))
 
 
-def quote_restart(plan: Plan, service: str) -> Excerpt:
-    """Quote the first changed key that restarts the service, or else its name."""
-    keys = (difference.key for difference in plan.changes[service].differences if difference.restarts)
-    return quote(plan, service, next(keys, ()))
+def restart_key(plan: Plan, service: str) -> Key:
+    """Return the first changed key that restarts the service, or ()."""
+    return next((difference.key for difference in plan.changes[service].differences if difference.restarts), ())
 
 
 def suggest(plan: Plan, text: str, service: str, key: str, value: Any) -> Fix:
@@ -102,3 +104,21 @@ def finding(
         basis=basis or RULES[rule].basis,
         predicate=message if isinstance(message, Predicate) and len(services) == 1 else None,
     )
+
+
+def about(
+    plan: Plan,
+    service: str,
+    level: Level,
+    rule: RuleName,
+    message: str | Predicate,
+    *details: str,
+    key: Key | str = (),
+    fix: Fix | str | None = None,
+    subject: str = "",
+    basis: Basis | None = None,
+) -> Finding:
+    """Return a finding about one service, without the empty details. It quotes `key` if the file has the service."""
+    quotes = [quote(plan, service, key)] if service in plan.sent else []
+    why = filter(None, details)
+    return finding(plan, level, rule, message, [service], quotes, details=why, fix=fix, subject=subject, basis=basis)

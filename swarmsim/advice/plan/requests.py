@@ -9,7 +9,7 @@ from swarmsim.advice.impact.request_counts import RequestCount, describe_assumed
 from swarmsim.analysis.report.requests import describe_client
 from swarmsim.scenario.steps.proxy import Forwarding, forwarding
 from swarmsim.text import count_of, format_range, join_and
-from .locations import finding, quote
+from .locations import about, finding, quote
 from .planner import Plan
 from .setup import routed_specs
 from .stale_lists import StaleList, advice, describe_period, stale_lists
@@ -51,10 +51,9 @@ def request_findings(plan: Plan) -> Iterator[Finding]:
 def _counted(plan: Plan, requests: RequestCount, stale: StaleList | None) -> Finding:
     name = requests.client.service
     message = f"{requests.lost} of {count_of(requests.sent, 'request')} to {plan.short_name(name)} are lost"
-    quotes = [quote(plan, name)] if name in plan.sent else []
     details, fix = _explain(plan, requests, stale)
     message, subject = message + _assumptions(plan, requests), describe_client(requests.client)
-    return finding(plan, "warning", "lost-requests", message, [name], quotes, details=details, fix=fix, subject=subject)
+    return about(plan, name, "warning", "lost-requests", message, *details, fix=fix, subject=subject)
 
 
 def _explain(plan: Plan, requests: RequestCount, stale: StaleList | None) -> tuple[list[str], Fix | str | None]:

@@ -18,11 +18,10 @@ from swarmsim.scenario.compose.measured import TOO_LONG
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
 from swarmsim.text import Predicate, count_of, format_range, join_and
 from .changes import Action
-from .locations import finding, quote
+from .locations import about
 from .planner import Plan
 from .rollout import simulate, with_behaviours
 from .setup import setup_of
-from .spec_diff import Key
 
 
 def time_findings(plan: Plan) -> Iterator[Finding]:
@@ -72,11 +71,8 @@ def _killed(plan: Plan) -> Iterator[Finding]:
             "Make the program exit on its stop signal; a shell script has to start it with `exec`. "
             "If it only needs more time, raise stop_grace_period."
         )
-        is_restarted = plan.changes[name].action is Action.REPLACED
-        quotes = [quote(plan, name, ("stop_grace_period",))]
-        yield finding(
-            plan, "warning" if is_restarted else "note", "killed", message, [name], quotes, details=details, fix=fix
-        )
+        level: Level = "warning" if plan.changes[name].action is Action.REPLACED else "note"
+        yield about(plan, name, level, "killed", message, *details, key="stop_grace_period", fix=fix)
 
 
 def _stricter_checks(plan: Plan) -> Iterator[Finding]:
@@ -88,10 +84,7 @@ def _stricter_checks(plan: Plan) -> Iterator[Finding]:
                 f"The measured containers were ready after {format_range(ready)}. The plan assumes that it is in time."
             )
             fix = f"Set start_period to at least {format_duration(max(ready))}."
-            quotes = [quote(plan, name, ("healthcheck",))]
-            yield finding(
-                plan, "warning", "no-start", message, [name], quotes, details=[why], fix=fix, subject="health"
-            )
+            yield about(plan, name, "warning", "no-start", message, why, key="healthcheck", fix=fix, subject="health")
 
 
 def _discarded_starts(plan: Plan) -> Iterator[Finding]:
@@ -110,7 +103,7 @@ def _discarded_starts(plan: Plan) -> Iterator[Finding]:
             level: Level = "error" if starts[name].key == TOO_LONG else "warning"
             why = f"The swarm had {starts[name].describe(plan.short_name(name))}."
             fix = "If you know how long a start takes without a pull or a wait, give that with x-sim: {start: 20s}."
-            yield _may_break(plan, level, name, (), why, fix)
+            yield _may_break(plan, level, name, "", why, fix)
 
 
 def _starting_in(times: ContainerTimes, time: Micros) -> dict[str, Any]:
@@ -130,17 +123,15 @@ def _slow_hints(plan: Plan) -> Iterator[Finding]:
         if down > limit:
             keys = hints[name]
             why = f"If it needs its whole {_periods(list(keys))}, the time down is {format_range([down])}."
-            key = ("healthcheck", "start_period") if "listen" in keys else ("stop_grace_period",)
+            key = "healthcheck.start_period" if "listen" in keys else "stop_grace_period"
             yield _may_break(plan, "warning", name, key, why, how_to_know_times(plan, keys))
 
 
-def _may_break(plan: Plan, level: Level, name: str, key: Key, why: str, fix: str) -> Finding:
+def _may_break(plan: Plan, level: Level, name: str, key: str, why: str, fix: str) -> Finding:
     assert plan.options.max_downtime is not None
     message = Predicate("may break", "may break", f"the {format_duration(plan.options.max_downtime)} of --max-downtime")
-    quotes, subject, basis = [quote(plan, name, key)], ".".join(key) or "start", Basis.NOT_KNOWN
-    return finding(
-        plan, level, "downtime", message, [name], quotes, details=[why], fix=fix, subject=subject, basis=basis
-    )
+    subject = key or "start"
+    return about(plan, name, level, "downtime", message, why, key=key, fix=fix, subject=subject, basis=Basis.NOT_KNOWN)
 
 
 def _downtimes_with(plan: Plan, times: Mapping[str, Mapping[str, Any]]) -> dict[str, Micros]:

@@ -19,7 +19,7 @@ from swarmsim.text import Predicate
 from .changes import Action
 from .data import describe_sources
 from .data_use import risk_of_version
-from .locations import ORDER, ORDER_KEY, finding, quote, removing, suggest
+from .locations import ORDER, about, removing, suggest
 from .planner import Plan
 from .versions import what_a_pipeline_sees
 
@@ -61,8 +61,7 @@ def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
         if action is Action.REMOVED:
             why = f"--prune does not wait for {plan.short_name(other)} to stop before {name} starts."
         message = f"{name} and {plan.short_name(other)} write the same data"
-        quotes = [quote(plan, new.name, ("volumes",))]
-        yield finding(plan, "error", "two-writers", message, [new.name], quotes, details=[why], fix=fix, subject=other)
+        yield about(plan, new.name, "error", "two-writers", message, why, key="volumes", fix=fix, subject=other)
 
 
 def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
@@ -76,12 +75,9 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
         return
     data = describe_sources(plan, list(map(label_of, new.data_mounts)))
     message = f"two containers of {plan.short_name(new.name)} can write {data} in a later update"
-    details = filter(None, [_START_FIRST, WriterRisk(WriterCause.START_FIRST, roles(plan.after)[new.name]).doubt])
+    details = _START_FIRST, WriterRisk(WriterCause.START_FIRST, roles(plan.after)[new.name]).doubt
     fix = suggest(plan, "Stop the old container first.", new.name, ORDER, "stop-first")
-    quotes = [quote(plan, new.name, ORDER_KEY)]
-    yield finding(
-        plan, "warning", "two-writers", message, [new.name], quotes, details=details, fix=fix, subject="later"
-    )
+    yield about(plan, new.name, "warning", "two-writers", message, *details, key=ORDER, fix=fix, subject="later")
 
 
 def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
@@ -90,8 +86,7 @@ def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[F
     is_single = role.store == "database" and not (role.group or has_one_per_slot)
     if old.replicas != 1 or (new.replicas or 0) < 2:
         return
-    quotes = [quote(plan, new.name, ("deploy", "replicas"))]
-    about = partial(finding, plan, services=[new.name], quotes=quotes, subject="replicas")
+    report = partial(about, plan, new.name, key="deploy.replicas", subject="replicas")
     message: str | Predicate
     if is_single:
         message = Predicate("gets", "get", f"{new.replicas} replicas, but a database needs a single writer")
@@ -99,13 +94,13 @@ def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[F
             "Swarm does not replicate data. Replicas get diverging copies of a volume, or corrupt one that they share."
         )
         fix = suggest(plan, "Keep one replica.", new.name, "deploy.replicas", 1)
-        yield about("error", "two-writers", message, details=[why], fix=fix, basis=Basis.CATALOGUE)
+        yield report("error", "two-writers", message, why, fix=fix, basis=Basis.CATALOGUE)
     elif len(new.eligible) > 1 and not role.needs_one_writer:
         if (volumes := [source for source in old.data_sources if source in new.local_volumes]) and not role.group:
             message = f"the further replicas of {plan.short_name(new.name)} may not see its data"
             why = f"Each node has its own copy of {describe_sources(plan, volumes)}."
             advice = "Keep one replica, or use shared storage."
-            yield about("warning", "empty-volume", message, details=[why], fix=advice, basis=Basis.DOCKER)
+            yield report("warning", "empty-volume", message, why, fix=advice, basis=Basis.DOCKER)
 
 
 def _two_writers(plan: Plan) -> Iterator[Finding]:
@@ -170,16 +165,13 @@ def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWrite
     elif overlap is not None and not _are_replicas(overlap):
         message += f" for {format_seconds(overlap.length)}"
 
-    details = [why]
-    if risk.doubt:
-        details.append(risk.doubt)
+    details = [why, risk.doubt]
     if plan.is_locked_out(name):
         details += [f"{rollout.failed[name]}." for rollout in plan.rollouts if name in rollout.failed][:1]
         if plan.fails_on_its_lock(name):
             details += what_a_pipeline_sees(plan, name)[0]
     level: Level = "error" if risk.is_error else "warning"
-    quotes = [quote(plan, name, tuple(key.split(".")))]
-    return finding(plan, level, "two-writers", message, [name], quotes, details=details, fix=fix, basis=basis)
+    return about(plan, name, level, "two-writers", message, *details, key=key, fix=fix, basis=basis)
 
 
 def _may_overlap(plan: Plan, new: ServiceFacts) -> bool:
