@@ -91,8 +91,7 @@ def _users(swarm: ExaminedSwarm, network_id: str, size: int) -> Counter[str]:
     for service in swarm.present.services.values():
         virtual_ips = service.data["Endpoint"].get("VirtualIPs", ())
         users[service.name] += sum(ip.get("NetworkID") == network_id and bool(ip.get("Addr")) for ip in virtual_ips)
-        tasks = (task for slot in service.slots.values() for task in slot if not task.has_ended)
-        for task in tasks:
+        for task in (task for task in service.tasks if not task.has_ended):
             for attachment in task.record.data.get("NetworksAttachments", ()):
                 if attachment["Network"]["ID"] == network_id and attachment.get("Addresses"):
                     users[service.name] += 1

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from swarmsim.advice.findings.finding import Basis, Fix
@@ -38,7 +38,20 @@ class LiveFinding:
     def basis(self) -> Basis:
         return Basis.DOCKER if self.certainty is Certainty.CERTAIN else Basis.NOT_KNOWN
 
+    def leading_to(self, code: str, certainty: Certainty, cause: str) -> LiveFinding:
+        """Return the problem that this one has led to. Its own cause becomes the first detail."""
+        return replace(self, code=code, certainty=certainty, cause=cause, details=(self.cause, *self.details))
+
 
 def docker(command: str, *arguments: str) -> str:
     """Return a `docker` command with quoted arguments."""
     return " ".join(["docker", command, *map(shell_quote, arguments)])
+
+
+def force(service: str, text: str) -> Fix:
+    """Return the step that replaces all tasks of a service."""
+    return Fix.run(docker("service update --force", service), text, {"update": service, "force": True})
+
+
+def look_again(service: str) -> Fix:
+    return Fix.run(docker("service ps", service), "It shows whether the task has started by now.")

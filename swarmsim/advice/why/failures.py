@@ -20,7 +20,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.text import count_of, format_range, join_and, shell_path
 from .addresses import FREE_ADDRESSES
-from .diagnosis import Certainty, LiveFinding, docker
+from .diagnosis import Certainty, LiveFinding, docker, force
 from .restarts import sorts_mounts
 
 _KILLED = 137
@@ -60,14 +60,9 @@ def crash_problem(service: PresentService, crashes: Sequence[RealTask], outlook:
     same = [task for task in crashes if task.kind is last.kind]
     nodes = join_and(sorted({task.node or "a removed node" for task in same}), 6)
     certainty, cause, details, steps = _BY_KIND[last.kind](service, same, nodes)
+    error = error_of(service, last)
     return LiveFinding(
-        str(last.kind),
-        certainty,
-        cause=cause,
-        outlook=outlook,
-        details=tuple(details),
-        docker_error=error_of(service, last),
-        steps=tuple(steps),
+        str(last.kind), certainty, cause, outlook, tuple(details), docker_error=error, steps=tuple(steps)
     )
 
 
@@ -195,15 +190,13 @@ def not_restarted(service: PresentService, task: RealTask, activity: Activity) -
     else:
         rule = f"it has used up its max_attempts of {policy.max_attempts}"
     outlook = "It stays like this. Only a change of its tasks' spec, or --force, starts it again."
-    update = {"update": service.name}
     if activity is Activity.FINISHED:
         text = "Only if it is meant to run all the time, unlike a migration. Make the same change in the stack file."
-        entry = {**update, "deploy": {"restart_policy": {"condition": "any"}}}
+        entry = {"update": service.name, "deploy": {"restart_policy": {"condition": "any"}}}
         steps = [logs(service)]
         if policy.condition is RestartCondition.ON_FAILURE:
             steps.insert(0, Fix.run(docker("service update --restart-condition any", service.name), text, entry))
         return LiveFinding("finished", Certainty.CERTAIN, f"It exited with 0, and {rule}.", outlook, steps=tuple(steps))
-    restart = docker("service update --force", service.name)
     details: tuple[str, ...] = ()
     if task.has_ended_by_itself:
         crash = crash_problem(service, service.crashes.get(task.spec) or [task], outlook)
@@ -212,16 +205,8 @@ def not_restarted(service: PresentService, task: RealTask, activity: Activity) -
         details, steps = (f"Its last task had to leave {task.node or 'its node'}.",), []
     if task.spec in service.crashes and not service.now.running:
         text = "Once the cause is gone, this starts it again. Until then it fails again."
-        steps.append(Fix.run(restart, text, {**update, "force": True})._replace(is_conditional=True))
+        steps.append(force(service.name, text)._replace(is_conditional=True))
     elif task.spec not in service.crashes:
-        steps.append(Fix.run(restart, "It starts the task again, and restarts any others.", {**update, "force": True}))
-    cause = f"Docker no longer restarts it, because {rule}."
-    return LiveFinding(
-        "given-up",
-        Certainty.CERTAIN,
-        cause=cause,
-        outlook=outlook,
-        details=details,
-        docker_error=error_of(service, task),
-        steps=tuple(steps),
-    )
+        steps.append(force(service.name, "It starts the task again, and restarts any others."))
+    cause, error = f"Docker no longer restarts it, because {rule}.", error_of(service, task)
+    return LiveFinding("given-up", Certainty.CERTAIN, cause, outlook, details, docker_error=error, steps=tuple(steps))

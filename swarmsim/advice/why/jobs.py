@@ -7,13 +7,13 @@ from dataclasses import replace
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import RealTask
-from .diagnosis import Certainty, LiveFinding, docker
+from .diagnosis import Certainty, LiveFinding, force
 from .failures import crash_problem
 
 
 def run_again(service: PresentService, condition: str) -> Fix:
     text = f"{condition} It runs the whole job again, including the tasks that have completed or have done some work."
-    return Fix.run(docker("service update --force", service.name), text, {"update": service.name, "force": True})
+    return force(service.name, text)
 
 
 def waits_for_node(service: PresentService, task: RealTask) -> LiveFinding:
@@ -29,10 +29,10 @@ def waits_for_node(service: PresentService, task: RealTask) -> LiveFinding:
 
 def abandoned(service: PresentService, task: RealTask) -> LiveFinding:
     crash = crash_problem(service, [task], "Docker normally reacts at once, so the job will probably not complete.")
-    details, steps = (crash.cause, *crash.details), (*crash.steps, run_again(service, "Use it once the cause is gone."))
     cause = "A task of the job has failed, and Docker has started no other."
-    problem = replace(crash, code="given-up", certainty=Certainty.CERTAIN, cause=cause, details=details, steps=steps)
+    problem = crash.leading_to("given-up", Certainty.CERTAIN, cause)
+    problem = replace(problem, steps=(*problem.steps, run_again(service, "Use it once the cause is gone.")))
     if service.runs_twice:
         why = "It has more tasks than it may run at once, which keeps the managers from restarting any of them."
-        return replace(problem, details=(why, *details), limitation="job-runs-twice")
+        return replace(problem, details=(why, *problem.details), limitation="job-runs-twice")
     return problem

@@ -17,7 +17,7 @@ from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.swarm.manager.orchestrator.task import new_task
 from swarmsim.swarm.manager.scheduler.obstacles import NodeVerdict, describe_verdicts, judge_nodes
 from swarmsim.text import capitalize_first, count_of, join_and
-from .diagnosis import Certainty, LiveFinding, docker
+from .diagnosis import Certainty, LiveFinding, docker, force, look_again
 from .failures import error_of
 from .swarm import ExaminedSwarm, as_task
 
@@ -28,13 +28,14 @@ NOT_RETRIED = "pending-task-not-retried"
 
 def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask) -> LiveFinding:
     verdicts = judge_nodes(as_task(service, task), swarm.store)
+    error = error_of(service, task)
     if any(not verdict.obstacles for verdict in verdicts):
-        return _without_obstacle(service, task, tuple(describe_verdicts(verdicts)))
-    problem = _with_obstacle(swarm, service, state, task, verdicts)
+        return replace(_without_obstacle(service, task, error, describe_verdicts(verdicts)), docker_error=error)
+    problem = replace(_with_obstacle(swarm, service, state, task, verdicts), docker_error=error)
     if not state.is_dropped or problem.code == "update-stuck":  # whose step has --force already
         return problem
     # Neither step helps alone, so neither can be simulated.
-    steps = (*problem.steps, _force(service, "Once a node can take the task, this replaces it."))
+    steps = (*problem.steps, force(service.name, "Once a node can take the task, this replaces it."))
     return replace(
         problem,
         outlook="The task probably stays pending even when a node can take it.",
@@ -44,14 +45,10 @@ def pending(swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task:
     )
 
 
-def _force(service: PresentService, text: str) -> Fix:
-    return Fix.run(docker("service update --force", service.name), text, {"update": service.name, "force": True})
-
-
 def _with_obstacle(
     swarm: ExaminedSwarm, service: PresentService, state: TaskNow, task: RealTask, verdicts: Sequence[NodeVerdict]
 ) -> LiveFinding:
-    error, details = error_of(service, task), describe_verdicts(verdicts)
+    details = describe_verdicts(verdicts)
     order = (service.spec.update or UpdateConfig()).order
     has_old_task = any(other.place == state.place and other.activity is Activity.RUNNING for other in service.now.tasks)
     if any(verdict.fits_without_old_task for verdict in verdicts) and order is UpdateOrder.START_FIRST and has_old_task:
@@ -62,28 +59,12 @@ def _with_obstacle(
         text = "It stops each old task before its successor starts. Make the same change in the stack file."
         outlook = "The old task keeps running, and the update never ends. There is no timeout."
         step = Fix.run(command, text, entry)
-        return LiveFinding(
-            "update-stuck",
-            Certainty.CERTAIN,
-            cause=cause,
-            outlook=outlook,
-            details=tuple(details),
-            docker_error=error,
-            steps=(step,),
-        )
+        return LiveFinding("update-stuck", Certainty.CERTAIN, cause, outlook, tuple(details), steps=(step,))
     if any(verdict.fits_without_old_task for verdict in verdicts):
         cause = "The new task waits for the place of the old one, which has yet to stop."
         outlook = "It should start then. After a change of the update's settings, it may need --force."
-        again = Fix.run(docker("service ps", service.name), "It shows whether the task has started by now.")
-        return LiveFinding(
-            "starting",
-            Certainty.LIKELY,
-            cause=cause,
-            outlook=outlook,
-            details=tuple(details),
-            docker_error=error,
-            steps=(again,),
-        )
+        steps: tuple[Fix, ...] = (look_again(service.name),)
+        return LiveFinding("starting", Certainty.LIKELY, cause, outlook, tuple(details), steps=steps)
     caution, copies = "", service.stored.copies_of(service.slot_of(task))
     if len(copies) > 1:
         details.append(f"It has written to separate copies of its volumes, on {join_and(copies)}.")
@@ -96,14 +77,7 @@ def _with_obstacle(
     with_data = [each for each in verdicts if swarm.present.names.get(each.node.id) in copies]
     steps = tuple(_steps(swarm, service, with_data or verdicts, has_data=len(with_data) == 1))
     return LiveFinding(
-        "pending",
-        Certainty.CERTAIN,
-        cause=_cause(verdicts),
-        outlook=_WAITS,
-        details=tuple(details),
-        docker_error=error,
-        steps=steps,
-        caution=caution,
+        "pending", Certainty.CERTAIN, _cause(verdicts), _WAITS, tuple(details), steps=steps, caution=caution
     )
 
 
@@ -119,33 +93,23 @@ def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
     return LiveFinding("no-node", Certainty.CERTAIN, cause, outlook, tuple(describe_verdicts(verdicts)), steps=steps)
 
 
-def _without_obstacle(service: PresentService, task: RealTask, details: tuple[str, ...]) -> LiveFinding:
-    error = error_of(service, task)
+def _without_obstacle(service: PresentService, task: RealTask, error: str, details: Sequence[str]) -> LiveFinding:
     again = Fix.run(docker("service ps --no-trunc", service.name), "It shows whether the task still waits.")
     is_dropped = service.is_dropped(task)
     if (is_dropped or (error and service.now.update)) and "volume" not in error and "plugin" not in error:
-        force = _force(service, "It replaces the waiting task, and restarts any others.")
+        replacement = force(service.name, "It replaces the waiting task, and restarts any others.")
         return LiveFinding(
             "pending",
             Certainty.CERTAIN if is_dropped else Certainty.LIKELY,
             cause="A node could take the task, but the scheduler no longer tries to place it.",
             outlook="The task waits until it is replaced, or until another manager becomes the leader.",
             details=(*details, _DROPS),
-            docker_error=error,
-            steps=(force,) if is_dropped else (again, force),
+            steps=(replacement,) if is_dropped else (again, replacement),
             limitation=NOT_RETRIED,
         )
     cause = "The task has no node, although the dump shows one that could take it."
     why = "The swarm may have changed meanwhile. Cluster volumes and network plugins are not checked here."
-    return LiveFinding(
-        "pending",
-        Certainty.UNKNOWN,
-        cause=cause,
-        outlook=_WAITS,
-        details=(*details, why),
-        docker_error=error,
-        steps=(again,),
-    )
+    return LiveFinding("pending", Certainty.UNKNOWN, cause, _WAITS, (*details, why), steps=(again,))
 
 
 def _filters(verdict: NodeVerdict) -> set[str]:

@@ -25,12 +25,7 @@ def manager_problem(infos: Sequence[Json]) -> LiveFinding | None:
             step = Fix.run(docker("swarm unlock"), "It asks for the unlock key, and changes nothing else.")
             cause = "This manager is locked, so it takes no part in the swarm."
             return LiveFinding(
-                "locked",
-                Certainty.CERTAIN,
-                cause=cause,
-                outlook="It stays locked.",
-                docker_error=error,
-                steps=(step,),
+                "locked", Certainty.CERTAIN, cause, "It stays locked.", docker_error=error, steps=(step,)
             )
         if swarm.get("ControlAvailable") and any(text in error for text in _NO_LEADER):
             return _no_quorum(swarm, error)

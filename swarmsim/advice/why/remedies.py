@@ -65,7 +65,8 @@ class Remedies:
             if histories:
                 step = step._replace(simulated=self._effect(step, histories))
             steps.append(self._judged(step, histories))
-        return replace(problem, steps=_safest_first(steps), details=tuple(details))
+        # The steps that can harm data come last, after their alternatives and after those that only look.
+        return replace(problem, steps=tuple(sorted(steps, key=is_lasting)), details=tuple(details))
 
     def _judged(self, step: Fix, histories: Sequence[History]) -> Fix:
         """Add the costs: those that follow from the tasks that the step replaces, and those that a run showed."""
@@ -158,11 +159,6 @@ class Remedies:
 
 def _available(history: History, name: str) -> StepFunction[int]:
     return history.replicas.of(name).counts[View.AVAILABLE]
-
-
-def _safest_first(steps: Sequence[Fix]) -> tuple[Fix, ...]:
-    """Put the steps that can harm data last, after their alternatives and after those that only look."""
-    return tuple(sorted(steps, key=is_lasting))
 
 
 def _time_down(history: History, name: str) -> Micros:

@@ -17,7 +17,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, slow_failures
 from swarmsim.text import count_of, format_range, join_and
 from .addresses import unallocated
-from .diagnosis import Certainty, LiveFinding, docker
+from .diagnosis import Certainty, LiveFinding, docker, look_again
 from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted, with_full_error
 from .jobs import abandoned, waits_for_node
 from .pending import pending, without_nodes
@@ -88,8 +88,7 @@ def _what_runs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[str]:
         yield f"No task. The job has completed {count_of(len(service.holders), 'task')}."
     elif not by_spec:
         yield "No task, because it is scaled to 0." if service.spec.mode == Replicated(0) else "No task."
-    tasks = [task for slot in service.slots.values() for task in slot]
-    if stale := [task for task in tasks if task.state == "running" and swarm.present.is_down(task.record.node)]:
+    if stale := [task for task in service.tasks if task.state == "running" and swarm.present.is_down(task.record.node)]:
         nodes = join_and([task.node or "a node that joined again" for task in stale])
         yield f"`docker service ls` counts {service.listed}, with the last report from {nodes}, which is down."
         if not service.now.is_wrong:
@@ -141,7 +140,7 @@ def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow,
         return problem
     if task in service.unexplained:
         return _without_history(swarm, service)
-    again = Fix.run(docker("service ps", service.name), "It shows whether the task has started by now.")
+    again = look_again(service.name)
     expected = task.record.settings.restart_delay + task.time_until_unhealthy + _LONG_WAIT
     is_late = (service.age_of(task) or 0) > expected
     if state.activity is Activity.RESTARTING and not is_late:
@@ -233,7 +232,7 @@ def _rollback(service: PresentService) -> Fix:
     text += " Correct the stack file before the next deploy."
     if PREVIOUS not in service.now.running_specs:
         text += " No task runs that spec now, so this helps only if it has worked before."
-    has_run = any(task.spec == CURRENT and task.had_container for slot in service.slots.values() for task in slot)
+    has_run = any(task.spec == CURRENT and task.had_container for task in service.tasks)
     if has_run and local_data(service.spec.task.container):
         text += " It does not undo what the new version has written to its volumes."
     return Fix.run(docker("service rollback", service.name), text, {"rollback": service.name})
@@ -242,15 +241,12 @@ def _rollback(service: PresentService) -> Fix:
 def _paused(service: PresentService) -> LiveFinding:
     """Diagnose a paused update whose new spec does not keep failing."""
     message = str(service.data["UpdateStatus"].get("Message", ""))
-    tasks = (task for slot in service.slots.values() for task in slot)
-    failed = next((task for task in tasks if task.record.data["ID"] in message.split()), None)
+    failed = next((task for task in service.tasks if task.record.data["ID"] in message.split()), None)
     what = "rollback" if service.update is UpdateState.ROLLBACK_PAUSED else "update"
     cause = f"The {what} was paused because a new task ended, by a failure or because its node was drained."
     steps, caution = [logs(service, "It may show why that task ended.")], ""
-    new_tasks = (
-        task for state, task in service.holders if state.spec == CURRENT and state.activity is Activity.RUNNING
-    )
-    is_proven = any((service.age_of(task) or 0) > SHORT_RUN for task in new_tasks)
+    running = (task for state, task in service.holders if state.spec == CURRENT and state.activity is Activity.RUNNING)
+    is_proven = any((service.age_of(task) or 0) > SHORT_RUN for task in running)
     outlook = f"The other tasks keep their old spec. The {what} does not go on by itself."
     if all(task.spec == CURRENT for task in service.now.tasks) and not service.now.unknown_slots:
         outlook = "All tasks have the new spec, so only the status remains."
@@ -262,16 +258,8 @@ def _paused(service: PresentService) -> LiveFinding:
         caution = "The dump does not show that the new spec works. Any update goes on to the next old task."
         if service.previous is not None and not service.now.unknown_slots and _is_rollback_safe(service):
             steps.append(_rollback(service))
-    error = error_of(service, failed) if failed else ""
-    return LiveFinding(
-        "update-paused",
-        Certainty.CERTAIN,
-        cause=cause,
-        outlook=outlook,
-        docker_error=error,
-        steps=tuple(steps),
-        caution=caution,
-    )
+    problem = LiveFinding("update-paused", Certainty.CERTAIN, cause, outlook, steps=tuple(steps), caution=caution)
+    return replace(problem, docker_error=error_of(service, failed)) if failed else problem
 
 
 def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding | None:
@@ -279,12 +267,12 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding
     if service.doubtful:
         problem = crash_problem(service, service.doubtful, "If the present task ends like them, this is a crash loop.")
         cause = f"Its last {len(service.doubtful)} tasks failed, and the dump does not show how long this one has run."
-        details = (problem.cause, *problem.details)
         if swarm.present.has_clock:
             cause = f"Its last {len(service.doubtful)} tasks failed, and this one has not outlived them by much."
         else:
-            details += ("With `docker info` in the dump, its age would be known.",)
-        return replace(problem, code="may-be-failing", certainty=Certainty.UNKNOWN, cause=cause, details=details)
+            hint = "With `docker info` in the dump, its age would be known."
+            problem = replace(problem, details=(*problem.details, hint))
+        return problem.leading_to("may-be-failing", Certainty.UNKNOWN, cause)
     if service.unexplained:
         return _without_history(swarm, service)
     if service.update in UPDATE_PAUSED:
@@ -328,19 +316,10 @@ def _rolled_back(service: PresentService) -> LiveFinding:
         cause = "Its last update was rolled back, by hand or after a failure that is no longer listed."
         return LiveFinding("rolled-back", Certainty.CERTAIN, cause, outlook, steps=(logs(service, "It may show why."),))
     crashes = max(failed, key=lambda tasks: tasks[-1].record.created_at or 0)
-    problem = crash_problem(service, crashes, outlook)
     cause = f"Its update to {image_of(service, crashes[-1])} failed, and was rolled back."
     caution = "Do not deploy the same spec again before you have found the cause."
-    details, steps = (problem.cause, *problem.details), problem.steps[:1]
-    return replace(
-        problem,
-        code="rolled-back",
-        certainty=Certainty.CERTAIN,
-        cause=cause,
-        details=details,
-        steps=steps,
-        caution=caution,
-    )
+    problem = crash_problem(service, crashes, outlook).leading_to("rolled-back", Certainty.CERTAIN, cause)
+    return replace(problem, steps=problem.steps[:1], caution=caution)
 
 
 # ---- history ---------------------------------------------------------------------------------------------

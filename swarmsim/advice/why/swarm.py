@@ -32,8 +32,7 @@ class ExaminedSwarm:
     @cached_property
     def store(self) -> MemoryStore:
         """The nodes, and the tasks that have not ended, for the scheduler's filters."""
-        services = self.present.services.values()
-        tasks = (as_task(service, task) for service in services for slot in service.slots.values() for task in slot)
+        tasks = (as_task(service, task) for service in self.present.services.values() for task in service.tasks)
         nodes = (node for node in self.present.nodes.values() if node.id not in self.present.rejoined)
         store = MemoryStore()
         store.restore((1, (*nodes, *(t for t in tasks if t.status.state <= TaskState.RUNNING))))

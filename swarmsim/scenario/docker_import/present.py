@@ -165,6 +165,7 @@ class PresentService:
         self.listed = sum(record.state == "running" for record in records)  # as `docker service ls` counts
         #: The tasks of each slot, oldest first. The slots of a global service are the IDs of its nodes.
         self.slots = self._read_slots(records)
+        self.tasks = [task for slot in self.slots.values() for task in slot]
         #: The crashes that show each failing spec, oldest first.
         self.crashes: dict[str, list[RealTask]] = {}
         #: The failures before a running task that may be the next to fail. They are too few or too slow for a crash
@@ -388,8 +389,7 @@ class PresentService:
     @cached_property
     def runs_twice(self) -> bool:
         """Whether a job has more unfinished tasks than it may. The orchestrator then gives up (`count_new_tasks`)."""
-        tasks = (task for slot in self.slots.values() for task in slot)
-        unfinished = sum(task.is_desired and task.state != "complete" for task in tasks)
+        unfinished = sum(task.is_desired and task.state != "complete" for task in self.tasks)
         return isinstance(self.spec.mode, ReplicatedJob) and unfinished > self.spec.mode.max_concurrent
 
     def _stated_spec(self, task: RealTask) -> str:
