@@ -143,21 +143,17 @@ def moved_data(scenario: Scenario, baseline: DataPlaces) -> Iterator[ServiceProb
             details.append(f"the service was called {old_names[name]}")
         details += [problem.detail for problem in other_majors[name]]
         subject = "nodes" if worst.kind.is_about_nodes else "volumes"
-        accepted = origin.accepted_findings(stack.part_defining(name), name)
         verb = f"{'would' if worst.is_certain else 'might'} not find"
         effect = Predicate(f"{verb} its", f"{verb} their", "data after the next deploy")
-        yield ServiceProblem(
+        yield ServiceProblem.stating(
             Cause.DATA_MOVED,
             name,
-            effect.form(),
-            (),
-            predicate=effect,
+            effect,
             severe=True,
             detail="; ".join(details),
             subject="major-version" if other_majors[name] else subject,
-            accepted=not {Cause.DATA_MOVED, Cause.DATA_MOVED.category}.isdisjoint(accepted),
             doubt=hide(worst.doubt),
-        )
+        ).with_acceptance(scenario)
 
 
 def changed_stores(scenario: Scenario, baseline: DataPlaces) -> Iterator[str]:
@@ -177,21 +173,17 @@ def _other_major(new: _Locator, old: DataPlace) -> Iterator[ServiceProblem]:
     risk = risk_since(old.written_by, new.container)
     if risk is None or not risk.can_use_dump:
         return
-    accepted = origin.accepted_findings(new.scenario.stack.part_defining(new.name), new.name)
     verb = f"{'would' if risk.is_certain else 'might'} not start on"
     effect = Predicate(f"{verb} its", f"{verb} their", "old data after the next deploy")
-    yield ServiceProblem(
+    yield ServiceProblem.stating(
         Cause.NO_START,
         new.name,
-        effect.form(),
-        (),
-        predicate=effect,
+        effect,
         severe=True,
         detail=f"{risk.reason} The baseline has version {dotted(old.written_by.numbers) or 'unknown'}",
         subject="major-version",
-        accepted=not {Cause.NO_START, Cause.NO_START.category}.isdisjoint(accepted),
         doubt="" if risk.is_certain else "The tags alone do not settle this.",
-    )
+    ).with_acceptance(new.scenario)
 
 
 def _renamed_from(new: DataPlace, gone: Mapping[str, DataPlace]) -> str:

@@ -39,7 +39,6 @@ from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.machine import SECOND, Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
-from swarmsim.scenario.compose.origin import accepted_findings
 from swarmsim.scenario.deployment.stacks import deadlocked_services
 from swarmsim.scenario.survival.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts, stop_grace
@@ -88,10 +87,7 @@ def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: M
         problems = list(already_broken(result, impacts)) or problems
     has_limit = within is not None and not diagnosis.kind.stops_all_nodes
     problems = with_doubts(problems, result.scenario, failure, has_limit)
-    for i, problem in enumerate(problems):
-        names = accepted_findings(result.scenario.stack.part_defining(problem.service), problem.service)
-        problems[i] = problem._replace(accepted=problem.cause in names or problem.cause.category in names)
-    return problems
+    return [problem.with_acceptance(result.scenario) for problem in problems]
 
 
 def _due_to_the_broken_node(problems: list[ServiceProblem], impacts: Mapping[str, Impact]) -> Iterator[ServiceProblem]:
@@ -293,10 +289,8 @@ class _Diagnosis:
 
     def _release_cause(self, facts: ServiceFacts) -> Cause:
         """Return the reason why Docker does not undo a broken release."""
-        unnoticed = self.history.services.by_name[facts.name].update.now in (
-            UpdateState.COMPLETED,
-            UpdateState.UPDATING,
-        )
+        update = self.history.services.by_name[facts.name].update.now
+        unnoticed = update in (UpdateState.COMPLETED, UpdateState.UPDATING)
         if unnoticed and self.kind.crashes_late and not facts.watches_for(LATE_CRASH_SECONDS * SECOND):
             return Cause.SHORT_MONITOR
         if facts.update.failure_action is not FailureAction.ROLLBACK:
@@ -431,8 +425,7 @@ class _Diagnosis:
                 effect = Predicate("is", "are", "rolled back when you deploy a new image that works")
                 is_one_off = spec.task.container.behaviour.run is not None
                 advice = "set `failure_action: continue`" if is_one_off else "find the task that fails in the run"
-                problem = ServiceProblem(Cause.ROLLED_BACK, name, effect.form(), (), is_one_off, advice=advice)
-                yield problem._replace(predicate=effect)
+                yield ServiceProblem.stating(Cause.ROLLED_BACK, name, effect, severe=is_one_off, advice=advice)
 
     # -- data --
     def two_writers(self) -> Iterator[ServiceProblem]:

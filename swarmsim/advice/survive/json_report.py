@@ -218,17 +218,17 @@ def _remedy(report: Report, remedy: Remedy) -> dict[str, Any]:
         {"file": fix.where and fix.where.file, "line": fix.where and fix.where.line, "change": hide(fix.change)}
         for fix in remedy.fixes
     ]
-    measured = {"before": remedy.before, "after": remedy.after or None, "removes": remedy.removes}
-    caveats = {"trade_off": trade_off(remedy), "confirm": hide(confirmation(remedy)), "assumes": remedy.assumes}
-    nodes = {"nodes_needed": max(fix.nodes_needed for fix in remedy.fixes) or None}
-    costs = with_costs(Fix(""), [remedy], report.survey.scenario, hide).costs_as_json()
     return {
         "changes": changes,
-        "costs": costs,
+        "costs": with_costs(Fix(""), [remedy], report.survey.scenario, hide).costs_as_json(),
         "written": remedy.is_written and bool(remedy.after),
-        **measured,
-        **caveats,
-        **nodes,
+        "before": remedy.before,
+        "after": remedy.after or None,
+        "removes": remedy.removes,
+        "trade_off": trade_off(remedy),
+        "confirm": hide(confirmation(remedy)),
+        "assumes": remedy.assumes,
+        "nodes_needed": max(fix.nodes_needed for fix in remedy.fixes) or None,
     }
 
 

@@ -111,4 +111,4 @@ def _apart_from_its_data(facts: ServiceFacts, history: History) -> Iterator[Serv
                     effect += f" unless {source} is shared"
                 detail = f"it runs on {min(elsewhere)}, and {source} is on {join_and(data_nodes)}"
                 apart = Predicate("does", "do", effect)
-                yield ServiceProblem(Cause.EMPTY_VOLUME, facts.name, apart.form(), (), detail=detail, predicate=apart)
+                yield ServiceProblem.stating(Cause.EMPTY_VOLUME, facts.name, apart, detail=detail)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import statistics
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from swarmsim.advice.findings.finding import Basis
 from swarmsim.advice.impact.entry_points import PathStep, path_unreachable
@@ -14,6 +14,8 @@ from swarmsim.analysis.history.downtime import MIN_UPTIME
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.scenario.compose.origin import accepted_findings
+from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind
 from swarmsim.scenario.workload.shapes import Shape
@@ -53,6 +55,15 @@ class ServiceProblem(NamedTuple):
     risk: DataRisk | None = None  # for a problem with data
     advice: str = ""  # for a flaw of the file, which no run has to show: what to do
     predicate: Predicate | None = None  # the `effect` as the sentence of a finding, if that needs no failure or time
+
+    @classmethod
+    def stating(cls, cause: Cause, service: str, predicate: Predicate, **fields: Any) -> ServiceProblem:
+        """Return a problem whose sentence needs no failure or time."""
+        return cls(cause, service, predicate.form(), (), predicate=predicate, **fields)
+
+    def with_acceptance(self, scenario: Scenario) -> ServiceProblem:
+        names = accepted_findings(scenario.stack.part_defining(self.service), self.service)
+        return self._replace(accepted=self.cause in names or self.cause.category in names)
 
     @property
     def is_error(self) -> bool:
