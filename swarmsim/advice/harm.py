@@ -38,6 +38,7 @@ class Restart(NamedTuple):
     kept: int = 0  # and of those that it leaves alone
     pace: UpdateConfig = UpdateConfig()
     may_fail: bool = False  # new containers have been failing
+    has_ended: bool = False  # the old containers have stopped already, but Docker still keeps them
     is_planned: bool = False  # a plan of the deploy has shown that it does no harm to data
 
     @property
@@ -95,9 +96,11 @@ def _data_costs(restart: Restart, hide: Callable[[str], str]) -> Iterator[Cost]:
     if restart.is_planned:
         return
     for risk in data_risks(old, new or old):
-        applies = restart.stopped if risk.kind.ends_with_container else new is not None
+        applies = restart.stopped or restart.has_ended if risk.kind.ends_with_container else new is not None
         if applies and not risk.is_minor:
-            text = f"{name} {risk.effect} ({masked_reason(risk, hide)}), so back it up first"
+            is_inside = restart.has_ended and risk.kind.ends_with_container
+            advice = "copy it out of the stopped container first" if is_inside else "back it up first"
+            text = f"{name} {risk.effect} ({masked_reason(risk, hide)}), so {advice}"
             yield Cost("empty-volume", (name,), text, Basis(risk.basis))
     if new is not None and share_files(data_mounts(old.container), new.container.mounts):
         if (role.store or new.container.behaviour.upgrade) and (version := version_risk(old.container, new.container)):

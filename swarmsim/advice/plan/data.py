@@ -43,7 +43,7 @@ from .data_use import (
 from .host_paths import folder_of, is_relative
 from .locations import CONSTRAINTS, about, finding, quote, restart_key, suggest
 from .planner import Plan
-from .sick_start import stops_a_container
+from .sick_start import has_written_nothing, stops_a_container
 
 #: The constraint that a fix prints if the node with the data is not known.
 UNKNOWN_NODE = "node.hostname == NODE"
@@ -150,7 +150,9 @@ def _risks(plan: Plan, old_name: str, name: str) -> list[DataRisk]:
             applies = starts and risk.is_certain  # otherwise the finding `ignored` says the same
         else:
             applies = starts or not risk.kind.is_about_nodes
-        if applies:
+        if applies and risk.old and risk.old.local_data and has_written_nothing(plan, old_name):
+            risks.append(risk._replace(doubt=risk.doubt or "The dump shows no container that has written there."))
+        elif applies:
             risks.append(risk)
     return risks
 

@@ -10,6 +10,7 @@ from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import LEVELS, Basis, Finding, Fix, Level, worst_first
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.present import CURRENT
 from swarmsim.api.specs import NO_RESOURCES, FailureAction, Replicated, UpdateOrder, monitor_period
 from swarmsim.api.values import format_duration
 from swarmsim.blocks import Excerpt
@@ -393,7 +394,9 @@ def _may_not_start(plan: Plan) -> Iterator[Finding]:
 
 def _manual(plan: Plan) -> Iterator[Finding]:
     for name in plan.with_action(Action.UPDATED, Action.REPLACED):
-        if keys := plan.changes[name].manual_keys:
+        state = plan.running.services[name].state
+        has_failed = state is not None and CURRENT in state.failures  # nobody wants to keep that change
+        if (keys := plan.changes[name].manual_keys) and not has_failed:
             message = f"the deploy undoes a change to {plan.short_name(name)}: {join_and([*map('.'.join, keys)], 6)}"
             why = "It came from `docker service update` or `scale`, or from the last deploy, if that had another file."
             fix = "To keep the change, add it to the file."

@@ -70,6 +70,14 @@ def stops_a_container(plan: Comparison, name: str) -> bool:
     return any(is_outdated(plan, name, spec_name) for spec_name in state.running_specs)
 
 
+def has_written_nothing(plan: Comparison, name: str) -> bool:
+    """Return whether a real service is down, and its whole history shows no container that could have data."""
+    running = plan.running.services.get(name)
+    if running is None or running.state is None:
+        return False
+    return running.state.is_down and not (running.data_nodes or running.has_unlocated_data)
+
+
 def replaced_slots(plan: Comparison, name: str) -> int | None:
     """Return the number of slots that get a new task, if an unfinished update has given some the new spec already."""
     state = plan.running.services[name].state if name in plan.running.services else None

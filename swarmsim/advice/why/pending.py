@@ -19,6 +19,7 @@ from swarmsim.swarm.manager.scheduler.obstacles import NodeVerdict, describe_ver
 from swarmsim.text import capitalize_first, count_of, join_and
 from .diagnosis import Certainty, LiveFinding, docker, force, look_again
 from .failures import error_of
+from .restarts import ANY_NODE
 from .swarm import ExaminedSwarm, as_task
 
 _WAITS = "The task waits until a node can take it. There is no timeout."
@@ -182,7 +183,8 @@ def _label(swarm: ExaminedSwarm, service: PresentService, verdict: NodeVerdict, 
         text = (
             "Put in the node on which it is meant to run. If the constraint is the mistake, correct the file instead."
         )
-        return Fix.run(docker("node update", *flags, "NODE"), text)
+        step = Fix.run(docker("node update", *flags, "NODE"), text, {"label": ANY_NODE, "labels": labels})
+        return step._replace(is_conditional=True)
     replaced = [name for name in labels if name in node.spec.labels]
     text = f"It replaces the present value of {join_and(replaced)}." if replaced else "It only adds a label."
     entry = {"label": swarm.present.names.get(node.id, node.hostname), "labels": labels}

@@ -4,7 +4,7 @@ what the others cost.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise
@@ -12,10 +12,9 @@ from itertools import pairwise
 from swarmsim.advice.findings.finding import Basis, Cost, Fix
 from swarmsim.advice.harm import DOWNTIME, is_lasting, judged, restart_of
 from swarmsim.analysis.history import History, StepFunction, View
-from swarmsim.analysis.history.services import should_run
 from swarmsim.api.present import Activity
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, ServiceSpec
-from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose.measured import MEASURED
@@ -25,7 +24,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, format_range, join_and
 from .diagnosis import LiveFinding
-from .restarts import restarts_of
+from .restarts import evictions, restarts_of
 from .services import Diagnosis
 from .swarm import ExaminedSwarm
 
@@ -75,16 +74,15 @@ class Remedies:
         name, costs = self._service.name, []
         try:
             restarts = list(restarts_of(self._service, step.entry, lambda: self._scenario))
-            evicted = {other for history in histories for other in _stopped(history) if other != name}
-            restarts += [restart_of(self._scenario, other)._replace(kept=1) for other in sorted(evicted)]
+            for other, nodes in evictions(self._swarm.present, step.entry).items():
+                text = f"on {join_and(nodes, 6)}, it stops a task of {other}, whose constraints are then no longer met"
+                costs.append(Cost(DOWNTIME, (other,), text, Basis.DOCKER))
+                restarts.append(restart_of(self._scenario, other)._replace(kept=1))
         except SwarmsimError:
             text = f"what {name} loses when it restarts is not known, so back it up first"
             return judged(step, planned=[Cost("empty-volume", (name,), text, Basis.NOT_KNOWN)])
-        for each in sorted({name, *evicted}):
-            if down := max((_time_down(history, each) for history in histories), default=0):
-                costs.append(
-                    Cost(DOWNTIME, (each,), f"{each} is down for up to {format_range([down])}", Basis.SIMULATED)
-                )
+        if down := max((_time_down(history, name) for history in histories), default=0):
+            costs.append(Cost(DOWNTIME, (name,), f"{name} is down for up to {format_range([down])}", Basis.SIMULATED))
         return judged(step, restarts, costs)
 
     @cached_property
@@ -168,16 +166,6 @@ def _time_down(history: History, name: str) -> Micros:
         return 0
     times = [start, *(time for time in counts.times if time > start), history.end]
     return sum(end - begin for begin, end in pairwise(times) if not counts.at(begin))
-
-
-def _stopped(history: History) -> Iterator[str]:
-    """Yield the services whose running containers Docker stops after the step."""
-    start = history.entries.began[_ENTRY]
-    for task in history.tasks.by_id.values():
-        before = task.at(start)
-        if before and task.container.at(start) and should_run(before) and not task.container.now:
-            if task.last.now is TaskState.SHUTDOWN:
-                yield before.service
 
 
 def _time_to_settle(history: History, name: str) -> Micros:

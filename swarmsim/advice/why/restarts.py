@@ -8,13 +8,29 @@ from dataclasses import replace
 from typing import Any
 
 from swarmsim.advice.harm import Restart
-from swarmsim.api.mounts import local_data, with_sorted_mounts
+from swarmsim.api.mounts import with_sorted_mounts
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity
 from swarmsim.api.specs import UpdateConfig, UpdateOrder
-from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.scenario.docker_import.present import PresentService, PresentSwarm
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.data_layout import DataLayout, data_layout
 from swarmsim.scenario.workload.roles import roles
+
+#: In the entry of a step, the node that the user has yet to choose.
+ANY_NODE = ""
+
+
+def evictions(swarm: PresentSwarm, entry: Mapping[str, Any]) -> dict[str, list[str]]:
+    """Return the services that lose a running task to new labels, each with the nodes on which that happens."""
+    evicted: dict[str, list[str]] = {}
+    for node in swarm.nodes.values() if "label" in entry else ():
+        name = swarm.names.get(node.id, "")
+        labelled = node.evolve(spec=replace(node.spec, labels={**node.spec.labels, **entry["labels"]}))
+        for service in swarm.services.values() if entry["label"] in (name, ANY_NODE) else ():
+            runs_there = any(task.node == name and task.activity is Activity.RUNNING for task in service.now.tasks)
+            if runs_there and service.matches(node) and not service.matches(labelled):
+                evicted.setdefault(service.name, []).append(name)
+    return evicted
 
 
 def sorts_mounts(service: PresentService) -> bool:
@@ -23,21 +39,22 @@ def sorts_mounts(service: PresentService) -> bool:
 
 
 def restarts_of(service: PresentService, entry: Mapping[str, Any], load: Callable[[], Scenario]) -> Iterator[Restart]:
-    """Yield what an `update` or a `rollback` does, once for each spec that has the data. `load` imports the swarm."""
+    """Yield what a step does to its own service, once for each spec that has the data. `load` imports the swarm."""
     deploy = entry.get("deploy", {})
     if "rollback" in entry:
         assert service.previous is not None, f"{service.name} has no spec to roll back to"
         target, replaces_all, pace = PREVIOUS, False, service.previous.rollback or UpdateConfig()
-    elif "update" in entry:
+    else:
         target, pace = CURRENT, service.spec.update or UpdateConfig()
         replaces_all = bool(entry.get("force")) or "restart_policy" in deploy or sorts_mounts(service)
         if "update_config" in deploy:
             pace = replace(pace, order=UpdateOrder.STOP_FIRST)  # the only setting that a step changes
-    else:
-        return
     running = [task.spec for task in service.now.tasks if task.activity is Activity.RUNNING]
+    if running and "update" not in entry and "rollback" not in entry:
+        return
     stopped = Counter(spec for spec in running if replaces_all or spec != target)
-    if not running and (service.data_nodes() or service.has_unlocated_data) and local_data(service.spec.task.container):
+    has_served = any(map(service.stored.lasting, service.slots.values())) and not service.is_job
+    if not running and (has_served or service.has_unlocated_data):
         stopped[service.now.spec_with_data] = 0
     for spec, count in stopped.items():
         scenario = load()
@@ -45,7 +62,17 @@ def restarts_of(service: PresentService, entry: Mapping[str, Any], load: Callabl
         if holders := service.data_nodes():
             old = old.with_data_on(*holders)
         kept, may_fail = len(running) - stopped.total(), target in service.now.failures
-        yield Restart(scenario, service.name, old, new, count and stopped.total(), kept, pace, may_fail)
+        yield Restart(
+            scenario,
+            service.name,
+            old,
+            new,
+            count and stopped.total(),
+            kept,
+            pace,
+            may_fail,
+            has_ended=has_served and not running,
+        )
 
 
 def _layout(scenario: Scenario, service: PresentService, spec_name: str) -> DataLayout:

@@ -33,7 +33,7 @@ SAVE_COMMANDS = {
     "service": "docker service inspect $(docker service ls -q) > services.json",
     "task": "docker inspect $(docker service ps -q $(docker service ls -q)) > tasks.json",
     "network": "docker network inspect $(docker network ls -q) > networks.json",
-    "swarm": "docker info --format json > info.json",
+    "swarm": "docker info --format '{{json .}}' > info.json",
 }
 NODES_COMMAND = SAVE_COMMANDS["node"]
 

@@ -27,20 +27,21 @@ class StoredData:
 
     def _writer(self, slot: list[RealTask]) -> RealTask | None:
         """Return the task that has the slot's data. One that crashed at once counts only if it had no other node."""
-        if lasting := self._lasting(slot):
+        if lasting := self.lasting(slot):
             return lasting[-1]
         containers = [task for task in slot if task.had_container]
         stayed = len({task.node for task in containers}) == 1 and (not self.may_move or self._is_whole(slot))
         return containers[-1] if stayed else None
 
-    def _lasting(self, slot: list[RealTask]) -> list[RealTask]:
+    def lasting(self, slot: list[RealTask]) -> list[RealTask]:
+        """Return the tasks whose containers did more than crash, and so may have written data."""
         return [task for task in slot if task.had_container and not self._is_crashing(task)]
 
     def copies_of(self, slot: list[RealTask]) -> list[str]:
         """Return the nodes on which the slot has written to its local volumes, from the oldest copy to the latest."""
         if not local_data(self.spec.task.container):
             return []
-        nodes = [self.rejoined.get(task.record.node, task.node) for task in self._lasting(slot)]
+        nodes = [self.rejoined.get(task.record.node, task.node) for task in self.lasting(slot)]
         return [node for node in dict.fromkeys(reversed([*nodes, self.node_of(slot)])) if node][::-1]
 
     def _is_crashing(self, task: RealTask) -> bool:

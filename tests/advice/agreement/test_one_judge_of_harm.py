@@ -190,3 +190,34 @@ def test_plan_judges_the_data_of_a_stuck_update_by_the_version_that_still_runs()
     findings = report(f"plan {file} --from dump.json --stack shop --seeds 1 --resolve-image never")["findings"]
 
     assert ("error", "no-start") in [(finding["level"], finding["rule"]) for finding in findings]
+
+
+@pytest.mark.parametrize(("value", "rules"), [("a", ["empty-volume", "downtime"]), (None, [])])
+def test_a_label_for_any_node_costs_the_tasks_that_need_its_old_value(value: str | None, rules: list[str]) -> None:
+    cluster = {"managers": 1, "workers": 2, "nodes": {"w1": {"labels": {"tier": "a"}}}}
+    database = {"image": "postgres:16", **on(f"node.labels.tier == {value}" if value else PINNED)}
+    save_dump({"db": database, "app": on("node.labels.tier == frontend")}, cluster=cluster)
+
+    [step] = report("why dump.json app")["services"][0]["problems"][0]["next"]
+
+    assert step["command"].endswith("NODE")
+    assert [cost["rule"] for cost in step["costs"]] == rules
+
+
+def test_a_step_that_starts_a_database_again_says_that_its_data_is_in_the_stopped_container() -> None:
+    save_dump({"db": {"image": "postgres:16", **on(PINNED)}}, timeline=[{"at": "20s", "drain": "w1"}])
+
+    [step] = report("why dump.json db")["services"][0]["problems"][0]["next"]
+
+    assert [cost["rule"] for cost in step["costs"]] == ["empty-volume"]
+
+
+@pytest.mark.parametrize(("constraint", "level"), [(PINNED, "error"), ("node.labels.db == true", "warning")])
+def test_a_new_volume_is_no_error_for_a_service_that_has_never_run(constraint: str, level: str) -> None:
+    old = {"image": "postgres:16", "volumes": ["/srv/a:/var/lib/postgresql/data"], **on(constraint)}
+    save_dump({"db": old})
+    file = write_stack("next.yml", {"db": old | on(PINNED) | {"volumes": DATA}})
+
+    findings = report(f"plan {file} --from dump.json --stack shop --seeds 1")["findings"]
+
+    assert [finding["level"] for finding in findings if finding["rule"] == "empty-volume"] == [level]

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 import shlex
 import shutil
+import sys
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -82,6 +83,8 @@ def test_code_that_a_page_shows_runs(page: str, text: str, clone: Path, monkeypa
         (clone / name).write_text(content, encoding="utf-8")
     monkeypatch.syspath_prepend(clone)
     exec(compile(text, page, "exec"), {"__name__": "shown"})
+    for name in WRITTEN[page]:
+        sys.modules.pop(Path(name).stem, None)
 
 
 # ---- the scenario reference ----
@@ -139,7 +142,9 @@ def test_every_page_and_heading_that_the_code_cites_exists() -> None:
     cited = {
         link: source
         for source in [*sources, *FILES]
-        for link in re.findall(r"\bdocs/[\w/-]+\.md(?:#[\w-]+)?", source.read_text(encoding="utf-8"))
+        for link in re.findall(
+            r"(?<![\w/-])(?:\.\./)*(docs/[\w/-]+\.md(?:#[\w-]+)?)", source.read_text(encoding="utf-8")
+        )
     }
 
     assert cited
@@ -214,6 +219,7 @@ def test_the_output_that_a_page_shows_is_real(
 ) -> None:
     for name, content in WRITTEN[page].items():
         (clone / name).write_text(content, encoding="utf-8")
+        sys.modules.pop(Path(name).stem, None)  # an earlier example has imported it from another folder
     if page == "docs/first-plan.md":
         follow_tutorial(PAGES[page].partition(text)[0], clone)
     command, *shown = text.splitlines()
