@@ -187,7 +187,8 @@ def _races(plan: Plan) -> Iterator[Assumption]:
 
 
 def _times(plan: Plan) -> Iterator[Assumption]:
-    if not plan.with_action(Action.CREATED, Action.REPLACED) and not plan.starting_services:
+    started = plan.with_action(Action.CREATED, Action.REPLACED)
+    if not started and not plan.starting_services:
         return
     has_limit = plan.options.max_downtime is not None
     if names := [name for name in plan.starting_services if plan.times[name].is_all_assumed]:
@@ -195,10 +196,7 @@ def _times(plan: Plan) -> Iterator[Assumption]:
         text = f"The containers of {_names(plan, names)} start in {start} and stop in {stop}. {how_to_know_times(plan)}"
         brief = f"Containers start in {start} and stop in {stop}. `swarmsim times` measures yours."
         yield Assumption(text, brief, can_fail=has_limit, can_clear=("downtime",))
-    pull, started = (
-        f"An image is pulled in {format_range(DEFAULT_BEHAVIOUR.pull)}.",
-        plan.with_action(Action.CREATED, Action.REPLACED),
-    )
+    pull = f"An image is pulled in {format_range(DEFAULT_BEHAVIOUR.pull)}."
     failed = {name for each in plan.rollouts for name in (*each.failed, *each.paused, *each.rolled_back)}
     if failed and failed.issuperset(started):
         yield Assumption(pull, can_fail=False)

@@ -242,12 +242,10 @@ class Comparison:
         running = self.running.services
         changes = {}
         for name, spec in self.sent.items():
-            is_new = name not in running
-            changes[name] = (
-                ServiceChange(name, Action.CREATED)
-                if is_new
-                else compare(running[name], spec, self.excluded_nodes(name))
-            )
+            if name in running:
+                changes[name] = compare(running[name], spec, self.excluded_nodes(name))
+            else:
+                changes[name] = ServiceChange(name, Action.CREATED)
         dropped = Action.REMOVED if self.options.prune else Action.ORPHANED
         return changes | {name: ServiceChange(name, dropped) for name in running if name not in changes}
 

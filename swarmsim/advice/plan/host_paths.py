@@ -85,7 +85,6 @@ def with_paths_as_in(stack: Stack, running: RunningStack, may_be_elsewhere: bool
         spec = replace(service.spec, task=respelled_task(service.spec.task, mounts))
         tasks = tuple(respelled_task(task, mounts) for task in service.task_specs)
         services[new.name] = replace(service, spec=spec, task_specs=tasks)
-    assumptions = running.assumptions
     if other_folders:
-        assumptions += (f"You deploy from the same folder as last time, so that {join_and(other_folders)}.",)
-    return replace(running, services=services, assumptions=assumptions)
+        running = running.assuming(f"You deploy from the same folder as last time, so that {join_and(other_folders)}.")
+    return replace(running, services=services)

@@ -95,7 +95,7 @@ class Inputs:
             stacks = f"its stacks are {join_and(swarm.stack_names, 12)}" if swarm.stack_names else "it has no stacks"
             if not self._overrides.stack:
                 raise InputError(f"{description} has no stack `{self._name}`; {stacks}; name one with --stack")
-            running = _assuming(running, f"The stack is new: {description} has no stack {self._name}; {stacks}.")
+            running = running.assuming(f"The stack is new: {description} has no stack {self._name}; {stacks}.")
         cluster = swarm.cluster()
         scenario = self._load_new(managers=cluster["managers"], workers=cluster.get("workers", []))
         scenario = scenario.copy_with(stack=scenario.stack.with_measured(swarm.measured_times()))
@@ -115,7 +115,7 @@ class Inputs:
         assert running.files is not None
         running = replace(running, edited_paths=edited_since(running.files, scenario.stack))
         side_files = [path for path in read if path not in paths]
-        shared = [path for path in side_files if any(_is_same_file(path, new) for new in self._side_files)]
+        shared = [path for path in side_files if _is_among(path, self._side_files)]
         return self._on_assumed_nodes(self._assuming_files(running, side_files, shared), scenario)
 
     def from_git(self, name: str) -> tuple[RunningStack, Scenario]:
@@ -127,7 +127,7 @@ class Inputs:
                 nothing = from_files(scenario.stack.without(scenario.services), f"the revision {name}", {})
                 nothing = replace(nothing, networks={}, secrets={}, configs={}, other_services=())
                 return self._on_assumed_nodes(
-                    _assuming(nothing, f"The stack is new, as {name} lacks its file."), scenario
+                    nothing.assuming(f"The stack is new, as {name} lacks its file."), scenario
                 )
             copies = {file: revision.copy(file) for file in self._overrides.over}
             added = [file for file in copies if not copies[file] and not origin.is_times_file_of(scenario.stack, file)]
@@ -155,9 +155,9 @@ class Inputs:
             own_files = (self._file, *self._overrides.files())
             running = replace(running, edited_paths=revision.edited(bind_paths(scenario.stack), own_files))
         if added:
-            running = _assuming(running, f"The last deploy did not use {join_and(added)}, as {name} lacks it.")
+            running = running.assuming(f"The last deploy did not use {join_and(added)}, as {name} lacks it.")
         elif deleted:
-            running = _assuming(running, f"The last deploy did not use {join_and(deleted)}, which has been deleted.")
+            running = running.assuming(f"The last deploy did not use {join_and(deleted)}, which has been deleted.")
         return self._on_assumed_nodes(running, scenario)
 
     def _variables_in(self, revision: Revision) -> tuple[dict[str, str], set[str]]:
@@ -241,9 +241,9 @@ class Inputs:
         """Add the assumptions about the side files: those that are missing, and those that both versions share."""
         if missing := [display_path(path) for path in (*old, *self._side_files) if not os.path.exists(path)]:
             effect = "an env file counts as empty, and a secret or config as unchanged"
-            running = _assuming(running, f"Missing files: {join_and(missing, 6)}; {effect}.")
+            running = running.assuming(f"Missing files: {join_and(missing, 6)}; {effect}.")
         if shared := [display_path(path) for path in shared if os.path.exists(path)]:
-            running = _assuming(running, f"These files have not changed since the last deploy: {join_and(shared, 6)}.")
+            running = running.assuming(f"These files have not changed since the last deploy: {join_and(shared, 6)}.")
         return running
 
     def _on_assumed_nodes(self, running: RunningStack, scenario: Scenario) -> tuple[RunningStack, Scenario]:
@@ -264,10 +264,6 @@ class Inputs:
         return running, self._on(scenario, *assume_cluster(stacks, size, options.node_keys()))
 
 
-def _assuming(running: RunningStack, sentence: str) -> RunningStack:
-    return replace(running, assumptions=(*running.assumptions, sentence))
-
-
 def _names_in(env_file: str) -> set[str]:
     return set(Overrides(env_file=(env_file,)).variables())
 
@@ -276,9 +272,5 @@ def _without_stand_ins(specs: Mapping[str, Any]) -> dict[str, Any]:
     return {name: None if spec is None or spec.data == STAND_IN else spec for name, spec in specs.items()}
 
 
-def _is_same_file(path: str, other: str) -> bool:
-    return os.path.realpath(path) == os.path.realpath(other)
-
-
 def _is_among(path: str, others: Iterable[str]) -> bool:
-    return any(_is_same_file(path, other) for other in others)
+    return os.path.realpath(path) in map(os.path.realpath, others)

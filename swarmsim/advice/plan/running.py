@@ -68,6 +68,9 @@ class RunningStack:
     why_command: str = ""
     other_states: Mapping[str, ServiceNow] = field(default_factory=dict)  # of the other services that have a problem
 
+    def assuming(self, sentence: str) -> RunningStack:
+        return replace(self, assumptions=(*self.assumptions, sentence))
+
 
 def from_files(
     stack: Stack, description: str, variables: Mapping[str, str], assumptions: tuple[str, ...] = ()
