@@ -125,12 +125,15 @@ def kind_of(name: str) -> FailureKind:
     return _KINDS_BY_PREFIX.get(prefix) or FailureKind(prefix, prefix, lambda scenario: iter(()))
 
 
-def start_time(scenario: Scenario) -> str:
-    """Return when failures start: 5 s after all tasks run, plus the time until the slowest service listens."""
+def start_time(scenario: Scenario, later: Micros = 0) -> str:
+    """Return when failures start: 5 s after all tasks run, plus the time until the slowest service listens.
+
+    `later` is added to that.
+    """
     slowest = max((_startup_after_steady(spec.task.container) for spec in scenario.services.values()), default=0)
     if scenario.down_at_start and not scenario.restores_state:  # they are marked DOWN after 3 heartbeat periods
         slowest += 4 * scenario.cluster.swarm.dispatcher_heartbeat
-    return f"steady + {format_duration(5_000_000 + slowest)}" if slowest else DEFAULT_START
+    return f"steady + {format_duration(5_000_000 + slowest + later)}" if slowest or later else DEFAULT_START
 
 
 def check_starting_state(scenario: Scenario) -> None:
