@@ -218,6 +218,7 @@ def _remedy(report: Report, remedy: Remedy) -> dict[str, Any]:
         {"file": fix.where and fix.where.file, "line": fix.where and fix.where.line, "change": hide(fix.change)}
         for fix in remedy.fixes
     ]
+    harms = [cost.text for fix in remedy.fixes for cost in fix.costs]
     return {
         "changes": changes,
         "costs": with_costs(Fix(""), [remedy], report.survey.scenario, hide).costs_as_json(),
@@ -226,7 +227,7 @@ def _remedy(report: Report, remedy: Remedy) -> dict[str, Any]:
         "after": remedy.after or None,
         "removes": remedy.removes,
         "trade_off": trade_off(remedy),
-        "confirm": hide(confirmation(remedy)),
+        "confirm": hide(". If you deploy it as it is, ".join([confirmation(remedy), *harms[:1]])),
         "assumes": remedy.assumes,
         "nodes_needed": max(fix.nodes_needed for fix in remedy.fixes) or None,
     }

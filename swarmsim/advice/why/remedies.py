@@ -8,10 +8,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise
+from typing import TYPE_CHECKING
 
 from swarmsim.advice.findings.finding import Basis, Cost, Fix
 from swarmsim.advice.harm import DOWNTIME, is_lasting, judged, restart_of
-from swarmsim.analysis.history import History, StepFunction, View
 from swarmsim.api.present import Activity
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, ServiceSpec
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
@@ -27,6 +27,9 @@ from .diagnosis import LiveFinding
 from .restarts import evictions, restarts_of
 from .services import Diagnosis
 from .swarm import ExaminedSwarm
+
+if TYPE_CHECKING:  # the simulation is slow to import, and not every step needs it
+    from swarmsim.analysis.history import History, StepFunction
 
 _SEEDS = (1, 2, 3)
 #: With more services than this in the simulation, one seed has to do.
@@ -105,7 +108,7 @@ class Remedies:
         return histories
 
     def _run(self, scenario: Scenario, seed: int) -> History:
-        from swarmsim.runner.run import run  # the simulation is slow to import, and not every step needs it
+        from swarmsim.runner.run import run
 
         history = run(scenario, seed, gossip=False).history.as_desired
         if history.services.by_name[self._service.name].update.now in UPDATE_IN_PROGRESS:
@@ -156,6 +159,8 @@ class Remedies:
 
 
 def _available(history: History, name: str) -> StepFunction[int]:
+    from swarmsim.analysis.history import View
+
     return history.replicas.of(name).counts[View.AVAILABLE]
 
 
