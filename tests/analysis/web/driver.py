@@ -25,6 +25,13 @@ def chromium() -> Iterator[Browser]:
         yield playwright.chromium.launch(executable_path=path, args=SHARED_FLAGS)
 
 
+def press(page: Page, label: str) -> None:
+    """Click a button. If it is in the header's menu for saving and sharing, open the menu first."""
+    if label in ("Save as a test", "Save…", "Share…"):
+        page.click("#save-menu")
+    page.get_by_role("button", name=label, exact=True).click()
+
+
 @contextmanager
 def tab(started: Browser, address: str, **settings: Any) -> Iterator[Page]:
     """Open a page at laptop size. Any console error, such as a security policy violation, fails the test."""

@@ -33,7 +33,7 @@ def test_a_student_crashes_her_leader_sees_her_mistake_and_starts_over_with_the_
         expect(page.locator("#play")).to_have_text("Pause")
         page.select_option("#speed", "0.2")
         expect(prints).to_have_text(["<b>won</b> 1"])
-        expect(page.locator(":is(#rules, #save, #timers, #propose):visible")).to_have_count(0)
+        expect(page.locator(":is(#rules, #save-menu, #timers, #propose):visible")).to_have_count(0)
         page.get_by_role("button", name="Append to x").click()
         expect(page.locator(".client.answered")).to_contain_text("'a'")
         choose("leader", "Crash")

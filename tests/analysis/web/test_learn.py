@@ -15,7 +15,7 @@ from playwright.sync_api import Browser, Page, expect
 from swarmsim.tools.play.classroom import Classroom, extension
 from swarmsim.tools.play.lessons import lesson_files, load_lesson
 from tests.tools.play.serving import served
-from .driver import PHONE, chromium, tab
+from .driver import PHONE, chromium, press, tab
 
 pytestmark = pytest.mark.slow
 
@@ -39,7 +39,7 @@ class Student:
         self.page.evaluate("page.queue.then(() => page.queue).then(() => null)")
 
     def press(self, label: str) -> None:
-        self.page.get_by_role("button", name=label, exact=True).click()
+        press(self.page, label)
         self.idle()
 
     def choose(self, thing: str, *items: str) -> None:
@@ -335,7 +335,7 @@ def test_a_phone_shows_a_result_together_with_its_picture(started: Browser, name
 
 def test_the_playground_starts_as_the_paper_does(started: Browser) -> None:
     with student(started, "01-elections", "#play=raft") as s:
-        s.page.get_by_role("button", name="Share…").wait_for()
+        s.page.get_by_role("button", name="Open…").wait_for()
 
         s.propose("x=7")
 
@@ -417,7 +417,7 @@ def test_the_playground_keeps_its_rules_and_actions_over_a_reload(started: Brows
 
 def test_aligned_timers_split_the_vote_although_heartbeats_were_on_their_way(started: Browser) -> None:
     with student(started, "01-elections", "#play=raft") as s:
-        s.page.get_by_role("button", name="Share…").wait_for()
+        s.page.get_by_role("button", name="Open…").wait_for()
         s.wait(0.053)
         s.choose("m1", "Crash")
         s.press("Align timers")
@@ -446,7 +446,7 @@ def test_a_teachers_lesson_has_lists_links_highlights_and_feedback(started: Brow
 
 def test_a_shared_link_repeats_the_run_and_a_truncated_one_is_reported(started: Browser) -> None:
     with student(started, "01-elections", "#play=raft") as s:
-        s.page.get_by_role("button", name="Share…").wait_for()
+        s.page.get_by_role("button", name="Open…").wait_for()
         s.choose("m2", "Crash")
         s.press("Share…")
         s.press("Make the link")

@@ -427,7 +427,7 @@ def test_the_page_follows_a_simulation_that_something_else_drives(browser: Brows
 
     with served(viewer) as address, tab(browser, address) as page:
         expect(page.locator("button.chip.running")).to_have_count(6)
-        expect(page.locator("#save")).to_be_hidden()
+        expect(page.locator("#save-menu")).to_be_hidden()
         choose(page, "node w1", "Crash")
         expect(page.locator(".node.off")).to_have_count(1)
 

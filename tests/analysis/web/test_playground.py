@@ -19,7 +19,7 @@ from swarmsim.tools.play.playground import Playground, extension
 from swarmsim.tools.play.session import EXAMPLE, RAFT
 from tests import nightly
 from tests.tools.play.serving import served
-from .driver import chromium, tab
+from .driver import chromium, press, tab
 
 pytestmark = pytest.mark.slow
 
@@ -63,7 +63,7 @@ class User:
 
     def press(self, *labels: str) -> None:
         for label in labels:
-            self.page.get_by_role("button", name=label, exact=True).click()
+            press(self.page, label)
             self.idle()
 
     def drop(self, text: str, name: str = "mine.yml") -> None:
@@ -124,6 +124,28 @@ def test_a_dropped_stack_runs_and_its_new_version_is_deployed_to_the_same_swarm(
     user.wait(30)
 
     assert user.images == ["acme/app:1", "postgres:17"]
+
+
+def test_the_header_invites_a_stack_and_has_one_main_action_and_one_menu(user: User) -> None:
+    page = user.page
+    expect(page.locator("#invitation")).to_be_in_viewport(ratio=1)
+    expect(page.locator("#top .primary:visible")).to_have_count(1)
+    expect(page.locator("#save-items button:visible")).to_have_count(0)
+
+    page.press("#save-menu", "Enter")
+    expect(page.locator("#save-items button:visible")).to_have_count(3)
+    page.keyboard.press("Escape")
+    expect(page.locator("#save-items")).to_be_hidden()
+
+    for key in ("Enter", "ArrowUp", "Enter"):
+        page.keyboard.press(key)
+    expect(page.get_by_role("button", name="Make the link")).to_be_visible()
+    page.keyboard.press("Escape")
+    expect(page.locator("#save-menu")).to_be_focused()
+
+    page.click("#save-menu")
+    page.click("#question")
+    expect(page.locator("#save-items")).to_be_hidden()
 
 
 def test_a_picked_file_takes_the_variables_that_are_typed(browser: Browser, tmp_path: Path) -> None:

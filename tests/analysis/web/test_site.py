@@ -18,7 +18,7 @@ from swarmsim.lab.page import files
 from swarmsim.scenario.files.shipped import FOLDER
 from swarmsim.tools.play import site
 from tests.lab import page_steps
-from .driver import chromium, tab
+from .driver import chromium, press, tab
 
 STACK = """\
 services:
@@ -109,7 +109,7 @@ def test_the_site_plays_a_lesson_and_has_the_digest_of_cpython(address: str, sta
         page.select_option("#speed", "50")
         page.click("#play")
         page.locator("#now", has_text=re.compile(r"^([6-9]\d|\d{3,})\.")).wait_for()
-        page.click("#save")
+        press(page, "Save…")
         saved, dialog_text = page.locator("dialog pre").inner_text(), page.locator("dialog").inner_text()
 
     (tmp_path / "saved.yaml").write_text(saved, encoding="utf-8")

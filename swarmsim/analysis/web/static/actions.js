@@ -37,6 +37,26 @@ export class Actions {
     this.isOpening = false;
     // Pressing a message opens its menu on `pointerdown`. The click that follows must not close the menu.
     find("picture").addEventListener("pointerdown", () => (this.isOpening = false), true);
+    this.bindSaveMenu();
+  }
+
+  /** The header's menu closes on a choice, on Esc, and when the pointer or the focus goes elsewhere. */
+  bindSaveMenu() {
+    const [button, menu] = [find("save-menu"), find("save-items")];
+    const show = (isOpen) => {
+      menu.hidden = !isOpen;
+      button.setAttribute("aria-expanded", String(isOpen));
+      if (isOpen) menu.querySelector("button:not([hidden])").focus();
+    };
+    const close = () => {
+      show(false);
+      button.focus();
+    };
+    button.onclick = () => show(menu.hidden);
+    menu.addEventListener("click", close, true); // before the item's dialog notes where to return the focus
+    menu.onkeydown = (event) => (event.key === "Escape" ? close() : this.moveFocus(event));
+    for (const type of ["pointerdown", "focusin"])
+      document.addEventListener(type, (event) => find("saving").contains(event.target) || show(false));
   }
 
   /** Show only the controls whose actions this simulation allows. */
@@ -208,13 +228,11 @@ export class Actions {
   }
 
   moveFocus(event) {
-    const { target, currentTarget: menu } = event;
-    const next = {
-      ArrowDown: target.nextSibling ?? menu.firstChild,
-      ArrowUp: target.previousSibling ?? menu.lastChild,
-    }[event.key];
-    if (next) event.preventDefault();
-    next?.focus();
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (!step) return;
+    event.preventDefault();
+    const items = [...event.currentTarget.querySelectorAll("button:not([hidden])")];
+    items.at((items.indexOf(event.target) + step) % items.length).focus();
   }
 
   // ---- proposing ----

@@ -2,7 +2,7 @@
 // The playground: free play with an example, a scenario or the user's own stack. It is the page of `swarmsim play`, and
 // a part of `swarmsim learn` and the static site. An `address` is a URL hash.
 
-import { find, h, make, patch, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
+import { find, h, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
 import { openLive, startPlaying } from "../../../analysis/web/static/live.js";
 import { decodeScenario, scenarioHash, shareRun } from "./links.js";
 import { NodeEditor } from "./nodes.js";
@@ -46,22 +46,19 @@ export class Playground {
     this.savedAs = "";
     this.nodeEditor = new NodeEditor(page);
     this.opening = new Opening(this);
-    this.buttons = Object.assign(make("span"), { id: "playground", hidden: true });
-    find("reset").before(this.buttons);
-    page.addEventListener("setup", () => this.showButtons(!this.buttons.hidden));
+    find("invitation").hidden = false;
+    find("open-file").onclick = () => this.opening.open();
+    find("edit-nodes").onclick = () => this.nodeEditor.open();
+    find("share").onclick = () => shareRun(page);
+    find("save-test").onclick = () => this.saveAsTest();
+    page.addEventListener("setup", () => this.showButtons(!find("open-file").hidden));
     for (const type of ["action", "stop"]) page.addEventListener(type, () => this.saveActions());
     window.addEventListener("pagehide", () => this.saveActions());
   }
 
   showButtons(isVisible) {
-    const button = (label, onclick) => h("button", { key: label, onclick }, label);
-    this.buttons.hidden = !isVisible;
-    patch(this.buttons, [
-      button("Open…", () => this.opening.open()),
-      !this.page.model.raft && button("Nodes…", () => this.nodeEditor.open()),
-      button("Share…", () => shareRun(this.page)),
-      button("Save as a test", () => this.saveAsTest()),
-    ]);
+    for (const id of ["open-file", "share", "save-test"]) find(id).hidden = !isVisible;
+    find("edit-nodes").hidden = !isVisible || this.page.model.raft;
   }
 
   saveActions() {
