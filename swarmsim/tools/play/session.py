@@ -7,7 +7,7 @@
     step                              simulate up to the next event or message
     act        at, action             take an action (see `viewer.action_of`); a past time starts a new branch
     end        at, entry              end the fault with that label
-    undo       index                  remove an action
+    undo       index                  remove the action at that index of `actions`, which may be the end of a fault
     restore    index                  switch to one of the `branches`
     resume     done, lifted, now      repeat a run after a page reload; `done` (the actions) and `lifted` (the ended
                                       faults) come from the `journal` of an earlier answer
@@ -126,6 +126,24 @@ class SessionBranch(NamedTuple):
         actions = tuple(taken._replace(ended=None) if (taken.ended or 0) > at else taken for taken in earlier)
         ended_faults = tuple((time, label) for time, label in self.ended_faults if time <= at)
         return SessionBranch(self.scenario, actions, ended_faults, at)
+
+    @property
+    def listed(self) -> list[Answer]:
+        """The actions as the page lists them: `user_actions`, and after them each end of a fault, marked `ends`."""
+        ends = [(taken.ended, taken.label) for taken in self.user_actions if taken.ended is not None]
+        ends += self.ended_faults
+        actions = [{"at": taken.at, "text": taken.text, "entry": taken.label} for taken in self.user_actions]
+        return actions + [{"at": at, "text": f"end: {label}", "entry": label, "ends": True} for at, label in ends]
+
+    def without(self, index: int) -> SessionBranch:
+        """Return this branch without one of the `listed` actions. Without its end, a fault goes on."""
+        if not 0 <= index < len(self.listed):
+            raise SwarmsimError("that was undone already")
+        if index < len(self.user_actions):
+            return self._replace(user_actions=(*self.user_actions[:index], *self.user_actions[index + 1 :]))
+        label = self.listed[index]["entry"]
+        actions = tuple(taken._replace(ended=None) if taken.label == label else taken for taken in self.user_actions)
+        return self._replace(user_actions=actions, ended_faults=tuple(e for e in self.ended_faults if e[1] != label))
 
 
 def with_heartbeats(scenario: Scenario) -> Scenario:
@@ -251,10 +269,9 @@ class Session(Viewer):
 
     def undo(self, index: int) -> None:
         """Simulate the run as if that action had never been taken."""
-        self._action_at(index)  # raises if there is no such action
-        remaining = (*self.user_actions[:index], *self.user_actions[index + 1 :])
+        remaining = self._branch.without(index)
         try:
-            self._switch(self._branch._replace(user_actions=remaining))
+            self._switch(remaining)
         except SwarmsimError as error:
             raise SwarmsimError(f"a later action depends on this one; undo that first ({error})") from None
 
@@ -282,13 +299,12 @@ class Session(Viewer):
 
     def actions(self) -> Answer:
         def describe(branch: SessionBranch) -> Answer:
-            last = branch.user_actions[-1].text if branch.user_actions else ""
-            return {"count": len(branch.user_actions), "now": branch.now, "last": last}
+            listed = sorted(branch.listed, key=lambda action: action["at"])  # `_switch` keeps no empty branch
+            return {"count": len(listed), "now": branch.now, "last": listed[-1]["text"]}
 
-        actions = [{"at": taken.at, "text": taken.text, "entry": taken.label} for taken in self.user_actions]
         done = [[taken.at, taken.data, taken.ended] for taken in self.user_actions]
         journal = {"done": done, "lifted": self._ended_faults}
-        return {"actions": actions, "branches": list(map(describe, self.branches)), "journal": journal}
+        return {"actions": self._branch.listed, "branches": list(map(describe, self.branches)), "journal": journal}
 
     def _output_size(self) -> int:
         return len(self.simulation.trace) + len(self.recording.rows)

@@ -400,6 +400,21 @@ def test_answers_and_actions_survive_a_reload_and_back_returns_to_the_previous_s
         expect(s.page.locator(".choice")).to_have_count(3)
 
 
+def test_a_restart_is_listed_in_order_and_can_be_undone(started: Browser) -> None:
+    with student(started, "02-log-replication", "#lesson=02-log-replication&step=challenge") as s:
+        down = s.page.locator(".server.down").count()
+        s.choose("m3", "Restart")
+        s.wait(0.01)
+        s.propose("x=5")
+        expect(s.page.locator("#done li")).to_contain_text(["x=5", "Restart m3"])
+        expect(s.page.locator(".server.down")).to_have_count(down - 1)
+
+        s.page.locator("#done li", has_text="m3").get_by_role("button", name="Undo").click()
+
+        expect(s.page.locator(".server.down")).to_have_count(down)
+        expect(s.page.locator("#done li:not(.branch)")).to_have_count(1)
+
+
 def test_the_playground_keeps_its_rules_and_actions_over_a_reload(started: Browser) -> None:
     with student(started, "01-elections", "#play=raft") as s:
         s.press("Rules")

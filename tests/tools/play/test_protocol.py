@@ -137,7 +137,7 @@ def test_going_back_before_a_restart_drops_the_restart(swarm: Tab, tmp_path: Pat
     swarm.do("act", action={"crash": "w1"})
     swarm.advance(20 * S)
     swarm.do("end", entry="crash")
-    assert swarm.actions == ["crash: w1, for: 20s"]
+    assert swarm.actions == ["crash: w1, for: 20s", "end: crash"]
 
     swarm.do("act", at=10 * S, action={"crash": "w2"})
     swarm.advance(30 * S)
@@ -156,6 +156,28 @@ def test_a_fault_of_the_scenario_can_be_ended_now_or_in_the_past(at: int, tmp_pa
     tab.do("act", at=11 * S, action={"drain": "w2"})
 
     assert tab.saved_run(tmp_path).history.nodes.by_name["w1"].on.times == [0, 5 * S, at + S]
+
+
+@pytest.mark.parametrize("is_own", [True, False])
+@pytest.mark.parametrize("fault", [{"crash": "m2"}, {"partition": "m2"}])
+def test_the_end_of_a_fault_is_listed_and_can_be_undone(fault: dict[str, str], is_own: bool) -> None:
+    tab = Tab(Session(swarmsim.Scenario(**RAFT, timeline=[] if is_own else [{"at": "10ms", **fault}])))
+    if is_own:
+        tab.do("act", action=fault)
+    tab.advance(100 * MS)
+    tab.do("end", entry=next(iter(fault)))
+    tab.advance(200 * MS)
+    *others, end = tab.state["actions"]
+    assert (len(others), end["ends"], end["at"] // MS) == (is_own, True, 100)
+
+    tab.do("undo", index=len(others))
+
+    assert tab.session.simulation.timeline.states[end["entry"]].is_active
+    assert [action.get("ends") for action in tab.state["actions"]] == [None] * len(others)
+    assert [branch["count"] for branch in tab.state["branches"]] == [len(others) + 1]
+    assert not tab.send("undo", index=len(others))["ok"]
+    tab.do("restore", index=0)
+    assert tab.state["actions"][-1] == end
 
 
 @pytest.mark.parametrize("request_", [{"op": "undo", "index": 0}, {"op": "save"}, {"op": "reset"}])

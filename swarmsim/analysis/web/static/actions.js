@@ -376,7 +376,15 @@ export class Actions {
     const { page } = this;
     const { revision } = page; // the buttons must refer to the revision that is shown now
     const button = (label, op, index) => h("button", { onclick: () => page.change({ op, index, revision }) }, label);
-    const actionItems = actions.map(({ at, text }, index) =>
+    const endText = ({ entry, text }) => {
+      const fault = page.model.acts.find((act) => act.entry === entry);
+      if (!fault) return text;
+      return fault.off ? `Restart ${fault.nodes.join(", ")}` : `End “${fault.text}”`;
+    };
+    const inOrder = actions
+      .map((action, index) => ({ ...action, index, text: action.ends ? endText(action) : action.text }))
+      .sort((a, b) => a.at - b.at || Number(!a.ends) - Number(!b.ends)); // a fault ends first in its microsecond
+    const actionItems = inOrder.map(({ at, text, index }) =>
       h(
         "li",
         { key: `action ${index}` },
