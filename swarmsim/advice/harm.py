@@ -85,6 +85,11 @@ def unnamed_restart(clause: str) -> Cost:
     return Cost("empty-volume", (), f"{clause}, which lose whatever is not in a volume", Basis.DOCKER)
 
 
+def rerun_of(job: str) -> Cost:
+    text = f"the whole of {job} runs again, including the tasks that have completed or have done some work"
+    return Cost("two-instances", (job,), text, Basis.DOCKER)
+
+
 def is_lasting(fix: Fix) -> bool:
     """Return whether a fix costs more than some downtime."""
     return any(cost.rule != DOWNTIME for cost in fix.costs or ())

@@ -196,7 +196,7 @@ def _make_room(service: PresentService, verdict: NodeVerdict) -> Iterator[Fix]:
     holders = {holder for obstacle in verdict.obstacles for holder in obstacle.holders}
     placed = {task.slot for task in service.now.tasks if task.node and task.spec == CURRENT}
     if name in holders and placed and isinstance(service.spec.mode, Replicated) and not service.now.is_mid_update:
-        text = f"The nodes have room for {count_of(len(placed), 'replica')}. To keep them all, add a node instead."
+        text = f"The nodes have room for {count_of(len(placed), 'replica')}. To keep them all, add a suitable node."
         yield Fix.run(docker("service scale", f"{name}={len(placed)}"), text, {"scale": name, "replicas": len(placed)})
     elif "host_port" in filters:
         others = join_and(sorted(holders - {name})) or "its other tasks"

@@ -11,7 +11,7 @@ from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from swarmsim.advice.findings.finding import Basis, Cost, Fix
-from swarmsim.advice.harm import DOWNTIME, is_lasting, judged, restart_of
+from swarmsim.advice.harm import DOWNTIME, is_lasting, judged, rerun_of, restart_of
 from swarmsim.api.present import Activity
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, ServiceSpec
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
@@ -84,7 +84,9 @@ class Remedies:
         except SwarmsimError:
             text = f"what {name} loses when it restarts is not known, so back it up first"
             return judged(step, planned=[Cost("empty-volume", (name,), text, Basis.NOT_KNOWN)])
-        if down := max((_time_down(history, name) for history in histories), default=0):
+        if self._service.is_job:
+            costs += [rerun_of(name)] if "update" in step.entry else []
+        elif down := max((_time_down(history, name) for history in histories), default=0):
             costs.append(Cost(DOWNTIME, (name,), f"{name} is down for up to {format_range([down])}", Basis.SIMULATED))
         return judged(step, restarts, costs)
 

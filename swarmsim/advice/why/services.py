@@ -130,7 +130,7 @@ def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow,
             not_restarted(service, task, state.activity), limitation="attempts-used-up" if is_used_up else ""
         )
     if service.is_job and swarm.present.is_down(task.record.node):
-        return waits_for_node(service, task)
+        return waits_for_node(swarm.present, service, task)
     if task.state == "new":
         return unallocated(swarm, service)
     if task.state == "pending":

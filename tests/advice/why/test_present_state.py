@@ -77,10 +77,19 @@ def test_a_job_waits_for_its_node_until_it_is_run_again(command: Command, mode: 
     assert plan(command, services).rules("warning") == ["already-broken"]
 
 
+@pytest.mark.parametrize(("keys", "timeline"), [({"exit": 3, "run": "1s"}, []), ({}, [{"at": "10s", "crash": "w1"}])])
+def test_a_step_that_runs_a_job_again_says_so_first(command: Command, keys: Any, timeline: Any) -> None:
+    save_dump(job(ON_W1, restart_policy={"condition": "none"}, **keys), timeline=timeline)
+
+    *_, step = command("why dump.json job --json").problem["next"]
+
+    assert [cost["rule"] for cost in step["costs"]] == ["two-instances"]
+
+
 def test_a_job_that_only_its_lost_node_can_run_is_not_forced(command: Command) -> None:
     save_dump(job(ON_W1), timeline=[{"at": "10s", "crash": "w1"}])
 
-    assert command("why dump.json job --json").commands == [""]
+    assert command("why dump.json job --json").commands == ["", ""]
 
 
 @pytest.mark.parametrize(("max_concurrent", "completed"), [(1, 1), (2, 2)])
