@@ -83,6 +83,8 @@ show("w1")
 # The command only records the *desired* role. A node's role is kept in four places, which change one after the other:
 
 # %%
+from matplotlib.patches import Patch
+
 from swarmsim.analysis.plots.style import BLUE, INK, PALE, Picture, styled
 from swarmsim.api.states import NodeRole
 from swarmsim.trace.events import MembershipChanged, NodeChanged, RoleTaken
@@ -116,25 +118,30 @@ def draw_roles(node):
     figure.alt_text = "When the role of a node changes in each of four places, after a promotion and after a demotion"
     panels = {"promotion": promoted_at, "demotion": demoted_at}
     for axes, (title, since) in zip(figure.subplots(1, 2), panels.items(), strict=True):
-        for row, history in enumerate(changes(node, since, 1.0).values()):
+        for row, history in enumerate(changes(node, since, 19.0).values()):
             is_manager = ([False] + [manager for at, manager in history if at < 0])[-1]
             steps = [(0.0, is_manager)] + [(at, manager) for at, manager in history if at >= 0]
-            for (at, manager), (until, _) in zip(steps, [*steps[1:], (1.0, None)], strict=True):
+            for (at, manager), (until, _) in zip(steps, [*steps[1:], (19.0, None)], strict=True):
                 axes.barh(row, until - at, left=at, height=0.7, color=BLUE if manager else PALE)
             at = steps[-1][0]
-            axes.text(at + 0.01, row, f"{at * 1000:.0f} ms", va="center", color="white" if steps[-1][1] else INK)
+            if at < 1:
+                axes.text(at + 0.01, row, f"{at * 1000:.0f} ms", va="center", color="white" if steps[-1][1] else INK)
+            else:
+                axes.text(0.99, row, f"until {at:.1f} s →", ha="right", va="center", color="white")
         axes.set_yticks(range(len(PLACES)), PLACES if since == promoted_at else [""] * len(PLACES))
         axes.invert_yaxis()
         axes.set_xlim(0, 1)
         axes.set_xlabel(f"seconds after the {title}")
-    figure.subplots_adjust(left=0.1, right=0.98, top=0.97, bottom=0.18, wspace=0.1)
+    keys = [Patch(color=BLUE, label="manager"), Patch(color=PALE, label="worker")]
+    figure.legend(handles=keys, loc="upper right", ncols=2, frameon=False)
+    figure.subplots_adjust(left=0.1, right=0.98, top=0.89, bottom=0.18, wspace=0.1)
     return figure
 
 
 draw_roles("w1")
 
 # %% [markdown]
-# Blue means *manager* and grey means *worker*. Joining the Raft group is the **last** step of a promotion, after the
+# Joining the Raft group is the **last** step of a promotion, after the
 # node has its manager certificate. In a demotion, the node leaves the Raft group **before** it loses that
 # certificate. A node without a manager certificate therefore never has a vote.
 #

@@ -65,7 +65,8 @@ result = show("one-vote")
 
 # %% [markdown]
 # There are two leaders in one term, each with two of the three votes. Any two majorities have a server in common, so
-# this can happen only if that server votes twice. The figure shows the same run, with a solid bar for a leader:
+# this can happen only if that server votes twice. The figure shows the same run, with a solid bar for a leader. The
+# scenario expects the violation, which is why the run passes:
 
 # %%
 result.plot()

@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from swarmsim.text import capitalize_first
+from .reservations import qualifiers
 from .result import RunResult
-from .verdict import count_checks
+from .verdict import Verdict, count_checks
 
 
 class Heading(NamedTuple):
@@ -20,6 +21,10 @@ class Heading(NamedTuple):
     reasons: tuple[str, ...] = ()
     #: The deadlines, in seconds. They are marked in the panels.
     deadlines: tuple[float, ...] = ()
+    #: What the state alone would hide, such as an expected violation. With any of these, a PASS is not green.
+    qualifiers: tuple[str, ...] = ()
+    #: The violations to mark in the panels, as (seconds, label).
+    violations: tuple[tuple[float, str], ...] = ()
 
 
 def make_heading(result: RunResult) -> Heading:
@@ -35,4 +40,15 @@ def make_heading(result: RunResult) -> Heading:
         reasons = [f"{verdict.state}: {explanation.text}" for verdict, explanation in explained]
     reasons += [f"PASS {verdict.name}: {verdict.seen}" for verdict in result.verdicts if verdict.caveat]
     deadlines = tuple(v.deadline / 1e6 for v in result.verdicts if v.deadline is not None)
-    return Heading(capitalize_first(result.scenario.question) or name, facts, result.state, tuple(reasons), deadlines)
+    expected = {verdict.violates: verdict.seen for verdict in result.verdicts if verdict.violates and verdict.passed}
+    notes = (*(f"VIOLATED: {check}, as expected: {seen}" for check, seen in expected.items()), *qualifiers(result))
+    violations = tuple(mark for v in result.verdicts if v.broken or v.name in expected for mark in _marks(v))
+    question = capitalize_first(result.scenario.question) or name
+    return Heading(question, facts, result.state, tuple(reasons), deadlines, notes, violations)
+
+
+def _marks(verdict: Verdict) -> list[tuple[float, str]]:
+    """Return the time in seconds and a label for the first violation of each of a check's first three properties."""
+    places = [(b.at, b.property) for b in verdict.broken] or [(v.at, verdict.name) for v in verdict.violations]
+    first = {name: at for at, name in sorted(places, reverse=True)}
+    return sorted((at / 1e6, f"violated: {name}") for name, at in first.items())[:3]

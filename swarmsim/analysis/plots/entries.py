@@ -32,9 +32,10 @@ MARKERS = {
     "fault": LegendKey("instant fault", VERMILLION, marker="X"),
     "step": LegendKey("operator command", BLUE, marker="v"),
     "component": LegendKey("component's command", BLUE, marker="^"),
-    "steady": LegendKey("converged", "white", marker="D"),
+    "steady": LegendKey("steady", "white", marker="D"),
     "missed": LegendKey("skipped", YELLOW, marker="X"),
     "deadline": LegendKey("deadline", INK, marker="v"),
+    "violation": LegendKey("violation", VERMILLION, marker="s"),
 }
 
 
@@ -45,7 +46,7 @@ class EntryWindow(NamedTuple):
     #: None for an instantaneous entry.
     until: Micros | None
     #: "fault", "step" (an operator's command), "component" (a component's command), "steady" (the swarm first
-    #: converged), "missed" (skipped) or "deadline".
+    #: converged), "missed" (skipped), "deadline" or "violation".
     kind: str
     label: str
     nodes: tuple[str, ...] = ()
@@ -185,7 +186,7 @@ def _position_label(window: EntryWindow, end: Micros, width: float) -> tuple[str
 
 
 def _weight(window: EntryWindow) -> str:
-    return "bold" if window.kind in ("missed", "deadline") else "normal"
+    return "bold" if window.kind in ("missed", "deadline", "violation") else "normal"
 
 
 def strip_height(windows: Sequence[EntryWindow], end: Micros, width: float) -> float:

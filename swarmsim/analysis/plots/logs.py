@@ -46,7 +46,6 @@ TERM_COLORS = (GREEN, PURPLE, YELLOW, SKY, BLUE, ORANGE)
 APPLIED_TINT, UNAPPLIED_TINT = 0.3, 0.8
 HATCH_SHADE = 0.75  # the factor that darkens a term's color for hatches
 UNAPPLIED_HATCH, SNAPSHOT_HATCH = "\\\\\\\\\\", "||||"
-GRAY = "#8C8C8C"
 MARKERS = {
     CLASH: LegendKey("contradicts a committed entry", VERMILLION, marker="X"),
     LOST: LegendKey("loses a committed entry", YELLOW, marker="<"),
@@ -54,8 +53,8 @@ MARKERS = {
 KEYS = {
     "unknown": LegendKey("term unknown", PALE),
     "not yet": LegendKey("not applied", "white", hatch=UNAPPLIED_HATCH),
-    "applied": LegendKey("applied", GRAY),
-    "snapshot": LegendKey("snapshot", GRAY, hatch=SNAPSHOT_HATCH),
+    "applied": LegendKey("applied", "white"),
+    "snapshot": LegendKey("snapshot", "white", hatch=SNAPSHOT_HATCH),
 }
 TITLE = "Logs: index and term"
 Box = list[tuple[float, float]]
@@ -230,7 +229,11 @@ def _legend_keys(layout: LogLayout, has_off_periods: bool) -> list[LegendKey]:
         "snapshot": any(span.snapshot for span in spans),
     }
     marker_kinds = {marker.kind for marker in layout.marks}
+    terms: dict[str, list[str]] = {}  # by color, because the colors repeat
+    for term in sorted({span.term for span in spans} - {0}):
+        terms.setdefault(term_color(term, solid=True), []).append(str(term))
     return [
+        *(LegendKey(style.truncate(f"term {', '.join(same)}", 0.8, SMALL), color) for color, same in terms.items()),
         *(key for kind, key in KEYS.items() if used[kind]),
         *([OFF_KEY] if has_off_periods else []),
         *(key for kind, key in MARKERS.items() if kind in marker_kinds),

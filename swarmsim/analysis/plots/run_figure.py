@@ -18,7 +18,7 @@ from ..checks.result import RunResult
 from ..checks.verdict import format_seconds
 from ..history import History, read
 from . import style
-from .entries import EntryWindow, draw_strip, entries, entry_windows, strip_height
+from .entries import MARKERS, EntryWindow, draw_strip, entries, entry_windows, strip_height
 from .lanes import lanes, lanes_height, raft_members
 from .logs import lay_out_logs, logs, logs_height
 from .replicas import replicas, replicas_height
@@ -29,9 +29,10 @@ from .topology import HEIGHT as TOPOLOGY_HEIGHT
 from .topology import topology
 
 #: In inches. `HEADER_HEIGHT` is the space above each panel, and `FOOTER_HEIGHT` the space below the last one.
-HEADER_HEIGHT, FOOTER_HEIGHT, MARGIN, INDENT = 0.36, 0.42, 0.12, 0.2
+HEADER_HEIGHT, FOOTER_HEIGHT, MARGIN, INDENT = 0.42, 0.42, 0.12, 0.2
 MAX_REASONS = 5
 STATE_COLORS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to read on white
+QUALIFIED = STATE_COLORS["UNKNOWN"]  # for the heading's qualifiers, and a PASS that has any
 
 
 class RunPanel(NamedTuple):
@@ -54,7 +55,9 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
     heading = heading or Heading(facts=(f"digest {history.trace.digest()[:12]}",))
     until = plot_end(history, end)
     deadlines = sorted({round(at * 1e6) for at in heading.deadlines if 0 <= round(at * 1e6) <= until})
-    strips = _strips(history, until, deadlines)
+    marks = [EntryWindow(at, None, "deadline", f"deadline {format_seconds(at)}") for at in deadlines]
+    marks += [EntryWindow(round(s * 1e6), None, "violation", t) for s, t in heading.violations if s <= until / 1e6]
+    strips = _strips(history, until, marks)
     panels = [*strips, *_panels(history, until)]
     figure = Picture(dpi=100)
     top = _draw_heading(figure, heading)
@@ -70,22 +73,22 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
         axes = figure.add_axes((LEFT / WIDTH, y / total, 1 - (LEFT + RIGHT) / WIDTH, panel.height / total))
         panel.draw(history, axes, until / 1e6, labels=i == len(panels) - 1)
         if i >= len(strips):  # in a strip, a line would cross the labels
-            for at in deadlines:
-                axes.axvline(at / 1e6, color=INK, linewidth=1.4, zorder=2.8, clip_on=False)  # below the texts
+            for mark in marks:
+                color = MARKERS[mark.kind].color
+                axes.axvline(mark.start / 1e6, color=color, linewidth=1.4, zorder=2.8, clip_on=False)  # below the texts
     if partitioned:
         box = (LEFT / WIDTH, 0, 1 - (LEFT + RIGHT) / WIDTH, TOPOLOGY_HEIGHT / total)
         topology(history, figure.add_axes(box), until / 1e6)
     return figure
 
 
-def _strips(history: History, until: Micros, deadlines: list[Micros]) -> list[RunPanel]:
-    """Return the panels that consist of labels: one for faults and commands, and one for deadlines, unless empty."""
-    marks = [EntryWindow(at, None, "deadline", f"deadline {format_seconds(at)}") for at in deadlines]
+def _strips(history: History, until: Micros, marks: list[EntryWindow]) -> list[RunPanel]:
+    """Return the panels of labels that are not empty: faults and commands, and then deadlines and violations."""
 
     def draw_marks(history: History, axes: Axes, end: float, labels: bool) -> None:
         draw_strip(axes, marks, until)
         axes.set_xticks([])
-        style.draw_header(axes, "Deadlines")
+        style.draw_header(axes, " and ".join(sorted({f"{mark.kind}s" for mark in marks})).capitalize())
 
     faults = RunPanel(entries, strip_height(entry_windows(history, until), until, WIDTH - LEFT - RIGHT))
     missed = RunPanel(draw_marks, strip_height(marks, until, WIDTH - LEFT - RIGHT))
@@ -112,13 +115,17 @@ def _draw_heading(figure: Picture, heading: Heading) -> float:
         write(MARGIN, y, line, size=LARGE, weight="bold")
         y -= 0.23
     x = MARGIN
+    state_color = QUALIFIED if heading.qualifiers and heading.state == "PASS" else STATE_COLORS.get(heading.state, INK)
     for fact in heading.facts:
         is_state = fact == heading.state
-        weight, color = ("bold", STATE_COLORS.get(fact, INK)) if is_state else ("normal", SOFT)
+        weight, color = ("bold", state_color) if is_state else ("normal", SOFT)
         text = truncate(fact, WIDTH / 2, NORMAL, weight)
         write(x, y, text, size=NORMAL, weight=weight, color=color)
         x += text_width(text, NORMAL, weight) + 0.2
     y -= 0.19 if heading.facts else 0
+    for line in wrap_text("; ".join(heading.qualifiers), WIDTH - 2 * MARGIN, inf, NORMAL, "bold"):
+        write(MARGIN, y, line, size=NORMAL, weight="bold", color=QUALIFIED)
+        y -= 0.19
     reasons = list(heading.reasons[:MAX_REASONS])
     if len(heading.reasons) > MAX_REASONS:
         reasons[-1] = f"and {len(heading.reasons) - MAX_REASONS + 1} more that did not pass"
@@ -130,5 +137,5 @@ def _draw_heading(figure: Picture, heading: Heading) -> float:
 
 
 def _alt_text(heading: Heading, until: Micros) -> str:
-    facts = ", ".join([*heading.facts, format_time(until)])
+    facts = ", ".join([*heading.facts, *heading.qualifiers, format_time(until)])
     return f"{heading.question or 'A run of swarmsim'} ({facts})"

@@ -228,7 +228,7 @@ class LegendKey(NamedTuple):
 
 
 def draw_header(axes: Axes, title: str, keys: Sequence[LegendKey] = ()) -> None:
-    """Draw the panel's title, with the legend to its right. Legend entries that do not fit are left out."""
+    """Draw the panel's title, with the legend to its right. Entries that do not fit go into a second line above."""
     # `inch_x` and `inch_y` are one inch in axes coordinates.
     inch_x = 1 / width_of(axes)
     inch_y = 1 / (axes.get_position().height * _figure_of(axes).get_figheight())
@@ -239,7 +239,9 @@ def draw_header(axes: Axes, title: str, keys: Sequence[LegendKey] = ()) -> None:
     for key in reversed(keys):
         x -= text_width(key.label, SMALL + 0.5) * inch_x
         if x - 0.3 * inch_x < text_width(title, NORMAL, "bold") * inch_x + 0.15 * inch_x:
-            break
+            if y > 1 + 0.2 * inch_y:
+                break  # there is no room for a third line
+            x, y = 1 - text_width(key.label, SMALL + 0.5) * inch_x, y + 0.145 * inch_y
         axes.text(x, y, key.label, size=SMALL + 0.5, va="center", **placement)
         x -= 0.3 * inch_x
         axes.add_artist(_legend_swatch(key, x, y, inch_x, inch_y, axes))

@@ -20,16 +20,17 @@ from ..history import History, read
 from ..history.reachability import PORTS, Split, checked_port
 from . import style
 from .names import short_names
-from .style import BLUE, INK, OFF, ORANGE, SMALL, SOFT, LegendKey, Props
+from .style import INK, OFF, SMALL, SOFT, VERMILLION, LegendKey, Props
 from .time_axis import format_time
 
 #: In inches: the height of the panel, the radius of the circle of hosts, and half the width of a symbol.
 HEIGHT, RADIUS, SYMBOL_RADIUS = 2.05, 0.55, 0.075
 MAX_GRAPHS, MAX_SYMBOLS = 3, 12
 
-QUORUM = LegendKey("quorum", BLUE)
+# None of these looks like a Raft role, which the same figure shows.
+QUORUM = LegendKey("quorum", SOFT)
 CONNECTED = LegendKey("connected", "white")
-CUT_OFF = LegendKey("cut off", ORANGE, hatch="/////")
+CUT_OFF = LegendKey("cut off", VERMILLION, hatch="-----")
 NO_PATH_TO_QUORUM = CUT_OFF._replace(label="cannot reach the quorum")
 NO_QUORUM = LegendKey("no quorum", "white", hatch="xxxxx")
 DOWN = LegendKey("off", OFF, OFF)

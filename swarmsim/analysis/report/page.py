@@ -17,6 +17,7 @@ from swarmsim.terminal import Line, print_lines
 from swarmsim.text import align_table, capitalize_first, count_of, join_and, wrap
 from ..checks.outage_summary import OutageSummary
 from ..checks.outcome import Outcome
+from ..checks.reservations import find_reservations
 from ..checks.result import RunResult
 from ..checks.verdict import count_checks, format_run_time
 from ..history import History
@@ -25,7 +26,6 @@ from ..history.missing import main_phase
 from .columns import STATE_WIDTH, WIDTH, fill_lines, wrap_each
 from .end_states import describe_finished
 from .requests import describe_lost_requests, request_lines
-from .reservations import find_reservations
 from .stopped_managers import describe_full_disk_risk, stopped_managers
 from .unreachable import describe_unreachable, time_unreachable, unreachable_services
 

@@ -11,6 +11,7 @@ from swarmsim.trace.saved import SavedTrace, file_lines
 from swarmsim.version import __version__
 from ..checks import verdicts_of
 from ..checks.raft_safety import RaftSafety
+from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
 from ..checks.task_transitions import TaskTransitions
 from ..checks.verdict import FAIL, UNKNOWN, Broken, Explanation, State, Verdict, format_seconds
@@ -77,6 +78,7 @@ def trace_lines(result: RunResult) -> Iterator[str]:
         "question": scenario.question,
         "facts": facts(result),
         "remarks": remarks(result),
+        "qualifiers": qualifiers(result),
         **result.judgement.to_json(),
         "again": result.again,
     }
@@ -94,6 +96,7 @@ class SavedResult:
     question: str = ""
     facts: tuple[str, ...] = ()
     remarks: tuple[str, ...] = ()
+    qualifiers: tuple[str, ...] = ()
     again: str = ""
     is_truncated: bool = False
     warnings: tuple[str, ...] = ()
@@ -141,6 +144,7 @@ def _read_result(trace: SavedTrace) -> SavedResult | None:
             verdicts=tuple(map(verdict_from_json, data["verdicts"])),
             facts=tuple(map(str, data["facts"])),
             remarks=tuple(map(str, data["remarks"])),
+            qualifiers=tuple(map(str, data.get("qualifiers", ()))),
             digest=str(data["digest"]),
             stack=str(data["stack"]),
             question=str(data["question"]),

@@ -26,6 +26,7 @@ from swarmsim.text import capitalize_first
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
 from ..checks.explanations import explain_all
+from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
 from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time
 from ..history import History
@@ -104,6 +105,7 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
         summary=summary,
         verdicts=result.verdicts,
         remarks=remarks(result),
+        notes=qualifiers(result),
         commands=commands,
     )
 
@@ -162,6 +164,7 @@ def page_of_trace(trace: Trace, name: str) -> Page:
         summary=summary,
         verdicts=saved.verdicts,
         remarks=saved.remarks,
+        notes=saved.qualifiers,
         commands=commands,
         warnings=saved.warnings,
     )
@@ -176,10 +179,11 @@ def render_report(
     remarks: Sequence[str],
     commands: Mapping[str, str],
     warnings: Sequence[str] = (),
+    notes: Sequence[str] = (),
 ) -> Page:
     names = [node["name"] for node in data["nodes"]][:MAX_COLUMNS]
     headings = ["seconds", *short_names(names), "event"]
-    badges = _badges(summary[0], verdicts)
+    badges = _badges(summary[0], verdicts, notes)
     verdict_items = "".join(map(_verdict_html, _merge_passed(data["verdicts"])))
     result = [
         f'<h2>Result</h2><p class="facts">{escape(" · ".join(summary))}</p>',
@@ -204,11 +208,11 @@ def render_report(
     )
 
 
-def _badges(state: str, verdicts: Sequence[Verdict]) -> list[tuple[str, str]]:
+def _badges(state: str, verdicts: Sequence[Verdict], notes: Sequence[str]) -> list[tuple[str, str]]:
     """Return the badges next to the question, as (the state that sets the color, text).
 
     A scenario that expects a violation passes when a check is violated. Its badge says what happened to that check, and
-    the run's own state is added only if something else did not pass.
+    the run's own state is added only if something else did not pass. A PASS with `notes` is not green.
     """
     expected = [verdict for verdict in verdicts if verdict.violates and verdict.state != "UNKNOWN"]
     badges = []
@@ -218,7 +222,9 @@ def _badges(state: str, verdicts: Sequence[Verdict]) -> list[tuple[str, str]]:
         else:
             badges.append(("PASS", f"SAFE: {verdict.violates} is not violated"))
     other_states = {str(verdict.state) for verdict in verdicts if verdict not in expected} - {"PASS"}
-    return badges if expected and not other_states else [*badges, (state, state)]
+    if other_states or not expected:
+        badges.append(("QUALIFIED" if notes and state == "PASS" else state, state))
+    return badges + ([("QUALIFIED", "; ".join(notes))] if notes else [])
 
 
 def _table(rows: Sequence[Sequence[str]]) -> str:

@@ -15,7 +15,7 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from swarmsim.analysis.report.reservations import find_reservations
+from swarmsim.analysis.checks.reservations import find_reservations
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.gc_tuning import collect_finished_run

@@ -10,9 +10,11 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.checks.heading import make_heading
+from swarmsim.analysis.checks.outcome import Judgement
 from swarmsim.analysis.checks.verdict import State, Verdict
 from swarmsim.analysis.history import History
 from swarmsim.analysis.plots import Heading, run_figure, save_run_figure
+from swarmsim.analysis.plots.run_figure import STATE_COLORS
 from .story import us, worker_crash
 from .test_every_run import cut_off, overlaps, texts
 
@@ -23,7 +25,7 @@ def result(*states: str, question: str = "are the replicas restored?") -> Any:
     trace = worker_crash()
     verdicts = [Verdict(f"check {i}", State(state), "so") for i, state in enumerate(states)]
     state = next((s for s in ("FAIL", "UNKNOWN") if s in states), "PASS")
-    scenario = SimpleNamespace(name="worker-crash", question=question)
+    scenario = SimpleNamespace(name="worker-crash", question=question, stack=SimpleNamespace(short_name=str))
     return SimpleNamespace(
         scenario=scenario,
         seed=7,
@@ -32,6 +34,8 @@ def result(*states: str, question: str = "are the replicas restored?") -> Any:
         ended_at=us(60),
         state=state,
         verdicts=verdicts,
+        judgement=Judgement(),
+        unused=(),
         digest=trace.digest(),
     )
 
@@ -113,6 +117,38 @@ def test_a_deadline_after_the_end_of_the_figure_is_not_marked() -> None:
     figure = run_figure(worker_crash(), Heading(deadlines=(45,)), end=30)
 
     assert not [text for text, _ in texts(figure) if "deadline" in text]
+
+
+def is_green(figure: Any) -> bool:
+    return any(text.get_color() == STATE_COLORS["PASS"] for text in figure.texts)
+
+
+def test_an_expected_violation_is_marked_and_its_pass_is_not_green() -> None:
+    run = swarmsim.run("one-vote", seed=1)
+    first = next(verdict for verdict in run.verdicts if verdict.broken).broken[0]
+
+    figure = save_run_figure(run)
+
+    _faults, marks, managers, *_ = figure.axes
+    assert run.passed
+    assert not is_green(figure)
+    assert first.text in figure.alt_text
+    assert any("election safety" in text.get_text() for text in marks.texts)
+    assert [first.at / 1e6] * 2 in [list(line.get_xdata()) for line in managers.lines]
+    assert not overlaps(texts(figure))
+
+
+def test_only_a_pass_without_a_caveat_is_green() -> None:
+    plain, qualified = result("PASS"), result("PASS")
+    qualified.verdicts = [Verdict("check", State.PASS, "so, but", caveat="but")]
+
+    assert [is_green(save_run_figure(run)) for run in (plain, qualified)] == [True, False]
+
+
+def test_a_heading_names_a_known_limitation() -> None:
+    heading = make_heading(swarmsim.run("ports-not-updated"))
+
+    assert any("ports-not-updated" in text for text in heading.qualifiers)
 
 
 def test_the_figure_is_saved_where_a_path_is_given(tmp_path: Path) -> None:

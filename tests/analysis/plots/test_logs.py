@@ -395,6 +395,14 @@ def test_legend_has_only_the_keys_that_occur() -> None:
     assert KEYS["snapshot"].label in panel_texts(snapshot.end(END))
 
 
+def test_legend_has_a_swatch_for_each_term_and_no_state_has_a_color() -> None:
+    story = Story(1, 0)
+    story.writes(10, "m1", 6, 2, 3, 8)
+
+    assert {"term 2, 8", "term 3"} <= set(panel_texts(story.end(END)))
+    assert {KEYS[kind].color for kind in ("not yet", "applied", "snapshot")} == {"white"}
+
+
 def test_each_level_has_its_indices_at_the_left_edge() -> None:
     story = Story(1, 0)
     story.writes(10, "m1", 6, 2, 2, 2)

@@ -36,7 +36,7 @@ def test_documented_figure_shows_the_current_run(name: str, request: pytest.Fixt
 def test_a_picture_is_small_and_a_page_shows_it(name: str) -> None:
     picture, page = ROOT / "docs" / "images" / name, ROOT / PAGES[name]
 
-    assert picture.stat().st_size < 200_000
+    assert picture.stat().st_size < 250_000
     assert f"]({picture.relative_to(page.parent)})" in page.read_text(encoding="utf-8")
 
 

@@ -400,6 +400,17 @@ def test_answers_and_actions_survive_a_reload_and_back_returns_to_the_previous_s
         expect(s.page.locator(".choice")).to_have_count(3)
 
 
+def test_the_legend_has_a_swatch_for_each_term_and_neutral_samples_of_states(started: Browser) -> None:
+    colors = "(all) => [...new Set(all.map((one) => getComputedStyle(one).getPropertyValue('--hue')))]"
+    with student(started, "03-partitions", "#lesson=03-partitions&step=2") as s:
+        s.watch()
+
+        entries = s.page.locator("td button.entry").evaluate_all(colors)
+        assert len(entries) == 2
+        assert s.page.locator(".legend .swatch").evaluate_all(colors) == entries
+        assert not set(s.page.locator(".legend .entry").evaluate_all(colors)) & set(entries)
+
+
 def test_a_restart_is_listed_in_order_and_can_be_undone(started: Browser) -> None:
     with student(started, "02-log-replication", "#lesson=02-log-replication&step=challenge") as s:
         down = s.page.locator(".server.down").count()

@@ -203,6 +203,16 @@ def test_a_trace_is_not_overwritten_by_its_page(tmp_path: Path, capsys: pytest.C
     assert trace.read_text().startswith("{")
 
 
+@pytest.mark.parametrize(("name", "kinds"), [("worker-crash", {"PASS"}), ("ports-not-updated", {"QUALIFIED"})])
+def test_a_pass_with_a_known_limitation_is_not_green(name: str, kinds: set[str], tmp_path: Path) -> None:
+    trace, report, replayed = (str(tmp_path / file) for file in ("trace.jsonl", "run.html", "replay.html"))
+    assert app.main(["run", name, "--quiet", "--trace", trace, "--html", report]) == 0
+    app.main(["replay", trace, "--html", replayed])
+
+    for page in (report, replayed):
+        assert set(re.findall(r'class="badge (\w+)"', Path(page).read_text(encoding="utf-8"))) == kinds
+
+
 def test_broken_raft_is_headed_as_violated_and_correct_raft_as_safe() -> None:
     scenario = swarmsim.load("commit-own-term")
     broken = swarmsim.run(scenario).html()

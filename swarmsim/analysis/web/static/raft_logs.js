@@ -161,9 +161,11 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
     h(
       "p.legend",
       null,
-      legendItem(h("i.entry.committed.term-1"), "committed"),
-      legendItem(h("i.entry.term-1"), "not committed"),
-      legendItem(h("b", null, "T1"), "term 1"),
+      legendItem(h("i.entry.committed.neutral"), "committed"),
+      legendItem(h("i.entry.neutral"), "not committed"),
+      shownTerms(scene, servers, indexes).map((term) =>
+        legendItem(h(`i.swatch.${termClass(scene, term)}`), `term ${term}`),
+      ),
       showsIndexes && [
         legendItem(h("i.match", null, "●"), "match index"),
         legendItem(h("i.next", null, "▲"), "next index"),
@@ -172,6 +174,19 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
         legendItem(h("b.flag", null, "!"), "a committed entry is lost here"),
     ),
   );
+}
+
+/**
+ * Return the terms of the entries in the table's columns, in ascending order.
+ * @param {Scene} scene
+ */
+function shownTerms({ recording, time }, servers, indexes) {
+  const terms = servers.flatMap(({ name, lastKnown }) =>
+    indexes
+      .filter((index) => index >= lastKnown?.first && index <= lastKnown.last)
+      .map((index) => recording.entry(name, index, time)?.term),
+  );
+  return [...new Set(terms)].filter(Boolean).sort((a, b) => a - b);
 }
 
 /**

@@ -297,7 +297,7 @@ function clusterBoard(scene) {
   };
   const waiting = tasks.get("") ?? [];
   const faults = model.linkFaults(time).map((act) => h("span.bad", null, `✕ ${act.text}`));
-  const sample = (state, label) => h("span", null, h(`i.chip.service-0.${state}`), label);
+  const sample = (state, label) => h("span", null, h(`i.chip.neutral.${state}`), label);
   let density = "";
   if (shown.length > 8) density = shown.length > 24 ? "dense packed" : "dense";
   else if (!scene.narrow && [...tasks.values()].every((nodeTasks) => nodeTasks.length <= 4)) density = "roomy";

@@ -37,6 +37,7 @@ const MESSAGE_LEGEND = [
   ["vote", "ping through others"],
   ["news", "news"],
   ["beat", "full sync"],
+  ["lost", "lost"],
 ];
 
 /** @param {import("./recording.js").Message} message */

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from swarmsim.api.states import UPDATE_PAUSED, UpdateState
 from swarmsim.text import count_of, join_and
-from ..checks.result import RunResult
+from .outcome import Outcome
+from .result import RunResult
 
 CAVEAT, ROLLBACK, PAUSE, WARNING = "a caveat", "a rolled-back update", "a paused update", "a warning"
 _ROLLED_BACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED)
@@ -25,3 +26,9 @@ def find_reservations(result: RunResult) -> dict[str, str]:
     if result.unused:
         texts[WARNING] = count_of(len(result.unused), "warning")
     return texts
+
+
+def qualifiers(result: RunResult) -> list[str]:
+    """Return what a heading adds to the state: its reservations, and each reason why the swarm did not recover."""
+    reasons = [f"{f.outcome.label} ({f.name})" for f in result.judgement.findings if f.outcome is not Outcome.VIOLATION]
+    return [*(f"with {text}" for text in find_reservations(result).values()), *dict.fromkeys(reasons)]
