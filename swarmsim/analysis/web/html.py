@@ -41,12 +41,12 @@ from .recording import Recording
 
 #: The JavaScript modules of every page. Each module comes after those that it imports.
 SHARED_MODULES = (
-    "dom.js", "model.js", "docker.js", "state.js", "recording.js", "captions.js", "lanes.js", "ring.js", "raft_logs.js",
-    "raft_clients.js", "view_raft.js", "view_cluster.js", "view_pipeline.js", "view_gossip.js", "picture.js",
-    "inspector.js", "details.js", "page.js",
+    "dom.js", "model.js", "docker.js", "state.js", "health.js", "recording.js", "captions.js", "lanes.js", "ring.js",
+    "raft_logs.js", "raft_clients.js", "view_raft.js", "view_cluster.js", "view_pipeline.js", "view_gossip.js",
+    "picture.js", "inspector.js", "details.js", "page.js",
 )  # fmt: skip
 MODULES = (*SHARED_MODULES, "calls.js", "main.js")
-LIVE_MODULES = (*SHARED_MODULES, "action_form.js", "actions.js", "shortcuts.js", "live.js")
+LIVE_MODULES = (*SHARED_MODULES, "action_form.js", "action_text.js", "actions.js", "shortcuts.js", "live.js")
 #: The maximum number of nodes that get a column in the timeline table.
 MAX_COLUMNS = 8
 #: The maximum number of verdicts on the first screen.

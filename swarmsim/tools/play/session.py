@@ -101,10 +101,14 @@ class UserAction(NamedTuple):
         return {**self.data, **({} if self.ended is None else {"for": format_duration(self.ended - self.at)})}
 
     @property
-    def text(self) -> str:
-        """The action on one line, without the content and the variables of a stack file that the page sent."""
+    def shown(self) -> dict[str, Any]:
+        """The action without the content and the variables of a stack file that the page sent."""
         hidden = ("content", "env") if "content" in self.data else ()
-        return as_flow({key: value for key, value in self.action.items() if key not in hidden})[1:-1]
+        return {key: value for key, value in self.action.items() if key not in hidden}
+
+    @property
+    def text(self) -> str:
+        return as_flow(self.shown)[1:-1]
 
     @property
     def entry(self) -> dict[str, Any]:
@@ -132,7 +136,10 @@ class SessionBranch(NamedTuple):
         """The actions as the page lists them: `user_actions`, and after them each end of a fault, marked `ends`."""
         ends = [(taken.ended, taken.label) for taken in self.user_actions if taken.ended is not None]
         ends += self.ended_faults
-        actions = [{"at": taken.at, "text": taken.text, "entry": taken.label} for taken in self.user_actions]
+        actions = [
+            {"at": taken.at, "text": taken.text, "action": taken.shown, "entry": taken.label}
+            for taken in self.user_actions
+        ]
         return actions + [{"at": at, "text": f"end: {label}", "entry": label, "ends": True} for at, label in ends]
 
     def without(self, index: int) -> SessionBranch:
@@ -300,7 +307,8 @@ class Session(Viewer):
     def actions(self) -> Answer:
         def describe(branch: SessionBranch) -> Answer:
             listed = sorted(branch.listed, key=lambda action: action["at"])  # `_switch` keeps no empty branch
-            return {"count": len(listed), "now": branch.now, "last": listed[-1]["text"]}
+            last = listed[-1]
+            return {"count": len(listed), "now": branch.now, "last": last["text"], "last_action": last.get("action")}
 
         done = [[taken.at, taken.data, taken.ended] for taken in self.user_actions]
         journal = {"done": done, "lifted": self._ended_faults}

@@ -276,7 +276,7 @@ def test_keys_act_on_the_run_but_not_while_typing(browser: Browser) -> None:
 def test_a_message_can_be_inspected_and_dropped_and_a_link_cut_and_repaired(browser: Browser) -> None:
     with live(browser, RAFT) as (page, _):
         page.get_by_role("button", name="Propose").click()
-        expect(page.locator("#done li")).to_contain_text("propose")
+        expect(page.locator("#done li")).to_contain_text("Propose")
         go_to(page, 0.005)
         page.get_by_label("AppendEntries from m1 to m2").click()
         expect(page.locator("#inspector")).to_contain_text("x=1 (T2)")

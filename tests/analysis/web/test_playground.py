@@ -120,7 +120,7 @@ def test_a_dropped_stack_runs_and_its_new_version_is_deployed_to_the_same_swarm(
     expect(user.page.locator("button.chip.running")).to_have_count(4)
 
     user.drop(STACK.replace("postgres:16", "postgres:17"))
-    expect(user.page.locator("#done li")).to_contain_text(["deploy: mine.yml"])
+    expect(user.page.locator("#done li")).to_contain_text(["Deploy mine.yml"])
     user.wait(30)
 
     assert user.images == ["acme/app:1", "postgres:17"]
@@ -203,13 +203,13 @@ def test_a_reload_restores_the_stack_the_nodes_and_the_actions_but_the_address_h
     user.start()
     user.press("Nodes…", "Remove w3", "Apply")
     user.choose("node w1", "Crash")
-    expect(user.page.locator("#done li")).to_contain_text(["crash: w1"])
+    expect(user.page.locator("#done li")).to_contain_text(["Crash w1"])
 
     user.page.reload()
     user.wait_for_page()
 
     assert user.page.url.endswith("/#play=own")
-    expect(user.page.locator("#done li")).to_contain_text(["crash: w1"])
+    expect(user.page.locator("#done li")).to_contain_text(["Crash w1"])
     assert (len(user.session.scenario.hosts), user.images) == (5, ["acme/app:1", "postgres:16"])
 
 

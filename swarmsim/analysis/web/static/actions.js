@@ -3,8 +3,8 @@
 // "verb" is the keyword of a kind of action, such as `crash` or `scale`.
 
 import { ActionForm } from "./action_form.js";
+import { actionSentence, roundedTime } from "./action_text.js";
 import { find, h, patch } from "./dom.js";
-import { formatTime } from "./model.js";
 import { affectsLink } from "./ring.js";
 
 export class Actions {
@@ -376,25 +376,28 @@ export class Actions {
     const { page } = this;
     const { revision } = page; // the buttons must refer to the revision that is shown now
     const button = (label, op, index) => h("button", { onclick: () => page.change({ op, index, revision }) }, label);
+    const verbs = page.setup.verbs.map(({ verb }) => verb);
+    const sentence = (action) => actionSentence(action, verbs);
     const endText = ({ entry, text }) => {
       const fault = page.model.acts.find((act) => act.entry === entry);
       if (!fault) return text;
       return fault.off ? `Restart ${fault.nodes.join(", ")}` : `End “${fault.text}”`;
     };
     const inOrder = actions
-      .map((action, index) => ({ ...action, index, text: action.ends ? endText(action) : action.text }))
+      .map((action, index) => ({ ...action, index, text: action.ends ? endText(action) : sentence(action.action) }))
       .sort((a, b) => a.at - b.at || Number(!a.ends) - Number(!b.ends)); // a fault ends first in its microsecond
     const actionItems = inOrder.map(({ at, text, index }) =>
       h(
         "li",
         { key: `action ${index}` },
-        h("a.when", { href: `#t=${at / 1e6}` }, formatTime(at)),
+        h("a.when", { href: `#t=${at / 1e6}` }, roundedTime(at)),
         h("span", { title: text }, text),
         button("Undo", "undo", index),
       ),
     );
-    const branchItems = branches.map(({ count, now, last }, index) => {
-      const text = `${count} ${count === 1 ? "action" : "actions"}, up to ${formatTime(now)} s; last ${last}`;
+    const branchItems = branches.map(({ count, now, last_action }, index) => {
+      const last = last_action ? sentence(last_action) : "End a fault";
+      const text = `${count} ${count === 1 ? "action" : "actions"}, up to ${roundedTime(now)}. Last: ${last}`;
       return h(
         "li.branch",
         { key: `branch ${index}` },

@@ -14,6 +14,7 @@ const FONT = "12px system-ui, sans-serif";
 const MAX_ACT_ROWS = 8;
 const MAX_COMPACT_ACT_ROWS = 2; // applies if only some kinds of lane are shown
 const MAX_LANES = 20; // per kind of lane
+const MAX_TALL_SERVICES = 3; // with more services, their lanes are as low as those of the nodes
 const MAX_ARROWS = 300;
 const MIN_ARROW_WIDTH = 25; // message arrows are drawn only if their median width is at least this many pixels
 const MIN_LABEL_WIDTH = 30; // the label of a fault or command is drawn only if it has more pixels than this
@@ -64,8 +65,11 @@ export class Lanes {
     const managers = model.nodes.filter((node) => node.manager && matchesFilter(node.name));
     const nodes = model.raft ? [] : model.nodes.filter((node) => matchesFilter(node.name));
     const services = model.services.filter((service) => matchesFilter(service.name));
+    // If some services get no lane, let them be those that never lacked a replica.
+    if (services.length > MAX_LANES) services.sort((a, b) => Number(!a.short.length) - Number(!b.short.length));
     const clients = model.clients.filter((client) => matchesFilter(client.name));
     this.maxRunning = Math.max(1, ...nodes.map((node) => Math.max(...node.running.values)));
+    const serviceRows = services.length > MAX_TALL_SERVICES ? 1 : 1.5;
     // A lane's `thing` is the node, service or client that it shows.
     const group = (title, kind, subjects, draw, rows) => ({
       title,
@@ -73,7 +77,7 @@ export class Lanes {
     });
     this.groups = [
       group("Managers: role and term", "manager", managers, this.drawManager, 1),
-      group("Services: serving / desired tasks", "service", services, this.drawService, 1.5),
+      group("Services: serving / desired tasks", "service", services, this.drawService, serviceRows),
       group("Requests: hatched while some are lost", "client", clients, this.drawClient, 2),
       group("Nodes: running containers", "node", nodes, this.drawNode, 1),
     ].filter(({ lanes }) => lanes.length && (this.kinds?.includes(lanes[0].kind) ?? true));

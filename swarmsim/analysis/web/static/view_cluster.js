@@ -4,11 +4,15 @@
 
 import { compareNatural } from "./docker.js";
 import { h } from "./dom.js";
+import { RECENT_STEP, describeHealth, isUnplaced, servicesByHealth } from "./health.js";
 import { tasksByNode } from "./state.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
-const [MAX_CARDS, MAX_CHIPS, MAX_PIPS, MAX_SERVICES] = [48, 18, 24, 24];
+const [MAX_CARDS, MAX_CHIPS, MAX_PIPS, MAX_SERVICES] = [48, 18, 24, 60];
+/** With more services than these, their cards shrink to two lines, and then to one. */
+const [MAX_FULL_CARDS, MAX_TWO_LINE_CARDS] = [3, 16];
+const GOLDEN_RATIO = 0.618;
 /** In microseconds: how long a heartbeat stays highlighted, and the interval between redraws of the countdowns. */
 const [HEARTBEAT_HIGHLIGHT_TIME, COUNTDOWN_STEP] = [1_200_000, 250_000];
 const CHIP_STATES = {
@@ -28,8 +32,25 @@ const UPDATE_STATES = {
   ROLLBACK_COMPLETED: "rolled back",
 };
 
-export function serviceClass(model, name) {
-  return `service-${model.services.findIndex((service) => service.name === name) % 7}`;
+/**
+ * Return the style that gives a service its own color. Steps of the golden ratio keep the hues far apart, for any
+ * number of services. The hues begin with blue and leave out red, which means a failure.
+ */
+export function serviceColor(model, name) {
+  const index = model.services.findIndex((service) => service.name === name);
+  const hue = Math.round(65 + 290 * ((0.6 + index * GOLDEN_RATIO) % 1));
+  const lightness = [0.8, 0.88, 0.72][index % 3];
+  return { "--hue": `oklch(${lightness} 0.12 ${hue})`, "--deep": `oklch(0.42 0.09 ${hue})` };
+}
+
+/** Draw the name of a service or task. If there are many services, hide the name of the stack that they all share. */
+export function nameInStack(scene, name) {
+  const prefix = scene.memo("prefix", () => {
+    const names = scene.model.services.map((service) => service.name);
+    const stack = names.length > MAX_FULL_CARDS && /^[^_]+_(?=.)/.exec(names[0])?.[0];
+    return stack && names.every((other) => other.startsWith(stack)) ? stack : "";
+  });
+  return prefix && name.startsWith(prefix) ? [h("span.stack", null, prefix), name.slice(prefix.length)] : name;
 }
 
 /**
@@ -40,10 +61,11 @@ export function taskChip(scene, task, name, state, note = "", details = /** @typ
   const { model, time } = scene;
   const version = model.version(task);
   const label = `${name}, version ${version}: ${note || CHIP_STATES[state]}`;
+  const style = serviceColor(model, task.service);
   return h(
-    `button.chip.${state}.${serviceClass(model, task.service)}${version % 2 ? "" : ".even"}`,
-    { key: task.id, "data-moves": task.id, title: label, ...scene.pick({ kind: "task", id: task.id }) },
-    h("span", null, name),
+    `button.chip.${state}${version % 2 ? "" : ".even"}`,
+    { key: task.id, "data-moves": task.id, title: label, style, ...scene.pick({ kind: "task", id: task.id }) },
+    h("span", null, nameInStack(scene, name)),
     model.versions(task.service, time).length > 1 && h("small", null, `v${version}`),
     state === "failed" && h("small", null, "✗ failed"),
     state === "starting" && model.storedTask(task, time)?.desired === "READY" && h("small", null, "waits"),
@@ -64,13 +86,20 @@ function sortedByName(items) {
   return [...items].sort((a, b) => compareNatural(a.name, b.name));
 }
 
+/** @param {Scene} scene */
+function currentTasks(scene) {
+  return scene.memo("tasks", () => tasksByNode(scene.model, scene.time));
+}
+
 /**
- * Return the services that exist. A service's `wanted` is its desired number of replicas. Its `held` is its record in
- * the store, with the mode at index 1 and the update state at index 7.
+ * Return the health of the services that exist, the worst first. A service's `held` is its record in the store, with
+ * the mode at index 1 and the update state at index 7.
  * @param {Scene} scene
+ * @returns {import("./health.js").Health[]}
  */
-export function currentServices({ model, time }) {
-  return model.services.filter((service) => service.held.at(time));
+export function currentServices(scene) {
+  const build = () => servicesByHealth(scene.model, scene.time, [...currentTasks(scene).values()].flat());
+  return scene.memo("services", build, Math.floor(scene.time / RECENT_STEP));
 }
 
 /** Draw the buttons that remove or add one replica, if the page allows scaling. */
@@ -83,12 +112,24 @@ export function scaleButtons(scene, service) {
   return h("span.scale", null, button(-1, "−", "Scale down"), button(1, "+", "Scale up"));
 }
 
+/** Draw a service in one or two short lines: its name, and how many of its replicas serve. */
+function compactServiceCard(scene, health, hasButtons) {
+  const { service, name, state, serving, desired, isJob } = health;
+  const update = service.held.at(scene.time)[7];
+  const note = state === "healthy" ? UPDATE_STATES[update] : state;
+  return h(
+    `section.service.${state}`,
+    { key: name, title: describeHealth(health), style: serviceColor(scene.model, name) },
+    h("button.title", scene.pick({ kind: "service", name }, `service ${name}`), nameInStack(scene, name)),
+    h("p", null, h("b", null, isJob ? "job" : `${serving}/${desired}`), " ", h("small", null, note)),
+    hasButtons && scaleButtons(scene, service),
+  );
+}
+
 /** @param {Scene} scene */
-function serviceCard(scene, service, tasks) {
+function serviceCard(scene, health) {
   const { model, time } = scene;
-  const { name } = service;
-  const serviceTasks = tasks.filter(({ task }) => task.service === name);
-  const desired = service.wanted.at(time);
+  const { service, name, state, desired, tasks: serviceTasks } = health;
   const running = serviceTasks.filter(({ displayState }) => ["running", "stopping"].includes(displayState)).length;
   const storedAsRunning = serviceTasks.filter(({ stored }) => stored?.state === "RUNNING").length;
   const maxCount = Math.max(desired, running, storedAsRunning, 1);
@@ -107,8 +148,8 @@ function serviceCard(scene, service, tasks) {
     return usedVersions.has(i + 1) && h("span.version", { class: i % 2 ? "even" : "" }, `v${i + 1} ${imageName}`);
   });
   return h(
-    `section.service.${serviceClass(model, name)}`,
-    { key: name },
+    `section.service.${state}`,
+    { key: name, title: describeHealth(health), style: serviceColor(model, name) },
     h(
       "header",
       null,
@@ -273,8 +314,10 @@ function hasCountdowns({ model, recording, time }) {
 /** @param {Scene} scene */
 function clusterBoard(scene) {
   const { model, time } = scene;
-  const tasks = tasksByNode(model, time);
-  const allTasks = [...tasks.values()].flat();
+  const tasks = currentTasks(scene);
+  const services = currentServices(scene);
+  const [isCompact, hasTwoLines] = [services.length > MAX_FULL_CARDS, services.length <= MAX_TWO_LINE_CARDS];
+  const card = (health) => (isCompact ? compactServiceCard(scene, health, hasTwoLines) : serviceCard(scene, health));
   const present = model.nodes.filter((node) => node.since <= time);
   const shown = sortedByName(present.slice(0, MAX_CARDS));
   const sides = partitionSides(model, shown, time);
@@ -300,16 +343,15 @@ function clusterBoard(scene) {
   const sample = (state, label) => h("span", null, h(`i.chip.neutral.${state}`), label);
   let density = "";
   if (shown.length > 8) density = shown.length > 24 ? "dense packed" : "dense";
+  else if (isCompact) density = hasTwoLines ? "busy" : "dense";
   else if (!scene.narrow && [...tasks.values()].every((nodeTasks) => nodeTasks.length <= 4)) density = "roomy";
   return h(
     "div.cluster-view",
     { key: "cluster", class: density },
     h(
       "div.services",
-      null,
-      currentServices(scene)
-        .slice(0, MAX_SERVICES)
-        .map((service) => serviceCard(scene, service, allTasks)),
+      { class: isCompact && (hasTwoLines ? "compact" : "compact one-line") },
+      renderLimited(services, MAX_SERVICES, card),
       waiting.length > 0 &&
         h(
           "section.service.waiting",
@@ -326,7 +368,7 @@ function clusterBoard(scene) {
       faults,
       model.network.at(time).map((text) => h("span.bad", null, text)),
       present.length > shown.length && h("span", null, `${present.length - shown.length} more nodes are not shown`),
-      allTasks.length > 0 && [
+      tasks.size > 0 && [
         sample("running", "running"),
         sample("starting", "starting"),
         sample("failed", "failed"),
@@ -359,28 +401,41 @@ export const clusterView = {
   ],
 
   draw: (scene) =>
-    scene.memo("board", () => clusterBoard(scene), hasCountdowns(scene) && Math.floor(scene.time / COUNTDOWN_STEP)),
+    scene.memo(
+      "board",
+      () => clusterBoard(scene),
+      Math.floor(scene.time / (hasCountdowns(scene) ? COUNTDOWN_STEP : RECENT_STEP)),
+    ),
 
   explain(scene) {
     const { model, time } = scene;
     if (!model.members.at(time).length) return "These hosts are not in a swarm yet.";
     if (time === 0) return "The swarm is ready, and nothing has happened yet. Press Play to start the simulation.";
     if (!model.nodes.some((node) => node.on.at(time))) return "Every node is off, so nothing runs.";
+    const services = currentServices(scene).filter(({ isJob, reason }) => !isJob || reason);
+    const down = services.filter(({ state }) => state === "down");
+    let outage = down.length ? `${down[0].name} is down. ` : "";
+    if (down.length > 1) outage = `${down.length} services are down. `;
     if (!model.leader.at(time))
-      return "The managers have no leader. Running containers are not affected, but nothing is repaired until one is elected.";
+      return `${outage}The managers have no leader. Running containers are not affected, but nothing is repaired until one is elected.`;
     const unnoticed = model.nodes.find((node) => !node.on.at(time) && node.state.at(time) === "READY");
     if (unnoticed)
-      return `${unnoticed.name} is off, but the managers still list it as READY. They will notice when its heartbeats have been missing for long enough.`;
-    const services = currentServices(scene).filter((service) => !service.held.at(time)[1].endsWith("job"));
-    const updating = services.find((service) => /^(UPDATING|ROLLBACK_STARTED)$/.test(service.held.at(time)[7]));
+      return `${outage}${unnoticed.name} is off, but the managers still list it as READY. They will notice when its heartbeats have been missing for long enough.`;
+    const isUpdating = ({ service }) => /^(UPDATING|ROLLBACK_STARTED)$/.test(service.held.at(time)[7]);
+    const updating = !down.length && services.find(isUpdating);
     if (updating && model.nodes.some((node) => !node.on.at(time)))
       return `${updating.name} is being updated. If one of its new tasks was sent to a node that is off, the update waits for that node.`;
     if (updating)
       return `${updating.name} is being updated. Its tasks are replaced a few at a time by tasks of the new version.`;
-    const serving = (service) => service.serving.at(time) - service.unreachable.at(time);
-    const unconverged = services.find((service) => serving(service) !== service.wanted.at(time));
-    if (unconverged)
-      return `${unconverged.name} is serving with ${serving(unconverged)} of its ${unconverged.wanted.at(time)} desired replicas.`;
+    const unhealthy = services.filter(({ state }) => state !== "healthy");
+    if (unhealthy.length > 2) {
+      // A task that has no node needs the user's help, whereas most other problems pass.
+      const worst = unhealthy.find(({ tasks }) => tasks.some(isUnplaced)) ?? unhealthy[0];
+      return `${describeHealth(worst)} ${unhealthy.length - 1} other services lack replicas too.`;
+    }
+    if (unhealthy.length) return unhealthy.map(describeHealth).join(" ");
+    const surplus = services.find(({ serving, desired }) => serving > desired);
+    if (surplus) return describeHealth(surplus);
     const partition = model.linkFaults(time).find((act) => act.kind === "partition");
     if (partition)
       return "The network is partitioned. Containers keep running on every side, but only a side with a quorum of managers can change anything.";

@@ -4,9 +4,10 @@
 
 import { compareNatural } from "./docker.js";
 import { h } from "./dom.js";
+import { RECENT_STEP } from "./health.js";
 import { bisectRight, formatTime } from "./model.js";
 import { failedTasks } from "./state.js";
-import { currentServices, renderLimited, scaleButtons, serviceClass, taskChip } from "./view_cluster.js";
+import { currentServices, renderLimited, scaleButtons, serviceColor, nameInStack, taskChip } from "./view_cluster.js";
 
 /** @typedef {import("./picture.js").Scene} Scene */
 
@@ -21,6 +22,8 @@ const PIPELINE = [
 /** Indexes into `PIPELINE`. */
 const STAGE_INDEX = { orchestrator: 1, allocator: 2, scheduler: 3, dispatcher: 4, agent: 5 };
 const MAX_REASONS = 20;
+/** The number of services that fit at the first stage, with and without their buttons. */
+const [MAX_SCALABLE_SPECS, MAX_SPECS] = [5, 12];
 /** With more tasks than this at a stage, there is no room to show their addresses and nodes. */
 const MAX_DETAILED_TASKS = 3;
 const FINAL_STATES = /^(COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED|REMOVE)$/;
@@ -164,16 +167,19 @@ function pipelineBoard(scene) {
   const tasks = tasksInStages(model, time);
   const followed = followedTask(scene, tasks);
   const steps = followed ? stepsOf(model, followed, time) : [];
-  const specs = renderLimited(currentServices(scene), 5, (service) =>
+  const services = currentServices(scene);
+  const isCompact = services.length > MAX_SCALABLE_SPECS;
+  const specs = renderLimited(services, MAX_SPECS, ({ service, name, state, desired }) =>
     h(
-      `div.spec.${serviceClass(model, service.name)}`,
-      { key: service.name },
+      `div.spec.${state}`,
+      { key: name, class: isCompact && "compact", style: serviceColor(model, name) },
       h(
         "button.title",
-        scene.pick({ kind: "service", name: service.name }, `service ${service.name} × ${service.wanted.at(time)}`),
-        `${service.name} × ${service.wanted.at(time)}`,
+        scene.pick({ kind: "service", name }, `service ${name} × ${desired}`),
+        nameInStack(scene, name),
+        ` × ${desired}`,
       ),
-      scaleButtons(scene, service),
+      !isCompact && scaleButtons(scene, service),
     ),
   );
   // Six rows of chips fit above the steps. A chip is about as wide as its name, and wider with a version.
@@ -256,7 +262,7 @@ export const pipelineView = {
     ],
   ],
 
-  draw: (scene) => scene.memo("board", () => pipelineBoard(scene)),
+  draw: (scene) => scene.memo("board", () => pipelineBoard(scene), Math.floor(scene.time / RECENT_STEP)),
 
   /** Return the stage to pause at for an event, or "". The stages take only milliseconds, too fast to watch. */
   stageToPauseAt(model, seq) {
