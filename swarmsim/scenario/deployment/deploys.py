@@ -217,6 +217,20 @@ def files_deployed(scenario: str) -> set[Path]:
     return {(Path(scenario).parent / file).resolve() for file in files}
 
 
+def stack_owners(data: Mapping[str, Any]) -> Iterator[tuple[dict[str, Any], str]]:
+    """Yield each mapping that names stack files, with the key that does."""
+    for item in (data.get("stack"), *(data.get("stacks") or ())):
+        if isinstance(item, dict):
+            yield item, "file"
+    for entry in data.get("timeline") or ():
+        if "deploy" in entry and "update" not in entry:  # in an update, `deploy` is the Compose key
+            yield entry, "deploy"
+
+
+def has_contents(data: Mapping[str, Any]) -> bool:
+    return any("content" in owner for owner, _ in stack_owners(data))
+
+
 def stack_items(data: Mapping[str, Any], main_stack: Any) -> dict[str, Mapping[str, Any]]:
     """Return the items of `stack:` and `stacks:` as mappings, by stack name."""
     items = {main_stack.name: data["stack"]} if main_stack.name else {}

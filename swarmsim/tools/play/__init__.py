@@ -8,7 +8,7 @@ also runs in a web worker.
     playground adds opening files, changing the nodes, sharing, and saving a test
     pasted     reads a scenario from the page, and rejects anything but plain data; `own_stack` reads a stack file
     nodes      the form for the nodes
-    saved_test writes a run as a regression test; `portable` puts its stack into a file, without secrets
+    saved_test writes a run as a regression test; `scenario.portable` leaves out its secrets
     forms      describes the form for each action, and parses the input
     server     the local transport: HTTP on the loopback address
 

@@ -28,10 +28,10 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
 from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.files.writer import as_file
+from swarmsim.scenario.portable import with_contents, without_secrets
 from .nodes import read_rows, row_of, with_nodes
 from .own_stack import OwnStack, read_own_stack
 from .pasted import scenario_of_text
-from .portable import with_contents, without_secrets
 from .session import EXAMPLE, RAFT, Session, with_heartbeats
 from .viewer import Answer, Request, required
 

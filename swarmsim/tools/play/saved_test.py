@@ -24,10 +24,10 @@ from swarmsim.scenario.files.writer import ScenarioData, as_file
 from swarmsim.scenario.language.properties import CHECK_NAMES
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.portable import with_contents, without_secrets
 from swarmsim.text import count_of, join_and
 from swarmsim.trace.events import ContainerExited
 from .pasted import scenario_of_text
-from .portable import with_contents, without_secrets
 
 TEST_NAME = "swarm-test.yaml"
 SEEDS = range(1, 11)

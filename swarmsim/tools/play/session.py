@@ -36,12 +36,13 @@ from swarmsim.runner.live import Simulation
 from swarmsim.runner.replay import adjust_session
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
+from swarmsim.scenario.deployment.deploys import has_contents
 from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.portable import without_secrets
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.raft.ablation import RULES as RAFT_RULES
-from .portable import has_contents, without_secrets
 from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, required
 
 MINUTE: Micros = 60_000_000

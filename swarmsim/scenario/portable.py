@@ -4,21 +4,22 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
-from swarmsim.scenario.compose.interpolation import Use, uses_in
-from swarmsim.scenario.compose.measured import TIMES_SECTION
-from swarmsim.scenario.compose.reader import read_yaml
-from swarmsim.scenario.compose.stand_ins import stand_in_values
-from swarmsim.scenario.docker_import.redaction import needed_labels, needed_options
-from swarmsim.scenario.files.hidden_values import placeholder_for
-from swarmsim.scenario.files.writer import ScenarioData
-from swarmsim.scenario.language.schema import COMPOSE_KEYS, as_list
-from swarmsim.scenario.options.variables import is_shown
+from .compose.interpolation import Use, uses_in
+from .compose.measured import TIMES_SECTION
+from .compose.reader import read_yaml
+from .compose.stand_ins import stand_in_values
+from .deployment.deploys import stack_owners
+from .docker_import.redaction import needed_labels, needed_options
+from .files.hidden_values import placeholder_for
+from .files.writer import ScenarioData
+from .language.schema import COMPOSE_KEYS, as_list
+from .options.variables import is_shown
 
 Keys = dict[str, Any]
 
@@ -52,7 +53,7 @@ def with_contents(data: ScenarioData, file: str) -> ScenarioData:
         data["stack"] = _as_item(data["stack"])
     if data.get("stacks"):
         data["stacks"] = list(map(_as_item, data["stacks"]))
-    for owner, key in _stack_owners(data):
+    for owner, key in stack_owners(data):
         if "content" not in owner:
             paths = as_list(owner[key])
             contents = [read_yaml(Path(file).parent / path, version="1.1")[0] for path in paths]
@@ -65,20 +66,6 @@ def _as_item(item: Any) -> Keys:
     return dict(item) if isinstance(item, Mapping) else {"file": item}
 
 
-def _stack_owners(data: ScenarioData) -> Iterator[tuple[Keys, str]]:
-    """Yield each mapping that names stack files, with the key that does."""
-    for item in (data.get("stack"), *(data.get("stacks") or ())):
-        if isinstance(item, dict):
-            yield item, "file"
-    for entry in data.get("timeline") or ():
-        if "deploy" in entry and "update" not in entry:  # in an update, `deploy` is the Compose key
-            yield entry, "deploy"
-
-
-def has_contents(data: ScenarioData) -> bool:
-    return any("content" in owner for owner, _ in _stack_owners(data))
-
-
 def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> ScenarioData:
     """Return the data with placeholders for `environment`, commands, and labels and options that the run does not need.
 
@@ -86,7 +73,7 @@ def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> Scenari
     variables that decide the run, such as an image's tag, stay with `keeps_variables`, and otherwise get stand-ins.
     """
     data, hide = deepcopy(data), _placeholders()
-    files = [content for owner, _ in _stack_owners(data) for content in as_list(owner.get("content") or [])]
+    files = [content for owner, _ in stack_owners(data) for content in as_list(owner.get("content") or [])]
     files.append({key: data[key] for key in COMPOSE_KEYS if key in data})
     timeline = data.get("timeline") or []
     for content in files:
@@ -100,7 +87,7 @@ def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> Scenari
             bodies = content.get(section) or {}
             for body in (body for body in bodies.values() if isinstance(body, dict)):
                 body |= {key: _without_secrets(key, value, hide) for key, value in body.items()}
-    for owner, _ in _stack_owners(data):
+    for owner, _ in stack_owners(data):
         if owner.get("set"):
             owner["set"] = {path: _setting(path, value, hide) for path, value in owner["set"].items()}
     for entry in (entry for entry in timeline if "api" in entry and entry.get("body")):
