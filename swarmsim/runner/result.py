@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.analysis.report.unused import COMPONENT, FAULT, Unused
+from swarmsim.analysis.report.unused import COMPONENT, FAULT, Unused, unread
 from swarmsim.api.values import Micros, parse_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.files.stamp import SESSION, Stamp
@@ -76,12 +76,12 @@ class Result:
     def unused(self) -> tuple[Unused, ...]:
         """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
 
-        `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `command`, `set`, `expectation`, `component` or
-        `method`. JSON reports have these under the key `unused`.
+        `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `command`, `set`, `expectation`, `component`,
+        `method` or `file`. JSON reports have these under the key `unused`.
         """
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         warnings = [*unused_settings(self.scenario, self.cluster), *self.unused_in_run]
-        warnings += unused_names(self.scenario, self.history)
+        warnings += [*unused_names(self.scenario, self.history), *unread(self.scenario.unread_files)]
         if {e.nothing_happens for e in self.scenario.expect} == {True} or self.scenario.crash_point is not None:
             warnings = [w for w in warnings if w.kind != COMPONENT]  # the scenario may show that it stays idle
         by_subject = {

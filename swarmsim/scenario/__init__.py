@@ -2,6 +2,7 @@
 
 Read `loader.py` first. Front ends load files through `run_spec.py`, which also applies the command-line options. For a
 stack file without a scenario, it calls `stack_file.py`. Faults and steps share the base class in `action.py`.
+`portable.py` embeds a scenario's stack files, and leaves out their secrets.
 
     language/       the keys that a scenario may have, and its syntax for times and targets
     sections/       reads and checks `cluster`, `timeline`, `expect` and the simple keys

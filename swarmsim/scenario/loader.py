@@ -98,6 +98,7 @@ class Scenario:
     assumed: tuple[str, ...] = ()  # for a stack file: the assumptions about the cluster, as command-line options
     assumed_roles: tuple[str, ...] = ()  # for a stack file: `manager` and `worker`, unless the user gave their number
     is_name_assumed: bool = False  # for a stack file: the stack is named after the file, because the user gave no name
+    unread_files: tuple[str, ...] = ()  # the stack files beside it that differ from its `content`, which is run instead
     stamp: Stamp | None = None  # the kind and release of a file that swarmsim saved
     recorded_end: Micros | None = None  # the end of a saved session, unless an option has replaced it
     adjustments: tuple[str, ...] = ()  # descriptions of the changes that a replay made to the session
@@ -322,7 +323,7 @@ class Scenario:
         scenario = Scenario.from_parsed(keys, self.file, lines_except(self.line, changed), stack=stack)
         return scenario.copy_with(
             **self._attributes("question", "expectation", "source", "assumed", "stamp", "recorded_end"),
-            **self._attributes("assumed_roles", "is_name_assumed"),
+            **self._attributes("assumed_roles", "is_name_assumed", "unread_files"),
             restored=tuple(rule for rule in self.restored if rule not in scenario.without),
             origin=self.origin._replace(is_changed=self.origin.is_changed or keys != self.data),
         )

@@ -3,20 +3,23 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from copy import deepcopy
+from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
+from swarmsim.errors import ScenarioError
 from .compose.interpolation import Use, uses_in
 from .compose.measured import TIMES_SECTION
 from .compose.reader import read_yaml
 from .compose.stand_ins import stand_in_values
 from .deployment.deploys import stack_owners
 from .docker_import.redaction import needed_labels, needed_options
-from .files.hidden_values import placeholder_for
+from .files.hidden_values import has_hidden_values, placeholder_for
 from .files.writer import ScenarioData
 from .language.schema import COMPOSE_KEYS, as_list
 from .options.variables import is_shown
@@ -46,13 +49,19 @@ _SIMULATED_ARGUMENT = re.compile(
 )
 
 
-def with_contents(data: ScenarioData, file: str) -> ScenarioData:
-    """Return the data of the scenario `file` with the `content` of each of its stack files."""
+def with_stack_items(data: ScenarioData) -> ScenarioData:
+    """Return a copy in which each stack is a mapping, even if the scenario only names its file."""
     data = deepcopy(data)
     if "stack" in data:
         data["stack"] = _as_item(data["stack"])
     if data.get("stacks"):
         data["stacks"] = list(map(_as_item, data["stacks"]))
+    return data
+
+
+def with_contents(data: ScenarioData, file: str) -> ScenarioData:
+    """Return the data of the scenario `file` with the `content` of each of its stack files."""
+    data = with_stack_items(data)
     for owner, key in stack_owners(data):
         if "content" not in owner:
             paths = as_list(owner[key])
@@ -66,11 +75,42 @@ def _as_item(item: Any) -> Keys:
     return dict(item) if isinstance(item, Mapping) else {"file": item}
 
 
+def latest_contents(data: ScenarioData) -> dict[str, Any]:
+    """Return the `content` of the last version of each stack file, by its path. It is None if the file is read."""
+    return {
+        path: content
+        for owner, key in stack_owners(data)
+        for path, content in zip_longest(as_list(owner[key]), as_list(owner.get("content") or []))
+    }
+
+
+def unread_files(data: ScenarioData, file: str) -> tuple[str, ...]:
+    """Return the stack files beside the scenario `file` that differ from the copies which it runs instead."""
+    copies = {name: content for name, content in latest_contents(data).items() if content is not None}
+    folder = Path(file).parent
+    return tuple(name for name in copies if os.path.isfile(folder / name) and not _is_copy(copies[name], folder / name))
+
+
+def _is_copy(content: Any, path: Path) -> bool:
+    """Return whether the file has this content. The values that a copy has left out cannot be compared."""
+
+    def reduced(keys: Any) -> Any:
+        return without_secrets({"stack": {"content": keys}})["stack"]["content"]
+
+    with suppress(ScenarioError, AttributeError, TypeError):  # the file may be anything but a stack
+        original = read_yaml(path, version="1.1")[0]
+        return content in (original, reduced(original)) or (
+            has_hidden_values(content) and reduced(content) == reduced(original)
+        )
+    return False
+
+
 def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> ScenarioData:
     """Return the data with placeholders for `environment`, commands, and labels and options that the run does not need.
 
     Values that differ get placeholders that differ, so a deploy that changes one still replaces its tasks. The
     variables that decide the run, such as an image's tag, stay with `keeps_variables`, and otherwise get stand-ins.
+    The numbers, times and modes under `deploy`, such as the replicas, cannot be secrets, so they always stay.
     """
     data, hide = deepcopy(data), _placeholders()
     files = [content for owner, _ in stack_owners(data) for content in as_list(owner.get("content") or [])]
@@ -178,7 +218,7 @@ def _variable(name: str, value: Any, uses: list[Use], hide: Callable[[str, Any],
     own = [use for use in uses if use.name == name]
     if not any(map(is_shown, own)):
         return hide(name, value)
-    if keeps_variables:
+    if keeps_variables or all(use.path[2] == "deploy" and "placement" not in use.path for use in filter(is_shown, own)):
         return value
     stand_in = stand_in_values([use._replace(operator="") for use in uses], {})[name]
     # Another tag must stay another tag. Elsewhere, a number at the end could make the value invalid.

@@ -22,7 +22,7 @@ from swarmsim.errors import InputError, Problem, ScenarioError, SwarmsimError
 from swarmsim.text import shell_path, shell_quote
 from . import loader
 from .compose.reader import STANDARD_INPUT, read_text, read_yaml
-from .deployment.deploys import check_stack_name
+from .deployment.deploys import check_stack_name, has_contents
 from .files.discovery import is_stack_file
 from .files.file_kinds import is_stack
 from .files.hidden_values import has_hidden_values
@@ -100,6 +100,10 @@ class RunSpec:
         except ScenarioError as error:
             self._reject_pasted_output()
             raise ScenarioError(self._blame_options(error.problems)) from error.__cause__
+        if self.keys is None and has_contents(scenario.data):
+            from .portable import unread_files
+
+            scenario = scenario.copy_with(unread_files=unread_files(scenario.data, scenario.file))
         if options.failure:
             from .survival.failure_cases import cases_by_name, check_starting_state
 

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
 CONDITION, TARGET, COMPONENT, LOOP, NAME, COMMAND = "when", "target", "component", "loop", "name", "command"
+FILE = "file"
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
 MISSED = (FAULT, EXPECTATION, CONDITION, TARGET, COMPONENT)
 #: The kinds that `--strict` allows with `checks: invariants`, because they are normal in a generated scenario.
@@ -17,6 +18,7 @@ NORMAL_IF_GENERATED = (FAULT, COMPONENT)
 _MESSAGE_BY_KIND = {
     FAULT: "hit nothing",
     X_SIM: "was not used",
+    FILE: "was not read",
     NAME: "had no effect",
     COMMAND: "ended with an error",
     SETTING: "had no effect",
@@ -51,6 +53,12 @@ class Unused(NamedTuple):
 
     def to_json(self) -> dict[str, object]:
         return {**self._asdict(), "text": self.text}
+
+
+def unread(files: Sequence[str]) -> list[Unused]:
+    """Return the warnings about the `unread_files` of a scenario."""
+    reason = "it differs from the scenario's own copy, which is used instead; to test the file, remove `content`"
+    return [Unused(FILE, file, reason) for file in files]
 
 
 def unused_in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]:

@@ -126,7 +126,7 @@ def explore(
         reject_options({"--json": json_, "--log": log, "--for": for_, "--first": first, **switches}, "--matrix")
     base = _load_base(file, overrides, command)
     if base is not None:
-        warn_of_unused(overrides, [base], has_clients=command is not None)
+        warn_of_unused(overrides, [base], has_clients=command is not None, has_report=True)
     outputs = Outputs({"log": log, "explore json": json_, "junit": junit}, force)
     out = folder_for_failures() if out is None else out
     ensure_writable(out)

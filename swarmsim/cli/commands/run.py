@@ -78,7 +78,7 @@ def run(
 
     spec = RunSpec(file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy), script=script)
     scenario = spec.load()
-    warn_of_unused(overrides, [scenario], has_clients=script is not None)
+    warn_of_unused(overrides, [scenario], has_clients=script is not None, has_report=True)
     seed = scenario.seed if seed is None else seed
     if wants_figure:
         figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)

@@ -70,7 +70,7 @@ def sweep(
     plan = SweepPlan(RunSpec(file, overrides.dropping("set")), axes, parse_seeds(seeds), measures, service)
     # The variants are loaded again only for the options that need their content.
     variants = product(*(axis.settings() for axis in axes)) if overrides.env or overrides.private_image else ()
-    warn_of_unused(overrides, [plan.spec.adding(set=settings).load() for settings in variants])
+    warn_of_unused(overrides, [plan.spec.adding(set=settings).load() for settings in variants], has_report=True)
     figure = figure_path(figure, out, f"{safe_file_name(plan.name)}-sweep.svg", force)
     outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force, plan.measures)
     run_log = None if log is None else plan.open_log(log)

@@ -19,9 +19,18 @@ if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
 
 
-def warn_of_unused(overrides: Overrides, scenarios: Sequence[Scenario], has_clients: bool = False) -> None:
-    """With `has_clients`, a script or a user can deploy further images during the run."""
+def warn_of_unused(
+    overrides: Overrides, scenarios: Sequence[Scenario], has_clients: bool = False, has_report: bool = False
+) -> None:
+    """With `has_clients`, a script or a user can deploy further images during the run.
+
+    With `has_report`, the command prints the warnings of its runs, which name the stack files that were not read.
+    """
+    from swarmsim.analysis.report.unused import unread
+
     warnings = list(_replaced_sizes(overrides))
+    if not has_report:
+        warnings += [item.text for scenario in scenarios for item in unread(scenario.unread_files)]
     if overrides.env:
         warnings += _unused_variables(overrides, scenarios)
     if overrides.private_image and not has_clients:

@@ -41,6 +41,7 @@ def validate(
 ) -> int:
     """Check files without running them, and report up to ten errors in each."""
     from swarmsim import __version__
+    from swarmsim.analysis.report.unused import unread
     from swarmsim.runner.batch.record import NamedRecord, exit_code
     from swarmsim.scenario.files.discovery import collect_files
     from swarmsim.scenario.run_spec import RunSpec, names_by_path
@@ -62,7 +63,8 @@ def validate(
         try:
             scenario = spec.load()
             _check_deployment(scenario)
-            valid[file] = _summarize(scenario), scenario.warnings
+            warnings = [item.text for item in unread(scenario.unread_files)]
+            valid[file] = _summarize(scenario), warnings + scenario.warnings
             if file in stacks:
                 stack_scenarios.append(scenario)
         except SwarmsimError as error:

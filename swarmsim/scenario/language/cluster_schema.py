@@ -81,7 +81,7 @@ def _parse_generic_resources(value: Any) -> tuple[GenericResource, ...]:
     from swarmsim.swarm.manager.scheduler import generic_resources
 
     try:
-        return generic_resources.parse(",".join(map(str, as_list(value))))
+        return generic_resources.parse(",".join(map(str, as_list(value)))) if value != [] else ()
     except generic_resources.ParseError:
         raise ValueError(f"{describe_value(value)} is not valid; write [gpu=2] or [gpu=a, gpu=b]") from None
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from statistics import mode
 from typing import Any, Literal
 
 from pydantic import BaseModel, TypeAdapter, ValidationError
@@ -16,25 +17,63 @@ from .pasted import MAX_NODES
 
 
 class Row(BaseModel):
-    """One node, with its properties as the user typed them."""
+    """One node, with its properties as the user typed them. An empty one has the cluster's default."""
 
     name: str
     role: Literal["manager", "worker"]
     labels: str = ""  # such as `disk=ssd, zone=a`
     cpus: str = ""
     memory: str = ""
+    plugins: str = ""  # such as `log:loki, volume:nfs`
+    platform: str = ""
+    engine_labels: str = ""
+    generic_resources: str = ""  # such as `gpu=2`
+
+
+#: The properties that are lists with commas: of labels, and of other items.
+_LABELS, _LISTS = ("labels", "engine_labels"), ("plugins", "generic_resources")
+_PROPERTIES = [key for key in Row.model_fields if key not in ("name", "role")]
 
 
 def row_of(host: HostConfig) -> Row:
-    labels = ", ".join(f"{key}={value}" for key, value in host.labels.items())
-    return Row(name=host.name, role=host.role, labels=labels, cpus=f"{host.cpus:g}", memory=format_size(host.memory))
+    items = {key: [f"{label}={value}" for label, value in getattr(host, key).items()] for key in _LABELS}
+    items["plugins"] = [f"{kind.lower()}:{name}" for kind, name in host.plugins]
+    items["generic_resources"] = [f"{r.kind}={value}" for r in host.generic_resources for value in r.names or [r.count]]
+    texts = {"cpus": f"{host.cpus:g}", "memory": format_size(host.memory), "platform": str(host.platform)}
+    return Row(name=host.name, role=host.role, **texts, **{key: ", ".join(items[key]) for key in items})
+
+
+def _items(text: str) -> list[str]:
+    return [item.strip() for item in text.split(",") if item.strip()]
+
+
+def completed(row: Row, rows: Sequence[Row]) -> Row:
+    """Give a row each property that it leaves out: that of the node with its name, or else what its peers share.
+
+    The peers are the nodes of its role, or else all nodes. The labels of a single peer are not taken over, because
+    they may say where data is.
+    """
+    same = [other for other in rows if other.name == row.name]
+    peers = same or [other for other in rows if other.role == row.role] or rows
+    shared = {}
+    for key in (key for key in _PROPERTIES if peers and key not in row.model_fields_set):
+        texts = [getattr(peer, key) for peer in peers]
+        if key not in (*_LABELS, *_LISTS):
+            shared[key] = mode(texts)
+        elif key in _LISTS or same or peers[1:]:
+            shared[key] = ", ".join(item for item in _items(texts[0]) if all(item in _items(text) for text in texts))
+    return row.model_copy(update=shared)
+
+
+def parse_rows(value: Any) -> list[Row]:
+    try:
+        return TypeAdapter(list[Row]).validate_python(value)
+    except ValidationError:
+        raise SwarmsimError("`nodes` must be a list of nodes, each with its `name` and `role`") from None
 
 
 def read_rows(value: Any) -> list[Row]:
-    try:
-        rows = TypeAdapter(list[Row]).validate_python(value)
-    except ValidationError:
-        raise SwarmsimError("`nodes` must be a list of nodes, each with its `name` and `role`") from None
+    rows = parse_rows(value)
     if not any(row.role == "manager" for row in rows):
         raise SwarmsimError("A swarm needs at least one manager.")
     if len(rows) > MAX_NODES:
@@ -52,16 +91,24 @@ def node_settings(rows: Sequence[Row], default: HostConfig | None = None) -> dic
     usual = row_of(default or HostConfig("", "worker"))
     settings = {}
     for row in rows:
-        labels = [label for label in row.labels.split(",") if label.strip()]
-        pairs = [label.partition("=" if "=" in label else ":") for label in labels]
-        keys: dict[str, Any] = {"labels": {key.strip(): value.strip() for key, _, value in pairs}} if pairs else {}
-        if row.cpus.strip() not in ("", usual.cpus):
-            keys["cpus"] = _number(row)
-        if row.memory.strip() not in ("", usual.memory):
-            keys["memory"] = row.memory.strip()
+        texts = {key: getattr(row, key).strip() for key in _PROPERTIES}
+        keys = {
+            key: _setting(row, key, text)
+            for key, text in texts.items()
+            if text != getattr(usual, key) and (text or key in _LISTS)
+        }
         if keys:
             settings[row.name.strip()] = keys
     return settings
+
+
+def _setting(row: Row, key: str, text: str) -> Any:
+    if key in _LABELS:
+        pairs = [label.partition("=" if "=" in label else ":") for label in _items(text)]
+        return {name.strip(): value.strip() for name, _, value in pairs}
+    if key in _LISTS:
+        return _items(text)
+    return _number(row) if key == "cpus" else text
 
 
 def _number(row: Row) -> float:
@@ -73,6 +120,8 @@ def _number(row: Row) -> float:
 
 def with_nodes(scenario: Scenario, rows: Sequence[Row]) -> Scenario:
     """Return the scenario with these nodes. One that stays keeps the properties that the form does not show."""
+    present = [row_of(host) for host in scenario.hosts]
+    rows = [completed(row, present) for row in rows]
     managers, workers = names_by_role(rows)
     known = KnownNames(scenario.managers, scenario.workers)
     nodes: dict[str, dict[str, Any]] = {}
@@ -85,4 +134,16 @@ def with_nodes(scenario: Scenario, rows: Sequence[Row]) -> Scenario:
     # `but` merges mappings, so the old settings are removed first.
     cleared = scenario.but(cluster={"managers": managers, "workers": workers or 0, "nodes": None})
     changed = cleared.but(cluster={"nodes": dict(sorted(nodes.items()))}) if nodes else cleared
-    return changed.copy_with(name=scenario.name, assumed=())
+    return with_shared_defaults(changed.copy_with(name=scenario.name, assumed=()))
+
+
+def with_shared_defaults(scenario: Scenario) -> Scenario:
+    """Make what all nodes share, except labels, the cluster's default, so that a node that joins is like them."""
+    rows = [row_of(host) for host in scenario.hosts]
+    settings = node_settings(rows[:1], HostConfig("", "worker").merged_with(scenario.cluster.defaults))
+    shared = {
+        key: value
+        for key, value in settings.get(rows[0].name, {}).items()
+        if key not in _LABELS and len({getattr(row, key) for row in rows}) == 1
+    }
+    return scenario.but(cluster={"defaults": shared}).copy_with(name=scenario.name) if shared else scenario

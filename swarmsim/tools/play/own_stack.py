@@ -6,7 +6,8 @@ files count as empty, and each variable without a value gets a stand-in.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from posixpath import normpath
 from typing import Any, NamedTuple
 
 from swarmsim.scenario.compose import load_stack
@@ -17,14 +18,16 @@ from swarmsim.scenario.compose.stand_ins import stand_in_values
 from swarmsim.scenario.deployment.deploys import stack_name
 from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
 from swarmsim.scenario.files.file_kinds import is_stack_data
+from swarmsim.scenario.language.schema import as_list
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.options.variables import is_shown
 from swarmsim.scenario.sections.assumed_cluster import ClusterSize, assume_cluster
-from swarmsim.text import count_of, join_and
+from swarmsim.text import join_and
 from .nodes import Row, names_by_role, node_settings
 from .pasted import NAME, check_length, with_line_numbers
 
-#: The name of a stack file that was pasted.
-DEFAULT_FILE = "stack.yml"
+#: The name of a stack that was pasted, unless the user gives one. Its file is named after it.
+DEFAULT_NAME = "stack"
 
 
 class OwnStack(NamedTuple):
@@ -33,6 +36,7 @@ class OwnStack(NamedTuple):
     env: dict[str, str]  # the values of its variables, including the stand-ins
     stand_ins: dict[str, str]
     variables: list[str]  # the names of all that it uses
+    shown: set[str]  # those that decide the run, whose values may be shown
     stack: Any
 
     @property
@@ -48,9 +52,16 @@ class OwnStack(NamedTuple):
         return {"deploy": self.file, "content": self.content, **({"env": self.env} if self.env else {})}
 
     def scenario(self, rows: Sequence[Row] | None) -> Scenario:
-        """Return a scenario with these nodes, or with default ones. They get the labels that the services need."""
+        """Return a scenario with these nodes, or with default ones. They get what the services need."""
         size = ClusterSize() if rows is None else ClusterSize(*names_by_role(rows))
         cluster, assumed = assume_cluster([self.stack], size, node_settings(rows or ()))
+        if any(row.plugins for row in rows or ()):  # they were for an earlier stack, and this one may need others
+            needed, _ = assume_cluster([self.stack], size, {})
+            present = {plugin for keys in cluster["nodes"].values() for plugin in keys.get("plugins", ())}
+            for node, keys in needed["nodes"].items():
+                if missing := [plugin for plugin in keys.get("plugins", ()) if plugin not in present]:
+                    own = cluster["nodes"].setdefault(node, {})
+                    own["plugins"] = [*own.get("plugins", ()), *missing]
         cluster = {key: value for key, value in cluster.items() if value != {}}
         stack = {"file": self.file, "name": self.stack.name, "content": self.content}
         data = {"name": self.stack.name, "cluster": cluster, **({"env": self.env} if self.env else {}), "stack": stack}
@@ -61,17 +72,23 @@ class OwnStack(NamedTuple):
         """Say what was assumed about the file, and which services cannot run on the scenario's nodes."""
         notes = unmet_constraint_warnings(self.stack.services, scenario.hosts, options=False)
         if self.stand_ins:
-            names = join_and(list(self.stand_ins), 4)
-            notes.append(f"Stand-in values are used for {names}. You can set them under “Open…”.")
-        if files := _side_files(self.content):
-            notes.append(f"{count_of(files, 'env, secret or config file')} counted as empty.")
-        return notes
+            notes.append(
+                f"Stand-in values are used for {self._listed(self.stand_ins)}. You can set them under “Open…”."
+            )
+        if given := [name for name in self.env if name not in self.stand_ins]:
+            notes.append(f"Your values from “Open…” are used for {self._listed(given)}.")
+        return [*notes, *empty_file_notes([self.content])]
+
+    def _listed(self, names: Collection[str]) -> str:
+        """List variables. Those that decide the run come first, with their values."""
+        shown = [f"{name}={self.env[name]}" for name in names if name in self.shown]
+        return join_and([*shown, *(name for name in names if name not in self.shown)], 6)
 
 
 def read_own_stack(text: str, file: str, given: Mapping[str, str], name: str = "") -> OwnStack | None:
     """Return None if the text is no stack file. Raise `SwarmsimError` with the line of each problem."""
     check_length(text)
-    file = file.replace("\\", "/").rpartition("/")[2] or DEFAULT_FILE
+    file = file.replace("\\", "/").rpartition("/")[2] or f"{name or DEFAULT_NAME}.yml"
     with with_line_numbers():
         content, lines = parse_yaml(text, file=file, version="1.1")
         if not is_stack_data(content):
@@ -82,9 +99,18 @@ def read_own_stack(text: str, file: str, given: Mapping[str, str], name: str = "
         stand_ins = stand_in_values(uses, env)
         source = Source.of_content(content, file, line_in(lines))
         stack = load_stack([file], name=name or stack_name(file), env=env | stand_ins, contents=[source])
-    return OwnStack(file, content, env | stand_ins, stand_ins, variables, stack)
+    return OwnStack(
+        file, content, env | stand_ins, stand_ins, variables, {use.name for use in uses if is_shown(use)}, stack
+    )
 
 
-def _side_files(content: Mapping[str, Any]) -> int:
-    bodies = [body for key in ("services", "secrets", "configs") for body in (content.get(key) or {}).values()]
-    return sum(isinstance(body, Mapping) and ("env_file" in body or "file" in body) for body in bodies)
+def side_files(content: Mapping[str, Any]) -> list[str]:
+    """Return the paths of the env, secret and config files that a valid stack file names."""
+    keys = {"services": "env_file", "secrets": "file", "configs": "file"}
+    named = ((body or {}).get(key) for section, key in keys.items() for body in (content.get(section) or {}).values())
+    return [normpath(str(path)) for paths in named if paths for path in as_list(paths)]
+
+
+def empty_file_notes(contents: Iterable[Mapping[str, Any]]) -> list[str]:
+    files = list(dict.fromkeys(path for content in contents for path in side_files(content)))
+    return [f"Counted as empty, because the page reads no other files: {join_and(files, 6)}."] if files else []

@@ -4,13 +4,18 @@ It adds these operations to `session.Session`:
 
     playground  example                 play the default scenario for `raft` or `swarm`; returns the file as `text`
     playground  text, file, variables,  play a scenario that has only data, or a stack file on these or default nodes;
-                nodes                   returns `text` and `notes`
-    inspect     text, file              return `is_stack`, `is_new_version`, and the `variables` with their stand-ins
+                name, nodes             returns `text` and `notes`
+    inspect     text, file              return `is_stack`, `is_new_version`, the default `name`, the `services`, and the
+                                        `variables` with their stand-ins
     deploy      text, file, variables,  deploy a stack file to the running swarm, at the time `at`
                 prune
     nodes       nodes                   simulate again with these nodes (see `nodes.Row`); `setup` has the present ones
-    share                               return the run as a `file` without secrets, variables or other files
-    save_test                           return a regression test: its `file`, `name` and `command`, and a `remark`
+    new_node    nodes                   return the last of them as `node`, with the properties that the others share
+    share       keep                    return the run as a `file` without secrets or other files, and the variables
+                                        `replaced` in it; with `keep`, those that are `optional` keep their values
+    save_test   copy, stepwise          return a regression test: its `file`, `name` and `command`, a `remark`, and the
+                                        files that it `reads`; with `copy`, it carries the `own_files` instead
+    continue_test                       after `stepwise`, do one run, and return the `runs_left` or else the test
 
 The Raft example sets `start: empty`, like the Raft lessons, so the first term and index are 1. It also sets
 `membership: appended`, so a configuration applies once it is in the log. In `swarmsim play --raft`, m1 instead starts
@@ -19,23 +24,31 @@ as the leader of term 2, with its first entry in a snapshot.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Generator, Mapping
 from importlib.resources import files
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.web.html import Extension
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
 from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.files.writer import as_file
-from swarmsim.scenario.portable import with_contents, without_secrets
-from .nodes import read_rows, row_of, with_nodes
-from .own_stack import OwnStack, read_own_stack
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.portable import latest_contents, with_contents, without_secrets
+from swarmsim.text import join_and
+from .nodes import completed, node_settings, parse_rows, read_rows, row_of, with_nodes, with_shared_defaults
+from .own_stack import OwnStack, empty_file_notes, read_own_stack
 from .pasted import scenario_of_text
 from .session import EXAMPLE, RAFT, Session, with_heartbeats
 from .viewer import Answer, Request, required
 
-MODULES = ("storage.js", "progress.js", "links.js", "nodes.js", "opening.js", "playground.js")
+if TYPE_CHECKING:
+    from .saved_test import SavedTest
+
+#: Begins the comment in which a link tells its receiver which variables have other values.
+_REPLACED = "Replaced variables: "
+MODULES = ("storage.js", "progress.js", "links.js", "nodes.js", "opening.js", "saving.js", "playground.js")
 _CLUSTER: Mapping[str, Any] = RAFT["cluster"]
 #: The Raft example, which starts and changes its members as the lessons do.
 PAPER_RAFT = {"cluster": {**_CLUSTER, "raft": _CLUSTER["raft"] | {"start": "empty", "membership": "appended"}}}
@@ -45,6 +58,11 @@ class Playground(Session):
     """A session whose scenario the page can replace, reshape, share and save as a test."""
 
     guarded = (*Session.guarded, "deploy", "nodes")
+    #: The test that is being written, one run for each request. To cancel it, the page just stops asking.
+    _test: Generator[int, None, SavedTest] | None = None
+
+    def load(self, scenario: Scenario, seed: int | None = None) -> None:
+        super().load(with_shared_defaults(scenario) if scenario.assumed else scenario, seed)
 
     def setup(self) -> Answer:
         nodes = [row_of(host).model_dump() for host in self.scenario.hosts]
@@ -54,17 +72,23 @@ class Playground(Session):
         if "example" in request:
             text, stack = as_file(PAPER_RAFT if request["example"] == "raft" else EXAMPLE, []), None
         else:
-            text, stack = required(request, "text", str), _own_stack(request)
+            text, stack = required(request, "text", str), _own_stack(request, _optional(request, "name").strip())
         if stack is None:
             self.load(with_heartbeats(scenario_of_text(text)))
-            return {"text": text, "notes": []}
-        scenario = stack.scenario(read_rows(request["nodes"]) if request.get("nodes") else None)
+            replaced = re.findall(f"(?m)^# {_REPLACED}(.+)", text)
+            notes = [f"The sender had other values for {names}, so this run may differ." for names in replaced[:1]]
+            return {"text": text, "notes": [*notes, *empty_file_notes(latest_contents(self.scenario.data).values())]}
+        rows = read_rows(request["nodes"]) if request.get("nodes") else None
+        scenario = stack.scenario(rows)
         self.load(with_heartbeats(scenario))
         notes = stack.notes(scenario)
-        if request.get("nodes"):
+        if rows:
             notes.append("It runs on the nodes that you set under “Nodes…”.")
-        if any(option.startswith("--label") for option in scenario.assumed):
-            notes.append("The nodes got the labels that its constraints ask for; see “Nodes…”.")
+        own, nodes = node_settings(rows or ()), scenario.data["cluster"].get("nodes", {})
+        assumed = {key for node, keys in nodes.items() for key in keys if keys[key] != own.get(node, {}).get(key)}
+        if assumed:
+            properties = join_and(sorted(assumed), len(assumed)).replace("_", " ").replace("cpus", "CPUs")
+            notes.append(f"The nodes got the {properties} that its services need; see “Nodes…”.")
         return {"text": text, "notes": notes}
 
     def op_inspect(self, request: Request) -> Answer:
@@ -72,7 +96,8 @@ class Playground(Session):
         if stack is None:
             return {"variables": [], "is_stack": False, "is_new_version": False}
         variables = [[name, stack.stand_ins.get(name, "")] for name in stack.variables]
-        return {"variables": variables, "is_stack": True, "is_new_version": stack.is_new_version_of(self.scenario)}
+        found = {"variables": variables, "name": stack.stack.name, "services": stack.services}
+        return found | {"is_stack": True, "is_new_version": stack.is_new_version_of(self.scenario)}
 
     def op_deploy(self, request: Request) -> Answer:
         stack = _own_stack(request, self.scenario.stack.name)
@@ -90,25 +115,64 @@ class Playground(Session):
             notes.append("Your actions do not fit these nodes, so the run starts over.")
         return {"notes": notes}
 
+    def op_new_node(self, request: Request) -> Answer:
+        rows = parse_rows(request.get("nodes"))
+        return {"node": completed(rows[-1], rows[:-1]).model_dump() if rows else None}
+
     def op_share(self, request: Request) -> Answer:
         scenario = self._result().scenario
-        data = without_secrets(with_contents(scenario.data, scenario.file), keeps_variables=False)
-        text = as_file(data, [f"Question: {self.question}", "Played by hand."], Stamp(SESSION))
+        played = with_contents(scenario.data, scenario.file)
+        kept, reduced = without_secrets(played), without_secrets(played, keeps_variables=False)
+        data = kept if request.get("keep") else reduced
+        replaced = _differing_variables(played, data)
+        comments = [f"Question: {self.question}", "Played by hand."]
+        text = as_file(data, [*comments, _REPLACED + ", ".join(replaced)] if replaced else comments, Stamp(SESSION))
         try:
             scenario_of_text(text)
         except SwarmsimError as error:
             raise SwarmsimError(f"This run does not fit into a link.\n{error}") from None
-        return {"file": text, "has_variables": any("env" in owner for owner in (data, *data.get("timeline", ())))}
+        names = {"replaced": replaced, "optional": _differing_variables(kept, reduced)}
+        return {"file": text, "has_variables": bool(_variables(data)), **names}
 
     def op_save_test(self, request: Request) -> Answer:
-        from .saved_test import TEST_NAME, make_test
+        from .saved_test import make_test, own_files
 
-        question = self.scenario.question or "does the swarm still recover as it did?"
-        return make_test(self._result(), question)._asdict() | {"name": TEST_NAME}
+        question, files = self.scenario.question or "does the swarm still recover as it did?", own_files(self.scenario)
+        self._test = make_test(self._result(), question, [] if request.get("copy") else files)
+        answer = self.op_continue_test(request)
+        while "runs_left" in answer and not request.get("stepwise"):
+            answer = self.op_continue_test(request)
+        return answer | {"own_files": files}
+
+    def op_continue_test(self, request: Request) -> Answer:
+        from .saved_test import TEST_NAME
+
+        test, self._test = self._test, None
+        if test is None:
+            raise SwarmsimError("No test is being saved; start again.")
+        try:
+            runs_left = next(test)
+        except StopIteration as finished:
+            return {**finished.value._asdict(), "name": TEST_NAME}
+        self._test = test
+        return {"runs_left": runs_left}
+
+
+def _optional(request: Request, key: str) -> str:
+    return required(request, key, str) if key in request else ""
+
+
+def _variables(data: Mapping[str, Any]) -> list[tuple[str, Any]]:
+    return [pair for owner in (data, *data.get("timeline", ())) for pair in (owner.get("env") or {}).items()]
+
+
+def _differing_variables(data: Mapping[str, Any], other: Mapping[str, Any]) -> list[str]:
+    pairs = zip(_variables(data), _variables(other), strict=True)
+    return list(dict.fromkeys(name for (name, value), (_, changed) in pairs if value != changed))
 
 
 def _own_stack(request: Request, name: str = "") -> OwnStack | None:
-    file = required(request, "file", str) if "file" in request else ""
+    file = _optional(request, "file")
     given = required(request, "variables", dict) if "variables" in request else {}
     return read_own_stack(required(request, "text", str), file, {key: required(given, key, str) for key in given}, name)
 

@@ -1,32 +1,42 @@
 """Writes what was played as a regression test, which passes for ten seeds on any machine.
 
 The test repeats the user's actions, runs until the swarm has settled, and expects what happened with all those seeds.
+
+It either reads the user's stack files, or carries copies of them. Of the versions that were played under one file name,
+only the last can be on the disk, so the earlier ones are always copies.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from dataclasses import replace
 from math import ceil
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.downtime import Downtime
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.reasons import Reason
+from swarmsim.analysis.history.step_function import StepFunction
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
+from swarmsim.scenario.compose.reader import STANDARD_INPUT, parse_yaml
+from swarmsim.scenario.deployment.deploys import has_contents, stack_owners
+from swarmsim.scenario.files import shipped
 from swarmsim.scenario.files.writer import ScenarioData, as_file
 from swarmsim.scenario.language.properties import CHECK_NAMES
 from swarmsim.scenario.language.resolved import TimelineEntry
+from swarmsim.scenario.language.schema import as_list
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.portable import with_contents, without_secrets
+from swarmsim.scenario.portable import latest_contents, with_contents, with_stack_items, without_secrets
 from swarmsim.text import count_of, join_and
-from swarmsim.trace.events import ContainerExited
+from swarmsim.trace.events import ContainerExited, StepSent
+from .own_stack import side_files
 from .pasted import scenario_of_text
 
 TEST_NAME = "swarm-test.yaml"
@@ -47,22 +57,64 @@ class SavedTest(NamedTuple):
     file: str
     command: str
     remark: str  # says whether it passes
+    reads: list[str]  # the stack files that it reads, relative to its own folder
 
 
-def make_test(played: Result, question: str) -> SavedTest:
+class Runner(NamedTuple):
+    """Runs the drafts of a test. A test that reads files has the `folder` in which it is to be saved."""
+
+    folder: Path | None
+
+    def run(self, data: ScenarioData, rounds_left: int) -> Generator[int, None, list[Result]]:
+        """Run the file as it will be written, with each seed. Before each run, yield the fewest runs that remain."""
+        text, results = as_file(data, []), []
+        try:
+            if self.folder is None:
+                scenario = scenario_of_text(text)  # so that it cannot depend on anything on this machine
+            else:
+                keys, _ = parse_yaml(text, file=TEST_NAME, version="1.2")
+                scenario = Scenario.from_data(keys, str(self.folder / TEST_NAME))
+        except SwarmsimError as error:
+            raise SwarmsimError(
+                f"This run cannot be saved as {'a test' if self.folder else 'one file'}.\n{error}"
+            ) from None
+        for index, seed in enumerate(SEEDS):
+            yield (rounds_left + 1) * len(SEEDS) - index
+            results.append(run(scenario, seed, gossip=False))
+        return results
+
+
+def own_files(scenario: Scenario) -> list[str]:
+    """Return the stack files that a test can read. The user has no file of a built-in example or of a piped stack."""
+    if scenario.file == STANDARD_INPUT or Path(scenario.file).is_relative_to(shipped.FOLDER / "scenarios"):
+        return []
+    return list(latest_contents(with_stack_items(scenario.data)))
+
+
+def make_test(played: Result, question: str, reads: list[str]) -> Generator[int, None, SavedTest]:
+    """Write a test that `reads` the `own_files`, or none. It yields before each run, so the caller can give up."""
     data = without_secrets(with_contents(played.scenario.data, played.scenario.file))
+    runner = Runner(Path(played.scenario.file).parent if reads else None)
+    if reads:
+        _restore_files(data, with_stack_items(played.scenario.data))
     data = {key: value for key, value in data.items() if key not in ("duration", "stop_at", "seed", "expect")}
     if len(played.scenario.timeline) == sum(entry.live for entry in played.scenario.timeline):
         data["cluster"] = {key: value for key, value in data["cluster"].items() if key != "probes"}  # only for show
         data["timeline"] = _after_the_start(data.get("timeline") or [], played)
-    results = _delay_uncertain_commands(data)
+    results = yield from _delay_uncertain_commands(data, runner)
     if refusals := _refusals(results):
         data["timeline"] = [entry | refusals.get(index, {}) for index, entry in enumerate(data["timeline"])]
-        results = _run(data)
+        results = yield from runner.run(data, rounds_left=1)
     own = played.scenario.data.get("expect") or ()
     data["expect"] = [*own, *_expectations(results, has_refusals=bool(refusals))]
-    results = _run(data)
+    results = yield from runner.run(data, rounds_left=0)
     remarks = list(_left_broken(results))
+    if reads:
+        _drop_contents(data)
+        if has_contents(data):
+            remarks.append("Earlier versions are copies, so a deploy also replaces the tasks whose values they hide.")
+    elif has_contents(data):
+        remarks.append("It runs its own copy of the stack, so it does not notice changes to a stack file.")
     if "strict" not in data:
         strict_runs = (replace(result, strict=True) for result in results if result.passed)
         objection = next((result.verdicts[-1].seen for result in strict_runs if not result.passed), "")
@@ -76,7 +128,38 @@ def make_test(played: Result, question: str) -> SavedTest:
         remarks.append("It adds no time limit for a recovery.")
     text = as_file(data, [f"Question: {question}", "Played by hand.", *remarks])
     command = f"swarmsim test {TEST_NAME} --seeds {SEEDS[0]}..{SEEDS[-1]}"
-    return SavedTest(text, command, " ".join([_verdict(results), *remarks]))
+    return SavedTest(text, command, " ".join([_verdict(results), *remarks]), reads)
+
+
+def _restore_files(data: ScenarioData, played: ScenarioData) -> None:
+    """Undo the copying of the files that the test will read. A file from the page gets its whole content for now."""
+    latest = latest_contents(played)
+    services = _services_in([content for owner, _ in stack_owners(data) for content in as_list(owner["content"])])
+    for (owner, key), (original, _) in zip(stack_owners(data), stack_owners(played), strict=True):
+        if "content" not in original:
+            owner[key] = original[key]
+            del owner["content"]
+        elif _is_latest(original, key, latest):
+            owner["content"] = original["content"]
+            if any(map(side_files, as_list(owner["content"]))):
+                owner["stand_in"] = True  # as in the page; secrets are rarely in a repository
+            if key == "deploy" and services == _services_in(as_list(owner["content"])):
+                owner["prune"] = True  # removes nothing now, but later a service that is lost from the file
+
+
+def _drop_contents(data: ScenarioData) -> None:
+    latest = latest_contents(data)
+    for owner, key in stack_owners(data):
+        if _is_latest(owner, key, latest):
+            del owner["content"]
+
+
+def _is_latest(owner: Mapping[str, Any], key: str, latest: Mapping[str, Any]) -> bool:
+    return "content" in owner and as_list(owner["content"]) == [latest[path] for path in as_list(owner[key])]
+
+
+def _services_in(contents: Sequence[Mapping[str, Any]]) -> set[str]:
+    return {name for content in contents for name in content.get("services") or ()}
 
 
 def _verdict(results: Sequence[Result]) -> str:
@@ -123,24 +206,15 @@ def _has_done_its_work(history: History, name: str) -> bool:
     return all(finished.issuperset(group.names) for group in missing.groups)
 
 
-def _delay_uncertain_commands(data: ScenarioData) -> list[Result]:
+def _delay_uncertain_commands(data: ScenarioData, runner: Runner) -> Generator[int, None, list[Result]]:
     """Change the timeline until each command is refused with all seeds or with none. Return its runs."""
-    results = _run(data)
+    results = yield from runner.run(data, rounds_left=1)
     for _ in range(MAX_DELAYS):
         if (index := _first_refused_by_chance(results)) is None:
             break
         data["timeline"] = _delayed(data["timeline"], START_MARGIN, index)
-        results = _run(data)
+        results = yield from runner.run(data, rounds_left=1)
     return results
-
-
-def _run(data: ScenarioData) -> list[Result]:
-    """Run the file as it will be written, so that it cannot depend on anything on this machine."""
-    try:
-        scenario: Scenario = scenario_of_text(as_file(data, []))
-    except SwarmsimError as error:
-        raise SwarmsimError(f"This run cannot be saved as one file.\n{error}") from None
-    return [run(scenario, seed, gossip=False) for seed in SEEDS]
 
 
 def _after_the_start(timeline: Sequence[Mapping[str, Any]], played: Result) -> list[Mapping[str, Any]]:
@@ -191,6 +265,7 @@ def _common_text(errors: Sequence[str]) -> str:
 
 def _expectations(results: Sequence[Result], has_refusals: bool) -> Iterator[dict[str, Any]]:
     first = results[0]
+    yield from _first_counts(results)
     for name, service in first.history.services.by_name.items():
         if not service.removed and all(name in result.history.services.by_name for result in results):
             short_name = first.scenario.stack.short_name(name)
@@ -207,6 +282,28 @@ def _expectations(results: Sequence[Result], has_refusals: bool) -> Iterator[dic
             yield {"convergence": "waived"}
         elif states == {"FAIL"} and check != "timeline":
             yield {"violates": check}
+
+
+def _first_counts(results: Sequence[Result]) -> Iterator[dict[str, Any]]:
+    """Expect the replicas that the stack starts with, unless the count at the end shows whether the file has fewer."""
+    stack, actions = results[0].scenario.stack, (a for result in results for a in result.history.entries.actions)
+    commands = [action.at for action in actions if isinstance(action.event, StepSent) and action.at]
+    until = min(commands or [result.history.end for result in results])
+    timing = {"reached_within": f"{ceil(until / 1_000_000)}s", "after": "0s"}
+    for spec in stack.services:
+        services = [result.history.services.by_name.get(spec.name) for result in results]
+        found = [service for service in services if service and service.event and not service.is_job]
+        if len(found) < len(results):
+            continue
+        desired = min(_peak(service.desired, until) for service in found)
+        is_shown_at_end = all(s.running.now == desired and not (s.event and s.event.ends_alone) for s in found)
+        count = min(desired, *(_peak(service.running, until) for service in found))
+        if count and (commands or not is_shown_at_end):
+            yield {"service": stack.short_name(spec.name), "running": f"{count}..", **timing}
+
+
+def _peak(counts: StepFunction[int], until: Micros) -> int:
+    return max((count for _, _, count in counts.spans(0, until)), default=0)
 
 
 def _of_service(name: str, results: Sequence[Result], has_refusals: bool) -> Iterator[dict[str, Any]]:

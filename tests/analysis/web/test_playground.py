@@ -242,7 +242,7 @@ def test_names_from_a_file_stay_text(browser: Browser) -> None:
         expect(user.page.locator("dialog img, dialog .error b")).to_have_count(0)
 
 
-def test_a_test_that_is_saved_right_after_a_crash_passes_in_an_empty_folder(user: User, tmp_path: Path) -> None:
+def test_a_test_that_is_saved_right_after_a_crash_passes_beside_the_stack_file(user: User, tmp_path: Path) -> None:
     user.start()
     user.choose("node w1", "Crash")
     user.page.evaluate("page.act({ remove_node: 'w2' })")  # refused, because w2 is ready
@@ -253,8 +253,74 @@ def test_a_test_that_is_saved_right_after_a_crash_passes_in_an_empty_folder(user
     download.value.save_as(tmp_path / "swarm-test.yaml")
 
     text = (tmp_path / "swarm-test.yaml").read_text(encoding="utf-8")
+    (tmp_path / "mine.yml").write_text(STACK, encoding="utf-8")
     assert ("refused" in text, "running: 3" in text, "hunter2" in text) == (True, True, False)
     assert [swarmsim.run(tmp_path / "swarm-test.yaml", seed=seed).state for seed in range(1, 11)] == ["PASS"] * 10
+
+
+def test_saving_a_test_shows_its_progress_can_be_cancelled_and_offers_a_copy(browser: Browser) -> None:
+    with play(browser) as user:
+        page, held = user.page, []
+        user.start()
+        page.route("**/api", lambda r: held.append(r) if "continue_test" in r.request.post_data else r.continue_())
+        press(page, "Save as a test")
+        expect(page.locator("dialog")).to_contain_text("1 of 20")
+        press(page, "Cancel")
+        held[0].continue_()
+        user.idle()
+        assert (len(held), page.locator("dialog").is_visible()) == (1, False)
+        page.unroute("**/api")
+
+        user.press("Save as a test")
+        expect(page.locator("#reads b")).to_have_text("mine.yml", timeout=60_000)
+        expect(page.locator("dialog pre")).not_to_contain_text("content:")
+        page.get_by_label("Put a copy").click()
+        expect(page.locator("dialog pre")).to_contain_text("content:", timeout=60_000)
+
+
+def test_an_added_node_shows_the_plugins_of_the_others(browser: Browser) -> None:
+    with play(browser) as user:
+        user.start("services: {web: {image: nginx, logging: {driver: loki}}}")
+        user.press("Nodes…", "Add a worker")
+        expect(user.page.get_by_label("Plugins of w4")).to_have_value("log:loki")
+        user.page.get_by_label("Plugins of w1").fill("")
+        user.press("Apply")
+
+        assert [bool(host.plugins) for host in user.session.scenario.hosts[3:]] == [False, True, True, True]
+
+
+def test_another_stack_in_the_editor_is_not_named_after_the_dropped_file(browser: Browser) -> None:
+    with play(browser) as user:
+        user.start()
+        for text, name in ((STACK.replace("16", "17"), "mine"), ("services: {blog: {image: ghost}}", "stack")):
+            user.press("Open…")
+            user.page.fill("#scenario", text)
+            user.press("Run")
+            expect(user.page.locator("dialog")).to_be_hidden()
+            assert user.session.scenario.stack.name == name
+        user.press("Open…")
+        user.page.get_by_label("Stack name").fill("diary")
+        user.press("Run")
+        expect(user.page.locator("#question")).to_have_text("diary")
+        user.page.reload()
+        expect(user.page.locator("#question")).to_have_text("diary")
+
+
+def test_a_link_names_its_replaced_values_on_both_sides_and_offers_to_keep_them(browser: Browser) -> None:
+    with play(browser) as user:
+        page = user.page
+        user.press("Open…")
+        page.fill("#scenario", "services: {app: {image: 'app:${TAG}'}}")
+        page.get_by_label("TAG", exact=True).fill("v7")
+        user.press("Run", "Share…")
+        page.get_by_label("Keep the values").click()
+        expect(page.locator("dialog pre")).to_contain_text("TAG: v7")
+        page.get_by_label("Keep the values").click()
+        expect(page.locator("#replaced")).to_contain_text("TAG")
+        user.press("Make the link")
+
+        with tab(browser, page.get_by_label("Link", exact=True).input_value(), reduced_motion="reduce") as other:
+            expect(other.locator("#notice")).to_contain_text("TAG")
 
 
 def test_the_focus_returns_to_the_node_after_an_action_from_its_menu(browser: Browser) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.cli import app
 from swarmsim.errors import ScenarioError
 from swarmsim.tools.play.classroom import Classroom
 from swarmsim.tools.play.forms import verbs
@@ -61,7 +62,7 @@ def test_no_output_has_a_secret_of_the_stack(op: str) -> None:
     tab = opened()
     tab.do("deploy", text=STACK.replace("KEY=secret-1", "KEY=secret-9"), file="mine.yml", variables=VARIABLES)
 
-    answer = tab.do(op)
+    answer = tab.do(op)  # a test reads the last version, and has a copy of the first
 
     assert "acme/app" in answer["file"]
     assert not re.search(r"secret.\d", answer["file"] + json.dumps(tab.actions))
@@ -152,6 +153,7 @@ def test_a_saved_test_passes_for_ten_seeds(nodes: Any, fault: dict[str, str], tm
 
     saved = tab.do("save_test")
 
+    (tmp_path / "mine.yml").write_text(STACK, encoding="utf-8")
     assert saved["remark"].startswith("It passes with the seeds 1 to 10.")
     assert all(run_text(saved["file"], tmp_path, seed).passed for seed in range(1, 11))
 
@@ -198,7 +200,7 @@ def test_a_saved_test_also_expects_a_service_that_was_created_in_the_page() -> N
 def test_a_saved_test_fails_once_the_stack_no_longer_recovers(tmp_path: Path) -> None:
     tab = opened()
     tab.do("act", action={"kill": "app.1"})
-    text = tab.do("save_test")["file"]
+    text = tab.do("save_test", copy=True)["file"]
 
     slower = text.replace("deploy: {replicas: 3}", "deploy: {replicas: 3, restart_policy: {delay: 1m}}")
 
@@ -269,3 +271,167 @@ def test_a_saved_test_does_not_expect_a_finished_task_to_recover(condition: str,
     remark = tab.do("save_test")["remark"]
 
     assert re.findall(r"migrate [\w ]+", remark) == ([harm] if harm else [])
+
+
+# ---- a test reads the user's file ----
+
+SMALL = "services:\n  web: {image: nginx, deploy: {replicas: 3}}\n  db: {image: db, environment: {KEY: secret-1}}\n"
+EDITS = (SMALL, SMALL.replace("replicas: 3", "replicas: 2"), SMALL.partition("  db:")[0])
+
+
+def state_beside(test: str, stack: str, folder: Path) -> str:
+    (folder / "mine.yml").write_text(stack, encoding="utf-8")
+    try:
+        return "PASS" if run_text(test, folder).passed else "fails"
+    except ScenarioError:  # the test names a service that is gone
+        return "fails"
+
+
+@pytest.mark.parametrize(
+    "action", [{"kill": "web.1"}, {"crash": "m1"}, {"scale": "web", "replicas": 5}, {"remove": "db"}], ids=str
+)
+def test_a_saved_test_fails_once_the_file_has_fewer_replicas_or_services(action: Any, tmp_path: Path) -> None:
+    tab = opened(SMALL, nodes=ONE_NODE)
+    tab.do("act", action=action)
+
+    saved = tab.do("save_test")
+
+    assert (saved["reads"], "secret-" in saved["file"]) == (["mine.yml"], False)
+    assert [state_beside(saved["file"], stack, tmp_path) for stack in EDITS] == ["PASS", "fails", "fails"]
+
+
+def test_a_saved_test_reads_the_last_version_that_was_deployed(tmp_path: Path) -> None:
+    tab = opened(SMALL.replace("nginx", "nginx:1"), nodes=ONE_NODE)
+    tab.do("deploy", text=SMALL)  # pasted
+
+    test = tab.do("save_test")["file"]
+
+    assert [state_beside(test, stack, tmp_path) for stack in EDITS] == ["PASS", "fails", "fails"]
+    assert (state_beside(test, SMALL, tmp_path), swarmsim.load(tmp_path / "test.yaml").unread_files) == ("PASS", ())
+
+
+def test_a_saved_test_reads_all_the_files_that_play_was_given(tmp_path: Path) -> None:
+    files = {
+        "mine.yml": SMALL + "configs: {site: {file: site.conf}}\n",
+        "prod.yml": "services: {db: {env_file: db.env, configs: [site]}}",
+        "db.env": "KEY=secret-2",
+        "site.conf": "secret-3",
+    }
+    for name, text in files.items():
+        (tmp_path / name).write_text(text, encoding="utf-8")
+    scenario = swarmsim.load(tmp_path / "mine.yml", over=[str(tmp_path / "prod.yml")], managers=1, workers=0)
+
+    saved = Tab(Playground(scenario)).do("save_test")
+
+    assert (saved["reads"], "secret-" in saved["file"]) == (["mine.yml", "prod.yml"], False)
+    assert run_text(saved["file"], tmp_path).passed
+    (tmp_path / "db.env").unlink()
+    assert state_beside(saved["file"], files["mine.yml"], tmp_path) == "fails"
+
+
+def test_a_test_of_a_built_in_example_can_only_be_a_copy() -> None:
+    assert Tab(Playground(swarmsim.load("shop"))).do("save_test", stepwise=True)["own_files"] == []
+
+
+def test_a_copy_warns_only_of_a_file_that_differs_from_it(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    test = opened(SMALL, nodes=ONE_NODE).do("save_test", copy=True)["file"]
+    warned = [[item.subject for item in run_text(test, tmp_path).unused if item.kind == "file"]]
+    for stack in (*EDITS, "services: [", "- a", "services: [a]"):
+        assert state_beside(test, stack, tmp_path) == "PASS"
+        warned.append([item.subject for item in run_text(test, tmp_path).unused if item.kind == "file"])
+
+    assert warned == [[], [], *[["mine.yml"]] * 5]
+    for command, *options in (["run"], ["test"], ["validate"], ["why", "leader"]):
+        assert app.main([command, str(tmp_path / "test.yaml"), *options]) == 0
+        assert "".join(capsys.readouterr()).count("`mine.yml`") == 1, command
+
+
+def test_a_test_is_saved_one_run_at_a_time() -> None:
+    tab = opened(SMALL, nodes=ONE_NODE)
+
+    answers = [tab.do("save_test", stepwise=True)]
+    while "runs_left" in answers[-1]:
+        answers.append(tab.do("continue_test"))
+
+    assert [answer["runs_left"] for answer in answers[:-1]] == list(range(20, 0, -1))
+    assert (answers[-1]["reads"], tab.send("continue_test")["ok"]) == (["mine.yml"], False)
+
+
+# ---- nothing is replaced unseen ----
+
+LOGGED = "services: {web: {image: nginx, logging: {driver: loki}, deploy: {resources: {limits: {cpus: '6'}}}}}"
+
+
+def test_an_added_node_is_like_the_others_unless_its_row_says_otherwise() -> None:
+    tab = opened(LOGGED)
+    rows = [*tab.state["setup"]["nodes"], {"name": "w4", "role": "worker"}]
+    new = tab.do("new_node", nodes=rows)["node"]
+
+    tab.do("nodes", nodes=[*rows, new | {"name": "w5", "plugins": "", "platform": "linux/aarch64"}])
+
+    w4, w5 = tab.state["setup"]["nodes"][-2:]
+    assert (w4, w4["plugins"], w4["cpus"]) == (new, "log:loki", "8")
+    assert (w5["plugins"], w5["platform"]) == ("", "linux/aarch64")
+
+
+def test_a_node_that_joins_has_the_plugins_of_the_others() -> None:
+    tab = opened("services: {web: {image: nginx, logging: {driver: loki}, deploy: {mode: global}}}", nodes=ONE_NODE)
+
+    tab.do("act", action={"join": "w1"})
+
+    assert tab.session.result.history.services.by_name["mine_web"].running.now == 2
+
+
+@pytest.mark.parametrize(("peers", "labels"), [(["a=1, zone=a", "a=1, zone=b"], "a=1"), (["data=here"], "")])
+def test_an_added_node_gets_only_the_labels_that_several_nodes_share(peers: list[str], labels: str) -> None:
+    rows = [{"name": f"w{n}", "role": "worker", "labels": text} for n, text in enumerate(peers)]
+
+    assert opened(SMALL).do("new_node", nodes=[*rows, {"name": "new", "role": "worker"}])["node"]["labels"] == labels
+
+
+def test_every_property_of_a_node_can_be_set_and_cleared() -> None:
+    tab = opened(SMALL, nodes=ONE_NODE)
+    values = {"plugins": "volume:nfs", "engine_labels": "os=a", "generic_resources": "gpu=a, gpu=b, fpga=2"}
+
+    for row in (values, dict.fromkeys(values, "")):
+        tab.do("nodes", nodes=[ONE_NODE[0] | row])
+
+        assert tab.state["setup"]["nodes"][0].items() >= row.items()
+
+
+def test_a_later_stack_gets_its_plugins_on_the_users_nodes() -> None:
+    tab = opened(LOGGED, nodes=[ONE_NODE[0] | {"plugins": "volume:nfs"}])
+
+    assert tab.state["setup"]["nodes"][0]["plugins"] == "volume:nfs, log:loki"
+
+
+@pytest.mark.parametrize(("keep", "image", "replaced"), [(False, "app:tag", ["TAG"]), (True, "app:v7", [])])
+def test_a_link_gives_the_same_run_or_both_sides_learn_what_differs(keep: bool, image: str, replaced: Any) -> None:
+    sender, receiver = opened(SMALL), opened(SMALL)
+    text = "services: {app: {image: 'app:${TAG}', deploy: {replicas: '${N}'}}}"
+    sender.do("playground", text=text, variables={"TAG": "v7", "N": "3"})
+
+    shared = sender.do("share", keep=keep)
+    notes = receiver.do("playground", text=shared["file"])["notes"]
+
+    spec = receiver.session.scenario.services["stack_app"]
+    assert (spec.mode.replicas, spec.task.container.image) == (3, image)
+    assert (shared["replaced"], shared["optional"], re.findall("TAG", " ".join(notes))) == (replaced, ["TAG"], replaced)
+
+
+def test_a_pasted_stack_and_its_file_get_the_users_name() -> None:
+    tab = opened(SMALL)
+
+    tab.do("playground", text=SMALL, name="wiki")
+
+    assert list(tab.session.scenario.services) == ["wiki_web", "wiki_db"]
+    assert tab.do("save_test", stepwise=True)["own_files"] == ["wiki.yml"]
+    assert not tab.send("playground", text=SMALL, name="my wiki")["ok"]
+
+
+def test_each_file_that_counts_as_empty_is_named_once() -> None:
+    text = "services: {a: {image: a, env_file: [a.env, b.env]}, b: {image: b, env_file: ./a.env}}"
+
+    notes = opened(SMALL).do("playground", text=text + "\nsecrets: {key: {file: key.pem}}")["notes"]
+
+    assert re.findall(r"\w+\.(?:env|pem)", " ".join(notes)) == ["a.env", "b.env", "key.pem"]

@@ -297,11 +297,11 @@ export class Actions {
   }
 
   /** Show a dialog, and pause playback until it closes. */
-  showDialog(attributes, title, body, button) {
+  showDialog(attributes, title, body, button, closeLabel = "Close") {
     const dialog = find("dialog");
     this.resumeOnClose ||= this.page.playing && this.page.stopAt === Infinity;
     this.page.stop();
-    const close = h("button", { type: "button", onclick: () => dialog.close() }, "Close");
+    const close = h("button", { type: "button", onclick: () => dialog.close() }, closeLabel);
     const parts = [h("h2", { id: "dialog-title" }, title), body, h("footer", null, close, button)];
     this.dialogKey = attributes.key || ++this.dialogCount;
     patch(dialog, h("form", { ...attributes, key: this.dialogKey }, ...parts));
@@ -355,9 +355,10 @@ export class Actions {
   }
 
   /** Show a file, and the `effect` of the command that runs it, with a button that downloads it. */
-  offerFile(title, { file, name, command }, effect) {
+  offerFile(title, { file, name, command }, effect, more = []) {
     const body = [
       h("pre", { tabindex: 0 }, file),
+      ...more,
       h("p", null, "In the folder of the download, ", h("code", null, command), " ", effect),
     ];
     this.openDialog(title, body, `Download ${name}`, () => {

@@ -29,19 +29,23 @@ export function scenarioHash(text) {
 }
 
 /**
- * Show what a link to this run would contain, and make the link if the user agrees.
+ * Show what a link to this run would contain, and make the link if the user agrees. With `keep`, the variables that
+ * decide the run keep their values.
  * @param {import("../../../analysis/web/static/live.js").LivePage} page
  */
-export async function shareRun(page) {
-  const shared = await page.actions.requestForDialog({ op: "share" });
+export async function shareRun(page, keep = false) {
+  const shared = await page.actions.requestForDialog({ op: "share", keep });
   if (!shared) return;
-  const leftOut = "Commands, the values of variables and those of most labels and options are replaced.";
+  const leftOut = "Commands, environment values and those of most labels and options are replaced.";
+  const box = h("input", { type: "checkbox", checked: keep, onchange: () => shareRun(page, !keep) });
+  const [optional, replaced] = [shared.optional.join(", "), shared.replaced.join(", ")];
   const body = [
     h("p", null, "The link will contain the text below, and whoever has the link can read it. ", leftOut),
     h("pre", { tabindex: 0 }, shared.file),
-    shared.has_variables && h("p.hint", null, "If a variable decides what happens, the shared run may differ."),
+    optional && h("label.rule", null, box, `Keep the values that decide the run: ${optional}`),
+    replaced && h("p", { id: "replaced" }, `The link has other values for ${replaced}, and tells its receiver so.`),
   ];
-  page.actions.openDialog("Share this run", body, "Make the link", () => showLink(page, shared.file));
+  page.actions.openDialog("Share this run", body, "Make the link", () => showLink(page, shared.file), "share");
 }
 
 function showLink(page, file) {

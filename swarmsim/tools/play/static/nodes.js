@@ -1,7 +1,7 @@
 // @ts-check
-// The dialog that adds and removes managers and workers, and sets their labels and resources.
+// The dialog that adds and removes managers and workers, and sets their properties.
 
-import { h } from "../../../analysis/web/static/dom.js";
+import { find, h } from "../../../analysis/web/static/dom.js";
 
 /** @type {[string, string, string][]} The key, the heading and the placeholder of each property of a node. */
 const NODE_COLUMNS = [
@@ -9,6 +9,10 @@ const NODE_COLUMNS = [
   ["labels", "Labels", "e.g. disk=ssd, zone=a"],
   ["cpus", "CPUs", "default"],
   ["memory", "Memory", "default"],
+  ["plugins", "Plugins", "e.g. log:loki"],
+  ["platform", "Platform", "default"],
+  ["engine_labels", "Labels (engine)", "e.g. os=flatcar"],
+  ["generic_resources", "Resources", "e.g. gpu=2"],
 ];
 
 export class NodeEditor {
@@ -29,13 +33,17 @@ export class NodeEditor {
     this.show();
   }
 
-  add(role) {
+  /** Add a node that is like the others. */
+  async add(role) {
     let number = 1;
     while (this.rows.some(({ name }) => name === role[0] + number)) number++;
     const row = { name: role[0] + number, role, key: ++this.keyCount };
     const position = role === "manager" ? this.rows.filter((other) => other.role === role).length : this.rows.length;
+    const nodes = [...this.rows, row];
     this.rows.splice(position, 0, row);
-    this.show();
+    const { node } = await this.page.request({ op: "new_node", nodes });
+    Object.assign(row, { ...node, ...row });
+    if (find("dialog").open && this.page.actions.dialogKey === this.dialogKey) this.show();
   }
 
   remove(row) {
@@ -50,7 +58,7 @@ export class NodeEditor {
     const addButton = (role) =>
       h("button", { type: "button", id: `add-${role}`, onclick: () => this.add(role) }, `Add a ${role}`);
     const hint =
-      "The run is simulated again from the start with these nodes. To add a node while the swarm runs, use “More…”.";
+      "An added node starts like the others. The run is simulated again from the start with these nodes. To add a node while the swarm runs, use “More…”.";
     const body = [
       h("p.hint", null, hint),
       h("ul.nodes", null, h("li.heads", { "aria-hidden": "true" }, heads), rows),

@@ -11,7 +11,12 @@ const PLAYGROUND_EXAMPLES = [
 /** A larger file is not even read. The session has a lower limit of its own. */
 const MAX_FILE_BYTES = 400_000;
 const INSPECT_DELAY_MS = 300; // after the last key
-const NOT_A_STACK = { variables: /** @type {[string, string][]} */ ([]), is_stack: false, is_new_version: false };
+const NOT_A_STACK = {
+  variables: /** @type {[string, string][]} */ ([]),
+  name: "",
+  is_stack: false,
+  is_new_version: false,
+};
 
 /** Decode a file as UTF-8, or as UTF-16 if it starts with that byte order mark. */
 async function readText(file) {
@@ -28,6 +33,10 @@ export class Opening {
     /** The text in the editor. It is kept when the dialog closes or the text is rejected. */
     this.draft = "";
     this.fileName = "";
+    /** @type {string[] | undefined} The services of that file, by which another stack in the editor is recognized. */
+    this.fileServices = undefined;
+    /** The name that the user gave to the stack. Without one, it is named after its file. */
+    this.name = "";
     /** Every text that was edited in this tab. Opening an example or a link replaces only the draft. */
     this.typedTexts = loadTypedTexts("scenarios");
     /** The index of the typed text that is in the editor, or -1. */
@@ -79,16 +88,19 @@ export class Opening {
 
   get request() {
     const variables = Object.fromEntries([...this.values].filter(([, value]) => value));
-    return { text: this.draft, file: this.fileName, variables };
+    return { text: this.draft, file: this.fileName, name: this.name, variables };
   }
 
   setDraft(text, fileName = "") {
     this.draft = text;
+    if (!fileName || fileName !== this.fileName) this.name = "";
     this.fileName = fileName;
+    this.fileServices = undefined;
     this.editedIndex = this.typedTexts.indexOf(text);
     this.found = NOT_A_STACK;
     if (!this.isOpen) return;
     find("scenario").value = text;
+    if (find("stack-name")) find("stack-name").value = this.name;
     this.showError("");
     this.redraw();
   }
@@ -123,6 +135,12 @@ export class Opening {
     const { draft } = this;
     const response = await this.page.request({ op: "inspect", ...this.request });
     if (draft !== this.draft || !response.ok) return response;
+    this.fileServices ??= response.services;
+    const remaining = this.fileServices?.filter((name) => response.services?.includes(name)) ?? [];
+    if (this.fileName && response.is_stack && 2 * remaining.length < (this.fileServices?.length ?? 0)) {
+      this.fileName = ""; // the text is no version of that file any more
+      return this.inspect();
+    }
     this.found = response;
     if (this.isOpen) this.redraw();
     return response;
@@ -142,6 +160,7 @@ export class Opening {
   }
 
   async run() {
+    if (this.isOpen) await this.inspect(); // the text may have been replaced a moment ago
     const nodes = this.playground.nodeEditor.applied;
     return this.markLine(await this.playground.run({ ...this.request, nodes }));
   }
@@ -194,6 +213,7 @@ export class Opening {
     const body = [
       h("div.examples", null, this.choiceButtons()),
       this.editor(),
+      found.is_stack && this.nameField(),
       losesActions && h("p.hint", null, "Run starts a new swarm, without your actions so far."),
       canDeploy &&
         h("div.buttons", null, h("button", { type: "button", onclick: deploy }, "Deploy to the running swarm")),
@@ -216,6 +236,12 @@ export class Opening {
       h("textarea", { ...field, autofocus: true, required: true }, this.draft),
       this.found.variables.length > 0 && this.variableFields(),
     ];
+  }
+
+  nameField() {
+    const oninput = (event) => (this.name = event.target.value);
+    const field = { id: "stack-name", value: this.name, placeholder: this.found.name, autocomplete: "off", oninput };
+    return h("label.variable", { key: "name" }, h("span", null, "Stack name"), h("input", field));
   }
 
   variableFields() {

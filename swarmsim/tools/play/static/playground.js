@@ -2,12 +2,13 @@
 // The playground: free play with an example, a scenario or the user's own stack. It is the page of `swarmsim play`, and
 // a part of `swarmsim learn` and the static site. An `address` is a URL hash.
 
-import { find, h, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
+import { find, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
 import { openLive, startPlaying } from "../../../analysis/web/static/live.js";
 import { decodeScenario, scenarioHash, shareRun } from "./links.js";
 import { NodeEditor } from "./nodes.js";
 import { Opening } from "./opening.js";
 import { resumeRun, saveRun, showAddress } from "./progress.js";
+import { saveAsTest } from "./saving.js";
 import { readStorage, writeStorage } from "./storage.js";
 
 /** The address of the user's own file. The file may hold secrets, so it is kept in the tab and not in the URL. */
@@ -50,7 +51,8 @@ export class Playground {
     find("open-file").onclick = () => this.opening.open();
     find("edit-nodes").onclick = () => this.nodeEditor.open();
     find("share").onclick = () => shareRun(page);
-    find("save-test").onclick = () => this.saveAsTest();
+    // Whoever has opened a link has no stack file.
+    find("save-test").onclick = () => saveAsTest(page, this.savedAs.includes("scenario="));
     page.addEventListener("setup", () => this.showButtons(!find("open-file").hidden));
     for (const type of ["action", "stop"]) page.addEventListener(type, () => this.saveActions());
     window.addEventListener("pagehide", () => this.saveActions());
@@ -107,6 +109,7 @@ export class Playground {
     // The user may have opened the editor while Python was starting.
     if (!response.ok || (opening.isOpen && wasTyped)) return response;
     opening.setDraft(response.text, request.file); // resets `editedIndex`, unless the user has typed this same text
+    opening.name = request.name ?? "";
     if (wasTyped && opening.editedIndex < 0) this.page.notify("What you typed is kept. You can find it under “Open…”.");
     return response;
   }
@@ -139,14 +142,5 @@ export class Playground {
 
   playUnlessReduced() {
     if (!prefersReducedMotion()) this.page.play();
-  }
-
-  async saveAsTest() {
-    const { page } = this;
-    page.notify("Running the test with ten seeds…");
-    const saved = await page.actions.requestForDialog({ op: "save_test" });
-    if (!saved) return;
-    page.notify("");
-    page.actions.offerFile("Save as a test", saved, ["runs it. ", h("b", null, saved.remark)]);
   }
 }
