@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from statistics import mode
 from typing import Any, Literal
 
 from pydantic import BaseModel, TypeAdapter, ValidationError
@@ -47,33 +46,11 @@ def _items(text: str) -> list[str]:
     return [item.strip() for item in text.split(",") if item.strip()]
 
 
-def completed(row: Row, rows: Sequence[Row]) -> Row:
-    """Give a row each property that it leaves out: that of the node with its name, or else what its peers share.
-
-    The peers are the nodes of its role, or else all nodes. The labels of a single peer are not taken over, because
-    they may say where data is.
-    """
-    same = [other for other in rows if other.name == row.name]
-    peers = same or [other for other in rows if other.role == row.role] or rows
-    shared = {}
-    for key in (key for key in _PROPERTIES if peers and key not in row.model_fields_set):
-        texts = [getattr(peer, key) for peer in peers]
-        if key not in (*_LABELS, *_LISTS):
-            shared[key] = mode(texts)
-        elif key in _LISTS or same or peers[1:]:
-            shared[key] = ", ".join(item for item in _items(texts[0]) if all(item in _items(text) for text in texts))
-    return row.model_copy(update=shared)
-
-
-def parse_rows(value: Any) -> list[Row]:
+def read_rows(value: Any) -> list[Row]:
     try:
-        return TypeAdapter(list[Row]).validate_python(value)
+        rows = TypeAdapter(list[Row]).validate_python(value)
     except ValidationError:
         raise SwarmsimError("`nodes` must be a list of nodes, each with its `name` and `role`") from None
-
-
-def read_rows(value: Any) -> list[Row]:
-    rows = parse_rows(value)
     if not any(row.role == "manager" for row in rows):
         raise SwarmsimError("A swarm needs at least one manager.")
     if len(rows) > MAX_NODES:
@@ -95,7 +72,7 @@ def node_settings(rows: Sequence[Row], default: HostConfig | None = None) -> dic
         keys = {
             key: _setting(row, key, text)
             for key, text in texts.items()
-            if text != getattr(usual, key) and (text or key in _LISTS)
+            if text != getattr(usual, key) and (text or (key in _LISTS and key in row.model_fields_set))
         }
         if keys:
             settings[row.name.strip()] = keys
@@ -119,14 +96,13 @@ def _number(row: Row) -> float:
 
 
 def with_nodes(scenario: Scenario, rows: Sequence[Row]) -> Scenario:
-    """Return the scenario with these nodes. One that stays keeps the properties that the form does not show."""
-    present = [row_of(host) for host in scenario.hosts]
-    rows = [completed(row, present) for row in rows]
+    """Return the scenario with these nodes. One that stays keeps the properties that the rows do not have."""
+    given = {"labels", "cpus", "memory"}.union(*(row.model_fields_set for row in rows))
     managers, workers = names_by_role(rows)
     known = KnownNames(scenario.managers, scenario.workers)
     nodes: dict[str, dict[str, Any]] = {}
     for selector, keys in (scenario.data["cluster"].get("nodes") or {}).items():
-        others = {key: value for key, value in keys.items() if key not in Row.model_fields}
+        others = {key: value for key, value in keys.items() if key not in given}
         for name in set(known.name_or_range(selector)) & {*managers, *workers} if others else ():
             nodes[name] = nodes.get(name, {}) | others
     for name, keys in node_settings(rows, HostConfig("", "worker").merged_with(scenario.cluster.defaults)).items():

@@ -55,13 +55,6 @@ class OwnStack(NamedTuple):
         """Return a scenario with these nodes, or with default ones. They get what the services need."""
         size = ClusterSize() if rows is None else ClusterSize(*names_by_role(rows))
         cluster, assumed = assume_cluster([self.stack], size, node_settings(rows or ()))
-        if any(row.plugins for row in rows or ()):  # they were for an earlier stack, and this one may need others
-            needed, _ = assume_cluster([self.stack], size, {})
-            present = {plugin for keys in cluster["nodes"].values() for plugin in keys.get("plugins", ())}
-            for node, keys in needed["nodes"].items():
-                if missing := [plugin for plugin in keys.get("plugins", ()) if plugin not in present]:
-                    own = cluster["nodes"].setdefault(node, {})
-                    own["plugins"] = [*own.get("plugins", ()), *missing]
         cluster = {key: value for key, value in cluster.items() if value != {}}
         stack = {"file": self.file, "name": self.stack.name, "content": self.content}
         data = {"name": self.stack.name, "cluster": cluster, **({"env": self.env} if self.env else {}), "stack": stack}

@@ -10,7 +10,6 @@ It adds these operations to `session.Session`:
     deploy      text, file, variables,  deploy a stack file to the running swarm, at the time `at`
                 prune
     nodes       nodes                   simulate again with these nodes (see `nodes.Row`); `setup` has the present ones
-    new_node    nodes                   return the last of them as `node`, with the properties that the others share
     share       keep                    return the run as a `file` without secrets or other files, and the variables
                                         `replaced` in it; with `keep`, those that are `optional` keep their values
     save_test   copy, stepwise          return a regression test: its `file`, `name` and `command`, a `remark`, and the
@@ -37,7 +36,7 @@ from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.portable import latest_contents, with_contents, without_secrets
 from swarmsim.text import join_and
-from .nodes import completed, node_settings, parse_rows, read_rows, row_of, with_nodes, with_shared_defaults
+from .nodes import node_settings, read_rows, row_of, with_nodes, with_shared_defaults
 from .own_stack import OwnStack, empty_file_notes, read_own_stack
 from .pasted import scenario_of_text
 from .session import EXAMPLE, RAFT, Session, with_heartbeats
@@ -80,7 +79,7 @@ class Playground(Session):
             return {"text": text, "notes": [*notes, *empty_file_notes(latest_contents(self.scenario.data).values())]}
         rows = read_rows(request["nodes"]) if request.get("nodes") else None
         scenario = stack.scenario(rows)
-        self.load(with_heartbeats(scenario))
+        self.load(with_heartbeats(with_shared_defaults(scenario)))
         notes = stack.notes(scenario)
         if rows:
             notes.append("It runs on the nodes that you set under “Nodes…”.")
@@ -114,10 +113,6 @@ class Playground(Session):
         if had_actions and not self.user_actions:
             notes.append("Your actions do not fit these nodes, so the run starts over.")
         return {"notes": notes}
-
-    def op_new_node(self, request: Request) -> Answer:
-        rows = parse_rows(request.get("nodes"))
-        return {"node": completed(rows[-1], rows[:-1]).model_dump() if rows else None}
 
     def op_share(self, request: Request) -> Answer:
         scenario = self._result().scenario

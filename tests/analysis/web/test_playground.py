@@ -289,6 +289,21 @@ def test_an_added_node_shows_the_plugins_of_the_others(browser: Browser) -> None
         assert [bool(host.plugins) for host in user.session.scenario.hosts[3:]] == [False, True, True, True]
 
 
+def test_an_added_node_gets_the_labels_that_its_peers_share_and_a_later_stack_its_own_plugins(browser: Browser) -> None:
+    with play(browser) as user:
+        user.start("services: {web: {image: nginx, logging: {driver: loki}}}")
+        user.press("Nodes…", "Remove w3", "Remove m3", "Remove m2")
+        for node, labels in {"m1": "data=here", "w1": "a=1, zone=a", "w2": "zone=b, a=1"}.items():
+            user.page.get_by_label(f"Labels of {node}").fill(labels)
+        user.press("Add a worker", "Add a manager", "Apply")
+
+        user.drop("services: {blog: {image: ghost, logging: {driver: other}}}", "blog.yml")
+
+        expect(user.page.locator("#question")).to_have_text("blog")
+        hosts = {host.name: host for host in user.session.scenario.hosts}
+        assert (hosts["w3"].labels, hosts["m2"].labels, hosts["w3"].plugins) == ({"a": "1"}, {}, (("Log", "other"),))
+
+
 def test_another_stack_in_the_editor_is_not_named_after_the_dropped_file(browser: Browser) -> None:
     with play(browser) as user:
         user.start()

@@ -365,7 +365,7 @@ LOGGED = "services: {web: {image: nginx, logging: {driver: loki}, deploy: {resou
 def test_an_added_node_is_like_the_others_unless_its_row_says_otherwise() -> None:
     tab = opened(LOGGED)
     rows = [*tab.state["setup"]["nodes"], {"name": "w4", "role": "worker"}]
-    new = tab.do("new_node", nodes=rows)["node"]
+    new = rows[-2] | {"name": "w4"}
 
     tab.do("nodes", nodes=[*rows, new | {"name": "w5", "plugins": "", "platform": "linux/aarch64"}])
 
@@ -374,19 +374,13 @@ def test_an_added_node_is_like_the_others_unless_its_row_says_otherwise() -> Non
     assert (w5["plugins"], w5["platform"]) == ("", "linux/aarch64")
 
 
-def test_a_node_that_joins_has_the_plugins_of_the_others() -> None:
-    tab = opened("services: {web: {image: nginx, logging: {driver: loki}, deploy: {mode: global}}}", nodes=ONE_NODE)
+@pytest.mark.parametrize("nodes", [ONE_NODE, [ONE_NODE[0] | {"plugins": "log:loki"}]], ids=["assumed", "given"])
+def test_a_node_that_joins_has_the_plugins_of_the_others(nodes: Any) -> None:
+    tab = opened("services: {web: {image: nginx, logging: {driver: loki}, deploy: {mode: global}}}", nodes=nodes)
 
     tab.do("act", action={"join": "w1"})
 
     assert tab.session.result.history.services.by_name["mine_web"].running.now == 2
-
-
-@pytest.mark.parametrize(("peers", "labels"), [(["a=1, zone=a", "a=1, zone=b"], "a=1"), (["data=here"], "")])
-def test_an_added_node_gets_only_the_labels_that_several_nodes_share(peers: list[str], labels: str) -> None:
-    rows = [{"name": f"w{n}", "role": "worker", "labels": text} for n, text in enumerate(peers)]
-
-    assert opened(SMALL).do("new_node", nodes=[*rows, {"name": "new", "role": "worker"}])["node"]["labels"] == labels
 
 
 def test_every_property_of_a_node_can_be_set_and_cleared() -> None:
@@ -397,12 +391,6 @@ def test_every_property_of_a_node_can_be_set_and_cleared() -> None:
         tab.do("nodes", nodes=[ONE_NODE[0] | row])
 
         assert tab.state["setup"]["nodes"][0].items() >= row.items()
-
-
-def test_a_later_stack_gets_its_plugins_on_the_users_nodes() -> None:
-    tab = opened(LOGGED, nodes=[ONE_NODE[0] | {"plugins": "volume:nfs"}])
-
-    assert tab.state["setup"]["nodes"][0]["plugins"] == "volume:nfs, log:loki"
 
 
 @pytest.mark.parametrize(("keep", "image", "replaced"), [(False, "app:tag", ["TAG"]), (True, "app:v7", [])])

@@ -1,7 +1,7 @@
 // @ts-check
 // The dialog that adds and removes managers and workers, and sets their properties.
 
-import { find, h } from "../../../analysis/web/static/dom.js";
+import { h } from "../../../analysis/web/static/dom.js";
 
 /** @type {[string, string, string][]} The key, the heading and the placeholder of each property of a node. */
 const NODE_COLUMNS = [
@@ -15,6 +15,25 @@ const NODE_COLUMNS = [
   ["generic_resources", "Resources", "e.g. gpu=2"],
 ];
 
+const PROPERTIES = NODE_COLUMNS.slice(1).map(([key]) => key);
+
+/**
+ * Return what a new node takes from its peers: the items that they all have, and the most common CPUs, memory and
+ * platform. It does not take the labels of a single peer, because they may say where data is.
+ */
+function sharedProperties(peers) {
+  const itemsOf = (text = "") => text.split(",").map((item) => item.trim());
+  const shared = (key) => {
+    const texts = peers.map((peer) => peer[key]);
+    const count = (text) => texts.filter((other) => other === text).length;
+    if (["cpus", "memory", "platform"].includes(key)) return texts.sort((a, b) => count(b) - count(a))[0] ?? "";
+    if (key.endsWith("labels") && peers.length < 2) return "";
+    const items = itemsOf(texts[0]).filter((item) => texts.every((text) => itemsOf(text).includes(item)));
+    return items.join(", ");
+  };
+  return Object.fromEntries(PROPERTIES.map((key) => [key, shared(key)]));
+}
+
 export class NodeEditor {
   /** @param {import("../../../analysis/web/static/live.js").LivePage} page */
   constructor(page) {
@@ -23,6 +42,8 @@ export class NodeEditor {
     this.rows = [];
     /** @type {any[] | undefined} The nodes that the user last applied. A stack that she opens later runs on them. */
     this.applied = undefined;
+    /** The properties that she has edited. The others are assumed anew for a later stack. */
+    this.edited = new Set();
     this.keyCount = 0;
     this.dialogKey = "";
   }
@@ -33,17 +54,15 @@ export class NodeEditor {
     this.show();
   }
 
-  /** Add a node that is like the others. */
-  async add(role) {
+  add(role) {
     let number = 1;
     while (this.rows.some(({ name }) => name === role[0] + number)) number++;
-    const row = { name: role[0] + number, role, key: ++this.keyCount };
-    const position = role === "manager" ? this.rows.filter((other) => other.role === role).length : this.rows.length;
-    const nodes = [...this.rows, row];
+    const peers = this.rows.filter((other) => other.role === role);
+    const shared = sharedProperties(peers.length ? peers : this.rows);
+    const row = { ...shared, name: role[0] + number, role, key: ++this.keyCount };
+    const position = role === "manager" ? peers.length : this.rows.length;
     this.rows.splice(position, 0, row);
-    const { node } = await this.page.request({ op: "new_node", nodes });
-    Object.assign(row, { ...node, ...row });
-    if (find("dialog").open && this.page.actions.dialogKey === this.dialogKey) this.show();
+    this.show();
   }
 
   remove(row) {
@@ -69,7 +88,10 @@ export class NodeEditor {
 
   rowFields(row) {
     const input = ([key, heading, placeholder]) => {
-      const oninput = (event) => (row[key] = event.target.value);
+      const oninput = (event) => {
+        row[key] = event.target.value;
+        this.edited.add(key);
+      };
       const label = `${heading} of ${row.name}`;
       return h("input", { "aria-label": label, value: row[key], placeholder, required: key === "name", oninput });
     };
@@ -80,7 +102,8 @@ export class NodeEditor {
   async apply() {
     const response = await this.page.change({ op: "nodes", nodes: this.rows }, false);
     if (!response.ok) return response;
-    this.applied = this.page.setup.nodes;
+    const keys = ["name", "role", ...this.edited];
+    this.applied = this.page.setup.nodes.map((node) => Object.fromEntries(keys.map((key) => [key, node[key]])));
     this.page.notify(response.notes.join("\n"));
     return response;
   }
