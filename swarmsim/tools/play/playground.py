@@ -95,8 +95,8 @@ class Playground(Session):
         if stack is None:
             return {"variables": [], "is_stack": False, "is_new_version": False}
         variables = [[name, stack.stand_ins.get(name, "")] for name in stack.variables]
-        found = {"variables": variables, "name": stack.stack.name, "services": stack.services}
-        return found | {"is_stack": True, "is_new_version": stack.is_new_version_of(self.scenario)}
+        answer = {"variables": variables, "name": stack.stack.name, "services": stack.services}
+        return answer | {"is_stack": True, "is_new_version": stack.is_new_version_of(self.scenario)}
 
     def op_deploy(self, request: Request) -> Answer:
         stack = _own_stack(request, self.scenario.stack.name)

@@ -292,12 +292,12 @@ def _first_counts(results: Sequence[Result]) -> Iterator[dict[str, Any]]:
     timing = {"reached_within": f"{ceil(until / 1_000_000)}s", "after": "0s"}
     for spec in stack.services:
         services = [result.history.services.by_name.get(spec.name) for result in results]
-        found = [service for service in services if service and service.event and not service.is_job]
-        if len(found) < len(results):
+        histories = [service for service in services if service and service.event and not service.is_job]
+        if len(histories) < len(results):
             continue
-        desired = min(_peak(service.desired, until) for service in found)
-        is_shown_at_end = all(s.running.now == desired and not (s.event and s.event.ends_alone) for s in found)
-        count = min(desired, *(_peak(service.running, until) for service in found))
+        desired = min(_peak(service.desired, until) for service in histories)
+        is_shown_at_end = all(s.running.now == desired and not (s.event and s.event.ends_alone) for s in histories)
+        count = min(desired, *(_peak(service.running, until) for service in histories))
         if count and (commands or not is_shown_at_end):
             yield {"service": stack.short_name(spec.name), "running": f"{count}..", **timing}
 
