@@ -219,7 +219,8 @@ def test_user_can_crash_the_leader_watch_the_election_and_save_the_run(browser: 
         choose(page, "node m1", "Restart")
         expect(thing(page, "node m1")).to_have_class(re.compile("follower"))
 
-        page.get_by_role("button", name="Save").click()
+        for label in ("Save and share", "Save…"):
+            page.get_by_role("button", name=label).click()
         with page.expect_download() as download:
             page.get_by_role("button", name="Download scenario.yaml").click()
         download.value.save_as(tmp_path / "scenario.yaml")
