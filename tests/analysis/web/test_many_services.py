@@ -66,7 +66,7 @@ def test_every_service_is_in_view_and_the_broken_one_is_first(
         assert (len(of_db) > 1, len(set(of_db))) == (True, 1)
         assert serious_violations(page, axe) == []
 
-        page.set_viewport_size(PHONE)
+        page.set_viewport_size({"width": PHONE["width"], "height": PHONE["height"]})
         page.wait_for_function("() => document.documentElement.scrollWidth === 390")
         assert serious_violations(page, axe) == []
 
