@@ -124,6 +124,19 @@ def count_of(n: int, noun: str) -> str:
     return f"{n} {noun}" + ("" if n == 1 else "s")
 
 
+def last_line(summary: str, *facts: str | None, code: int) -> str:
+    """Return the line that ends a command (docs/running.md#what-all-commands-share). Empty facts are left out.
+
+    If the command gives a verdict, `summary` starts with `PASS: `, `FAIL: ` or `UNKNOWN: `.
+    """
+    return " · ".join([summary, *filter(None, facts), f"exit {code}"])
+
+
+def verdict_word(code: int) -> str:
+    """Return the verdict of a command that is never undecided."""
+    return "FAIL" if code else "PASS"
+
+
 def format_range(times: Collection[int], is_short: bool = False) -> str:
     """Format the longest of these times in microseconds, or their range if they differ by more than a tenth of it.
 

@@ -29,7 +29,7 @@ from .commands.checksums import judging_command
 from .commands.earlier_reports import EarlierReports
 from .commands.help_examples import FIRST_STEPS
 from .commands.output import echo
-from .commands.parsing import CliCommand, CliGroup, commands_of
+from .commands.parsing import CliCommand, CliGroup, commands_of, describe_counterpart
 from .commands.termination import Terminated
 
 EXIT_USER_ERROR, EXIT_BUG, EXIT_INTERRUPTED, EXIT_BROKEN_PIPE = 2, 3, 130, 141
@@ -247,7 +247,9 @@ def _invoke(root: Any, arguments: list[str]) -> int:
     except _UsageError as error:
         context = getattr(error, "ctx", None)
         command = context.command_path if context is not None else "swarmsim"
-        text = error.format_message()
+        text, flag = error.format_message(), getattr(error, "option_name", "")
+        if context is not None and flag and (counterpart := describe_counterpart(flag, context.command)):
+            text = f"there is no option {flag}; {counterpart}"
         if type(error).__name__ != "NoArgsIsHelpError":
             raise SwarmsimError(f"{command}: {text.rstrip('.')}; see {command} --help") from None
         print(text if arguments else FIRST_STEPS)

@@ -19,7 +19,7 @@ from typing import Any
 
 from swarmsim.api.records import dataclass
 from swarmsim.errors import InputError, Problem, ScenarioError, SwarmsimError
-from swarmsim.text import shell_path, shell_quote
+from swarmsim.text import count_of, shell_path, shell_quote
 from . import loader
 from .compose.reader import STANDARD_INPUT, read_text, read_yaml
 from .deployment.deploys import check_stack_name, has_contents
@@ -98,7 +98,7 @@ class RunSpec:
         try:
             scenario = self._read(options)
         except ScenarioError as error:
-            self._reject_pasted_output()
+            self._reject_docker_output()
             raise ScenarioError(self._blame_options(error.problems)) from error.__cause__
         if self.keys is None and has_contents(scenario.data):
             from .portable import unread_files
@@ -122,13 +122,18 @@ class RunSpec:
             raise SwarmsimError(f"--with-component: {error}") from None
         return scenario.copy_with(origin=self._origin)
 
-    def _reject_pasted_output(self) -> None:
-        """Explain a file that has one of Docker's tables instead of a scenario or a stack."""
-        from .docker_import.inspect_output import reject_pasted_output  # slow to import, and rarely needed
+    def _reject_docker_output(self) -> None:
+        """Explain a file that has a dump or one of Docker's tables instead of a scenario or a stack."""
+        from .docker_import.inspect_output import (  # slow, and rarely needed
+            STACK_KEY,
+            reject_dump,
+            reject_pasted_output,
+        )
 
+        reject_dump([self.file] if self.keys is None else [])
         with suppress(ScenarioError):
             text = read_text(self.path) if self.keys is None else ""
-            if not re.search(r"(?m)^(services|cluster):", text):
+            if not STACK_KEY.search(text):
                 reject_pasted_output(text, self.file)
 
     def _read(self, options: Overrides) -> Scenario:
@@ -212,6 +217,19 @@ def names_by_path(names: Sequence[str], overrides: Overrides) -> dict[str, str]:
     return {RunSpec(name, overrides).path: name for name in names}
 
 
+def describe_assumed_cluster(scenario: Scenario, reason: str = "") -> str:
+    """Return the sentence with which every command names the nodes that it assumes, or "" if the user gave them.
+
+    `reason` says why `plan` or `survive` chose this size.
+    """
+    counts = {"manager": len(scenario.managers), "worker": len(scenario.workers)}
+    roles = [count_of(count, role) for role, count in counts.items() if reason or role in scenario.assumed_roles]
+    if not roles:
+        return ""
+    nodes = "one node" if len(scenario.hosts) == 1 else " and ".join(roles)
+    return f"assumed: {nodes}{reason and f', as {reason}'}; give yours with --managers and --workers, or --nodes"
+
+
 def script_suffix(script: Sequence[str]) -> str:
     """Format the end of a command line that runs a user's script: ` -- SCRIPT`."""
     return " ".join(["", "--", *map(shell_quote, script)]) if script else ""
@@ -269,7 +287,7 @@ def _read(file: str, options: Overrides) -> Scenario:
                 raise
     if is_stack(file):
         return _read_stack_file(file, options)
-    if options.stack_flags() and read_yaml(file)[0]:  # an empty file is reported as such
+    if options.stack_flags() and isinstance(read_yaml(file)[0] or None, Mapping):  # the loader reports other files
         options.check_no_stack_options()
     return loader.load(file, options.entries(), options.settings())
 
@@ -409,7 +427,7 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
         cluster=None if options.nodes is None else read_nodes(options.nodes),
         env=Variables(file, options).values() if options.env or options.env_file or options.stand_in_env else {},
         stand_in=options.stand_in or options.stand_in_env,
-        over=options.over,
+        over=[resolve_file(path, stack=True) for path in options.over],
         stack=options.stack,
         settings=options.settings(),
         private_images=options.private_image,
@@ -430,6 +448,7 @@ def _parse_with_stack(options: Overrides, text: str, main_file: str) -> dict[str
     name, equals, file = ("", "", text) if Path(text).exists() or "=" not in text else text.partition("=")
     if not file or (equals and not name):
         raise SwarmsimError(f"--with-stack: `{text}` is not FILE or NAME=FILE; for example, write edge=proxy.yml")
+    file = resolve_file(file, stack=True)
     if not Path(file).exists():
         raise InputError(f"--with-stack: {file}: no such file")
     stand_in = options.stand_in or options.stand_in_env
@@ -448,6 +467,7 @@ def _deploy_entries(options: Overrides, main_file: str) -> list[dict[str, Any]]:
         file, at, time = text.rpartition("@")
         if not file or not at or not time.strip():
             raise SwarmsimError(f"--deploy: `{text}` is not FILE@AT; for example, write shop.v2.yml@30s")
+        file = resolve_file(file, stack=True)
         if file != STANDARD_INPUT and not Path(file).exists():
             raise InputError(f"--deploy: {file}: no such file")
         flags = {flag: True for flag in ("prune", "with_registry_auth") if getattr(options, flag)}

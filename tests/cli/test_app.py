@@ -62,7 +62,7 @@ def test_a_passing_run_exits_0_and_prints_its_command(folder: Path, capsys: pyte
 
     out = lines_of(capsys)
     assert code == 0
-    assert out[-1] == "again: swarmsim run small.yaml --seed 3"
+    assert out[-2] == "again: swarmsim run small.yaml --seed 3"
     assert out[0] == "Does it come up?"
 
 
@@ -212,7 +212,7 @@ def test_why_prints_the_placement_of_a_task_before_the_report(folder: Path, caps
     at = out.index("placement:")
     assert " web.1 → " in out[at + 1]
     assert "of the service" in out[at + 2]
-    assert out[-1] == "again: swarmsim run small.yaml --seed 1"
+    assert out[-2] == "again: swarmsim run small.yaml --seed 1"
 
 
 def test_the_recording_has_the_same_format_as_real_recordings(folder: Path) -> None:
@@ -243,7 +243,7 @@ def test_without_disables_a_rule_in_any_run(folder: Path, capsys: pytest.Capture
 
     out = lines_of(capsys)
     assert out[2].startswith("without debounce: ")
-    assert out[-1] == "again: swarmsim run small.yaml --without debounce --without lease --seed 1"
+    assert out[-2] == "again: swarmsim run small.yaml --without debounce --without lease --seed 1"
 
 
 def test_the_figure_is_written_to_the_out_folder(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -251,7 +251,7 @@ def test_the_figure_is_written_to_the_out_folder(folder: Path, capsys: pytest.Ca
 
     assert code == 0
     assert (folder / "figures" / "small-1.svg").read_text().startswith("<?xml")
-    assert "figure figures/small-1.svg" in lines_of(capsys)[-2]
+    assert "figure figures/small-1.svg" in " ".join(lines_of(capsys)[-3:])
 
 
 def test_the_verdicts_are_printed_before_the_figure_is_drawn(
@@ -268,7 +268,7 @@ def test_the_verdicts_are_printed_before_the_figure_is_drawn(
 
     assert app.main(["run", "small.yaml"]) == 0
 
-    assert seen[0].splitlines()[-1] == "again: swarmsim run small.yaml --seed 1"
+    assert seen[0].splitlines()[-2] == "again: swarmsim run small.yaml --seed 1"
 
 
 # ---- run, with a stack file ------------------------------------------------------------------------------------
@@ -281,7 +281,7 @@ def test_a_stack_file_runs_on_a_default_cluster(folder: Path, capsys: pytest.Cap
     assert code == 0
     assert "3 managers, 3 workers" in out
     assert "! crash w1 for 30 s" in out
-    assert out.endswith("again: swarmsim run stack.yml --crash w1@10s+30s --seed 1")
+    assert out.splitlines()[-2] == "again: swarmsim run stack.yml --crash w1@10s+30s --seed 1"
 
 
 def test_options_set_the_cluster_size_for_a_stack_file(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -310,7 +310,7 @@ services:
 
     out = lines_of(capsys)
     assert code == 0
-    assert out[-1] == "again: swarmsim run needy.yml --label w1..w2:zone=a --env TAG=1.27 --stand-in --seed 1"
+    assert out[-2] == "again: swarmsim run needy.yml --label w1..w2:zone=a --env TAG=1.27 --stand-in --seed 1"
 
 
 def test_the_deploy_option_redeploys_a_stack(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -326,7 +326,7 @@ def test_the_deploy_option_redeploys_a_stack(folder: Path, capsys: pytest.Captur
     assert "> deploy shop: two.v2.yml, prune (deploy-1)" in out
     assert "Removing service shop_old" in out
     assert "Updating service shop_web" in out
-    assert out.endswith("again: swarmsim run two.yml --stack shop --deploy two.v2.yml@20s --prune --seed 1")
+    assert out.splitlines()[-2] == "again: swarmsim run two.yml --stack shop --deploy two.v2.yml@20s --prune --seed 1"
 
 
 def test_an_override_file_is_merged_over_a_stack_file(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -338,7 +338,7 @@ def test_an_override_file_is_merged_over_a_stack_file(folder: Path, capsys: pyte
     out = "\n".join(lines_of(capsys))
     assert code == 0
     assert "stack_web ×7" in out
-    assert out.endswith("again: swarmsim run stack.yml -c over/more.yml --seed 1")
+    assert out.splitlines()[-2] == "again: swarmsim run stack.yml -c over/more.yml --seed 1"
 
 
 @pytest.mark.parametrize(
@@ -394,7 +394,7 @@ def test_the_test_command_runs_all_files_and_prints_a_summary(folder: Path, caps
     assert any("again: swarmsim run wrong.yaml --seed 1" in line for line in out)
     assert any(re.match(r"broken\.yaml +ERROR +line 5: unknown key `expct`", line) for line in out)
     assert any(re.match(r"stack\.yml +PASS +2 seeds", line) for line in out)
-    assert out[-1].startswith("2 passed, 1 failed, 1 in error · 6 runs in ")
+    assert out[-1].startswith("FAIL: 2 passed, 1 failed, 1 in error · 6 runs in ")
     assert out[-1].endswith("exit 2")
     junit = (folder / "out" / "junit.xml").read_text()
     assert 'tests="8" failures="2" errors="2"' in junit
@@ -436,7 +436,7 @@ def test_a_stack_file_deployed_by_a_scenario_is_skipped(folder: Path, capsys: py
         "skipped because a scenario deploys it: both/first.yml",
         "skipped because a scenario deploys it: both/later.yml",
     ]
-    assert out[-1].startswith("1 passed · 1 run in ")
+    assert out[-1].startswith("PASS: 1 passed · 1 run in ")
 
 
 def test_an_incomplete_stack_file_is_skipped_only_if_found_next_to_scenarios(

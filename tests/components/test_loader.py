@@ -59,7 +59,7 @@ def test_component_is_found_in_the_working_directory(project: Path, capsys: pyte
 
     out = capsys.readouterr().out
     assert "\nwith mine:First\n" in out
-    assert out.endswith("again: swarmsim run shop.yaml --with-component mine:First --seed 1\n")
+    assert out.splitlines()[-2] == "again: swarmsim run shop.yaml --with-component mine:First --seed 1"
 
 
 def test_each_scenario_uses_the_module_in_its_own_folder(project: Path) -> None:

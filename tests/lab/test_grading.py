@@ -361,7 +361,7 @@ def test_quiet_explains_the_failures_and_only_counts_the_correct_submissions(cap
     out = capsys.readouterr().out
     assert "kim" not in out
     assert "SyntaxError" in out
-    assert out.endswith("1 of 2 submissions passed every stage\n")
+    assert out.endswith("FAIL: 1 of 2 submissions passed every stage · exit 1\n")
 
 
 def test_the_command_of_a_failure_in_an_archive_repeats_it(capsys):

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from swarmsim.cli.app import COMMANDS, all_commands
-from swarmsim.cli.commands.parsing import SCRIPT_COMMANDS
+from swarmsim.cli.commands.parsing import SCRIPT_COMMANDS, preferred_flags
 from swarmsim.scenario.options.overrides import OPTIONS, STACK_OPTIONS, flags
 from ..markdown import table
 
@@ -39,7 +39,7 @@ def _section(name: str, command: Any) -> Iterator[str]:
         is_preformatted = paragraph.startswith("\b")
         yield f"```text{paragraph[1:]}\n```" if is_preformatted else _with_code(paragraph)
     shared = [p for p in command.params if p.name in OPTIONS and p.help == OPTIONS[p.name].metadata["help"]]
-    yield _options([param for param in command.params if param not in shared])
+    yield _options([param for param in command.params if param not in shared and not param.hidden])
     if shared:
         taken = {param.name for param in command.params}
         missing = ", ".join(f"`{flags(option)[-1]}`" for option in OPTIONS if option not in taken)
@@ -55,7 +55,7 @@ def _usage(param: Any) -> str:
     if param.param_type_name == "argument":
         return f"`{param.metavar}`"
     value = "" if param.is_flag else f" {param.metavar or 'N'}"
-    return ", ".join(f"`{flag}{value}`" for flag in (*param.opts, *param.secondary_opts))
+    return ", ".join(f"`{flag}{value}`" for flag in (*preferred_flags(param), *param.secondary_opts))
 
 
 def _meaning(param: Any) -> str:

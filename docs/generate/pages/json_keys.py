@@ -12,6 +12,7 @@ MODULES = {
     "`survive --json` and `--baseline`": "advice.survive.json_report",
     "`test --json` and `run --json`": "tools.suite.reports",
     "`validate --json`": "cli.commands.validate",
+    "`diff --json`": "cli.commands.diff",
     "`explore --json`": "cli.commands.explore",
     "`sweep --json` and `--csv`": "tools.sweep.grid_results",
     "`lab check --json` and `lab grade --json`": "lab.json_report",

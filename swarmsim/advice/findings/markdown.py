@@ -63,7 +63,7 @@ def _section(finding: Finding) -> list[str]:
             out += [f"{fence}diff", *map(one_line, fix.diff), fence, ""]
         out += [escape(" ".join(fix.caveats)), ""] if fix.caveats else []
     if finding.command:
-        out += [f"Repeat with {code(finding.command)}", ""]
+        out += [f"again: {code(finding.command)}", ""]
     return out
 
 

@@ -46,7 +46,7 @@ def _result(finding: Finding, default: Excerpt) -> dict[str, Any]:
     lines = [f"{finding.message}.", *finding.explanation]
     for fix in finding.fixes:
         lines += [f"{fix.label}: {fix.wording}", *fix.diff, *fix.caveats]
-    lines += [f"repeat with: {finding.command}"] if finding.command else []
+    lines += [f"again: {finding.command}"] if finding.command else []
     result = {
         "ruleId": finding.code,
         "level": "warning" if finding.level == "error" and not finding.fails else finding.level,

@@ -64,7 +64,7 @@ def block(finding: Finding) -> list[str]:
         for caveat in fix.caveats:
             out += paragraph(caveat, f"{margin}   ", f"{margin}     ")
     if finding.command:
-        out.append(f"{margin} repeat: {one_line(finding.command)}")  # not wrapped, so that it can be copied
+        out.append(f"{margin} again: {one_line(finding.command)}")  # not wrapped, so that it can be copied
     return out
 
 

@@ -23,7 +23,7 @@ from swarmsim.scenario.compose import Stack, load_stack, origin
 from swarmsim.scenario.compose.convert import STAND_IN
 from swarmsim.scenario.compose.reader import read_pipe, read_text
 from swarmsim.scenario.deployment.deploys import stack_name
-from swarmsim.scenario.docker_import.inspect_output import MAX_JSON_BYTES, InspectedObjects, read_files
+from swarmsim.scenario.docker_import.inspect_output import MAX_JSON_BYTES, InspectedObjects, holds_dump, read_files
 from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.files.shipped import resolve_file
 from swarmsim.scenario.loader import Scenario
@@ -66,6 +66,8 @@ class Inputs:
         self._last_variables = last_variables.variables()  # those of the last deploy
         self._file, self._overrides = resolve_file(file, stack=True), overrides
         self._name = overrides.stack or stack_name(self._file)
+        if holds_dump([self._file]):
+            raise SwarmsimError(f"{file} is a dump; write swarmsim plan STACK_FILE --from {shell_path(file)}")
         if not is_stack(self._file):
             raise SwarmsimError(f"{file} is not a stack file; name the file that you give to docker stack deploy")
         self._side_files: list[str] = []  # the env, secret and config files that the new files name

@@ -17,11 +17,12 @@ from swarmsim.advice.impact.services import Impact
 from swarmsim.blocks import Excerpt, join_sections, one_line, paragraph
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.run_spec import describe_assumed_cluster
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.shapes import Shape, ShapeGuess, describe_nodes
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked, unchecked_upgrades
-from swarmsim.text import align_table, capitalize_first, count_of, format_range, join_and
+from swarmsim.text import align_table, capitalize_first, count_of, format_range, join_and, last_line, verdict_word
 from .assumptions import Assumption, assumptions, decisive, notes_on_times
 from .changes import Action
 from .findings import all_findings, on_all_shapes
@@ -166,6 +167,10 @@ class Report:
         return f"Plan for the stack {scenario.stack.name}, starting from {self.plan.running.description}, on {nodes}"
 
     @property
+    def assumed_cluster(self) -> str:
+        return describe_assumed_cluster(self.plan.scenario, self.guess.reason if self.guess else "")
+
+    @property
     def verdict(self) -> str:
         """The last line, such as `PASS: 1 replaced, 3 unchanged; done after 12.1 s; 1 warning`."""
         plan = self.plan
@@ -180,7 +185,7 @@ class Report:
         parts.append(folded_errors(self.other_nodes, [each for each in heads if each.is_folded]))
         if not any(each.code == "downtime" and each.level == "error" for each in heads):
             parts.append(self.caveat)
-        return f"{'FAIL' if self.exit_code else 'PASS'}: {'; '.join(filter(None, parts))}"
+        return f"{verdict_word(self.exit_code)}: {'; '.join(filter(None, parts))}"
 
     @property
     def caveat(self) -> str:
@@ -368,9 +373,8 @@ def quiet_lines(report: Report) -> list[str]:
 
 
 def _head(report: Report, everything: bool) -> list[str]:
-    guess = paragraph(report.guess.sentence) if report.guess else []
     warnings = [line for warning in report.warnings for line in text.file_warning(warning, everything)]
-    return [*paragraph(report.plan.running.now), one_line(report.title), *guess, *warnings]
+    return [*paragraph(report.plan.running.now), one_line(report.title), *paragraph(report.assumed_cluster), *warnings]
 
 
 def _folded(report: Report, everything: bool) -> list[str]:
@@ -378,8 +382,8 @@ def _folded(report: Report, everything: bool) -> list[str]:
 
 
 def _footer(report: Report) -> list[str]:
-    repeat = [f"repeat: {one_line(report.command)}"] if report.exit_code else []
-    return [*repeat, f"{report.verdict} · exit {report.exit_code}"]
+    again = [f"again: {one_line(report.command)}"] if report.exit_code else []
+    return [*again, last_line(report.verdict, code=report.exit_code)]
 
 
 def _section(heading: str, rows: Sequence[Sequence[str]], sentences: Sequence[str] = ()) -> list[str]:
@@ -418,8 +422,8 @@ def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
     yield from (f"## {escape(report.verdict)}", "", escape(report.title), "")
     if plan.running.now:
         yield from (escape(plan.running.now), "")
-    if report.guess is not None:
-        yield from (escape(capitalize_first(report.guess.sentence)), "")
+    if report.assumed_cluster:
+        yield from (escape(capitalize_first(report.assumed_cluster)), "")
     for warning in report.warnings:
         yield from (f"> Warning: {escape(warning)}", "")
     for name in names[:MAX_MARKDOWN_SERVICES]:
@@ -452,4 +456,4 @@ def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
         yield from ("### Assumed", "", *(f"- {escape(sentence)}" for sentence in assumed), "")
     if others:
         yield from (escape(others), "")
-    yield f"Repeat with {markdown.code(report.command)}"
+    yield f"again: {markdown.code(report.command)}"

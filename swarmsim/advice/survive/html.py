@@ -90,8 +90,8 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield f"<p>{_escape(report.title)}</p>"
     if now := report.survey.scenario.describe_now():
         yield f"<p>{_escape(now)}</p>"
-    if report.guess is not None:
-        yield f'<p class="soft">{_escape(capitalize_first(report.guess.sentence))}</p>'
+    if report.assumed_cluster:
+        yield f'<p class="soft">{_escape(capitalize_first(report.assumed_cluster))}</p>'
     if report.assumed_nodes:
         yield f'<p class="soft">Assumed nodes: <code>{_escape(" ".join(report.assumed_nodes))}</code></p>'
     yield from (f'<p class="soft">Warning: {_escape(text)}</p>' for text in survey.scenario.warnings)

@@ -22,8 +22,8 @@ def _lines(report: Report) -> Iterator[str]:
     yield from (f"## {escape(verdict(report))}", "", escape(report.title), "")
     if now := survey.scenario.describe_now():
         yield from (escape(now), "")
-    if report.guess is not None:
-        yield from (escape(capitalize_first(report.guess.sentence)), "")
+    if report.assumed_cluster:
+        yield from (escape(capitalize_first(report.assumed_cluster)), "")
     if report.assumed_nodes:
         yield from (f"Assumed nodes: {code(' '.join(report.assumed_nodes))}", "")
     problems = [trial.headline for trial in report.not_judged]
@@ -39,7 +39,7 @@ def _lines(report: Report) -> Iterator[str]:
     if rows := report.entry_table():
         yield from ("### Entry points", "", *table(rows), "")
     if routes := lost_routes(report):
-        items = (f"- {escape(text)} Repeat: {code(trial.command)}" for text, trial in routes)
+        items = (f"- {escape(text)} again: {code(trial.command)}" for text, trial in routes)
         yield from (f"### {HEADING}", "", *items, "")
     yield from ("<details><summary>Roles and assumptions</summary>", "")
     yield from (f"- Role {escape(line)}" for line in report.role_lines())

@@ -20,6 +20,7 @@ from swarmsim.api.specs import RestartCondition
 from swarmsim.runner.batch.record import exit_code
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.run_spec import describe_assumed_cluster
 from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import ServiceRole, roles
@@ -129,6 +130,10 @@ class Report:
 
     def facts(self, service: str) -> ServiceFacts:
         return ServiceFacts(self.survey.scenario, service)
+
+    @property
+    def assumed_cluster(self) -> str:
+        return describe_assumed_cluster(self.survey.scenario, self.guess.reason if self.guess else "")
 
     @property
     def title(self) -> str:

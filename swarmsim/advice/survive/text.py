@@ -24,7 +24,7 @@ from swarmsim.scenario.compose.convert import external_warning
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.scenario.workload.times import TimeSource
-from swarmsim.text import align_table, count_of, join_and, join_commas, wrap
+from swarmsim.text import align_table, count_of, join_and, join_commas, last_line, wrap
 from .assumptions import assumptions
 from .blocks import all_groups, findings, level, message, total_counts, verdict
 from .findings import Symptom
@@ -94,7 +94,7 @@ def _tables(report: Report, everything: bool, has_failures: bool) -> list[list[s
 
 def _last_line(report: Report, elapsed: float) -> str:
     runs = len(report.trials) + report.repair.runs
-    return f"{verdict(report)} · {count_of(runs, 'run')} in {elapsed:.1f} s · exit {report.exit_code}"
+    return last_line(verdict(report), f"{count_of(runs, 'run')} in {elapsed:.1f} s", code=report.exit_code)
 
 
 def _head(report: Report, everything: bool) -> list[str]:
@@ -105,9 +105,7 @@ def _head(report: Report, everything: bool) -> list[str]:
     else:
         nodes, warnings = _assumed(report.assumed_nodes), _without_externals(report)
         shown = warnings[:MAX_WARNINGS]
-    out = [*paragraph(scenario.describe_now()), report.title]
-    if report.guess is not None:
-        out += paragraph(report.guess.sentence)
+    out = [*paragraph(scenario.describe_now()), report.title, *paragraph(report.assumed_cluster)]
     if report.guess is None or everything or len(report.nodes) > 1:
         out += nodes
     for text in shown:
@@ -120,7 +118,7 @@ def _head(report: Report, everything: bool) -> list[str]:
         for text in reasons:
             out += paragraph(text, "   = ", "     ")
         if not report.survey.findings:
-            out.append(f"   repeat: {report.survey.start.command}")
+            out.append(f"   again: {report.survey.start.command}")
     return out
 
 
@@ -174,7 +172,7 @@ def _unreachable(report: Report, everything: bool) -> list[str]:
     shown = routes if everything else routes[:MAX_ENTRIES]
     out = [f"{HEADING}:"]
     for text, trial in shown:
-        out += [*paragraph(text, "- "), f"  repeat: {trial.command}"]
+        out += [*paragraph(text, "- "), f"  again: {trial.command}"]
     if len(shown) < len(routes):
         out.append(f"and {len(routes) - len(shown)} more; --all shows them")
     return out

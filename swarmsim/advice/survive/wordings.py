@@ -62,7 +62,7 @@ WORDINGS = {
     Cause.NO_RECOVERY: Wording(
         "",
         "",
-        "The service does not recover, and no other finding explains why. Run the `repeat` command of the report "
+        "The service does not recover, and no other finding explains why. Run the `again:` command of the report "
         "to see more.",
         needs_detail=True,
     ),
@@ -100,7 +100,7 @@ WORDINGS = {
     Cause.CRASH_LOOP: Wording(
         "",
         "Every new container exits, and Swarm has to restart it.",
-        "Run the `repeat` command of the report to see why.",
+        "Run the `again:` command of the report to see why.",
         needs_detail=True,
     ),
     Cause.DEPENDENCY: Wording(

@@ -139,7 +139,8 @@ def _field_differences(x: Recorded, y: Recorded) -> Iterator[str]:
             yield f"  {name}: {to_json_value(in_a)} in A, {to_json_value(in_b)} in B"
 
 
-def _outcome_lines(a: ComparedRun, b: ComparedRun) -> Iterator[str]:
+def different_outcomes(a: ComparedRun, b: ComparedRun) -> list[tuple[str, str, str]]:
+    """Return the name and both values of each measure and verdict that differs."""
     outcome_a, outcome_b = _measure_outcome(a), _measure_outcome(b)
     for metric in (metric for metric in METRICS.values() if metric.extends):
         if all(outcome[metric.title] == outcome[METRICS[metric.extends].title] for outcome in (outcome_a, outcome_b)):
@@ -147,8 +148,11 @@ def _outcome_lines(a: ComparedRun, b: ComparedRun) -> Iterator[str]:
     rows = [(name, outcome_a.get(name, "-"), outcome_b.get(name, "-")) for name in {**outcome_a, **outcome_b}]
     if a.verdicts is not None and b.verdicts is not None:
         rows += [(name, a.verdicts.get(name, "-"), b.verdicts.get(name, "-")) for name in {**a.verdicts, **b.verdicts}]
-    different = [(f"  {name}", in_a, in_b) for name, in_a, in_b in rows if in_a != in_b]
-    if different:
+    return [(name, in_a, in_b) for name, in_a, in_b in rows if in_a != in_b]
+
+
+def _outcome_lines(a: ComparedRun, b: ComparedRun) -> Iterator[str]:
+    if different := [(f"  {name}", in_a, in_b) for name, in_a, in_b in different_outcomes(a, b)]:
         yield from align_table([("Outcomes that differ:", "A", "B"), *different])
     else:
         yield "The outcomes are the same."

@@ -13,8 +13,9 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 from swarmsim.api.objects import LINUX
 from swarmsim.scenario.compose.origin import has_measured_times
+from swarmsim.scenario.run_spec import describe_assumed_cluster
 from swarmsim.terminal import Line, print_lines
-from swarmsim.text import align_table, capitalize_first, count_of, join_and, wrap
+from swarmsim.text import align_table, capitalize_first, count_of, join_and, last_line, wrap
 from ..checks.outage_summary import OutageSummary
 from ..checks.outcome import Outcome
 from ..checks.reservations import find_reservations
@@ -23,7 +24,7 @@ from ..checks.verdict import count_checks, format_run_time
 from ..history import History
 from ..history.constraints import explain_unplaced_services
 from ..history.missing import main_phase
-from .columns import STATE_WIDTH, WIDTH, fill_lines, wrap_each
+from .columns import WIDTH, fill_lines, wrap_each
 from .end_states import describe_finished
 from .requests import describe_lost_requests, request_lines
 from .stopped_managers import describe_full_disk_risk, stopped_managers
@@ -52,13 +53,13 @@ def print_run(
     print_lines(make_lines(result, figure), sys.stdout if file is None else file)
 
 
-def report_lines(result: RunResult, figure: str | None = None) -> list[Line]:
-    """Return the report without `--all`."""
+def report_lines(result: RunResult, figure: str | None = None, again: Sequence[str] | None = None) -> list[Line]:
+    """Return the report without `--all`. `again` replaces the lines that say how to repeat the run."""
     from .lost_data import find_missing_data
 
     missing_data = find_missing_data(result)
     sections = [_harm_lines(result, missing_data), _remark_lines(result), _table_at_deadline(result)]
-    rest = _join_sections([*sections, _ending(result, figure)])
+    rest = _join_sections([*sections, _ending(result, footer_lines(result, figure, again))])
     header = header_lines(result)
     room = max(MIN_TIMELINE_LINES, MAX_LINES - len(header) - len(rest) - 1)
     return _join_sections([[*header, *_timeline(result, missing_data, room)], rest])
@@ -77,14 +78,14 @@ def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
         _harm_lines(result, missing_data),
         _warning_lines(result),
         docker_lines(result.history),
-        _ending(result, figure, everything=True),
+        _ending(result, footer_lines(result, figure), everything=True),
     ]
     return _join_sections(sections)
 
 
 def quiet_lines(result: RunResult, figure: str | None = None) -> list[Line]:
     now = _wrapped([result.scenario.describe_now()])
-    return [*now, *_remark_lines(result, quiet=True), *_ending(result, figure)]
+    return [*now, *_remark_lines(result, quiet=True), *_ending(result, footer_lines(result, figure))]
 
 
 def story(result: RunResult) -> str:
@@ -131,12 +132,12 @@ def _table_at_deadline(result: RunResult) -> list[Line]:
     return deadline_lines(result.history, late[0].violations[0].service, late[0].at) if late else []
 
 
-def _ending(result: RunResult, figure: str | None, everything: bool = False) -> list[Line]:
+def _ending(result: RunResult, footer: list[Line], everything: bool = False) -> list[Line]:
     if result.state == "PASS":
-        return footer_lines(result, figure)
+        return footer
     from .failures import failure_lines, find_failures
 
-    return [*map(Line, failure_lines(find_failures(result), everything)), Line(""), *footer_lines(result, figure)]
+    return [*map(Line, failure_lines(find_failures(result), everything)), Line(""), *footer]
 
 
 def _wrapped(texts: Iterable[str]) -> list[Line]:
@@ -213,6 +214,7 @@ def header_lines(result: RunResult) -> list[Line]:
     scenario = result.scenario
     texts = wrap_each([scenario.describe_now()]) + wrap(capitalize_first(scenario.question), WIDTH)
     texts += wrap(" · ".join(facts(result)), WIDTH)
+    texts += wrap_each([describe_assumed_cluster(scenario)])
     texts += node_assumptions(scenario) + _image_assumptions(scenario) + _measured_times(scenario)
     texts += wrap_each(describe_modifications(result))
     texts += wrap_each(f"warning: {text}" for text in scenario.warnings[:MAX_WARNINGS])
@@ -328,18 +330,28 @@ def _service_size(description: str) -> str:
 # ---- footer -----------------------------------------------------------------------------------------------
 
 
-def footer_lines(result: RunResult, figure: str | None) -> list[Line]:
+def footer_lines(result: RunResult, figure: str | None, again: Sequence[str] | None = None) -> list[Line]:
+    """Return the end of the report. The last line has as many facts as fit, and the others come first."""
     facts = [
-        f"{result.state:<{STATE_WIDTH}}{count_checks(result.verdicts, result.state)}",
+        f"{result.state}: {count_checks(result.verdicts, result.state)}",
         *([f"with {join_and(reservations, 4)}"] if (reservations := list(find_reservations(result).values())) else []),
         *describe_harm(result.history),
         f"{format_run_time(result.ended_at)} in {result.took:.2f} s",
         f"digest {result.digest[:12]}",
         *([f"figure {figure}"] if figure else []),
     ]
-    texts = fill_lines(facts, "   ", indent=" " * STATE_WIDTH)
+    code, count = int(result.state != "PASS"), len(facts)
+    # A PASS keeps its reservations, however long they are.
+    while count > 1 + bool(reservations) and len(last_line(*facts[:count], code=code)) > WIDTH:
+        count -= 1
+    texts = fill_lines(facts[count:], " · ") if facts[count:] else []
+    texts += again_lines(result) if again is None else again
+    return [Line(text) for text in [*texts, last_line(*facts[:count], code=code)]]
+
+
+def again_lines(result: RunResult) -> list[str]:
     file, overrides, _ = result.scenario.origin
-    return [Line(text) for text in [*texts, f"again: {result.again}", *overrides.input_note(file)]]
+    return [f"again: {result.again}", *overrides.input_note(file)]
 
 
 def describe_harm(history: History) -> list[str]:

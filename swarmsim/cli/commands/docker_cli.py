@@ -35,6 +35,7 @@ _WARNING = re.compile(r'\s*(warn(ing)?\b|time="[^"]*" level=warn)', re.IGNORECAS
 def swarm_documents(files: Sequence[str] | None, from_docker: bool, page: str) -> Iterator[tuple[str, str]]:
     """Return an iterator that reads saved files or asks Docker. An error refers to the manual's page `page`."""
     from swarmsim.scenario.docker_import.inspect_output import read_files
+    from swarmsim.scenario.files.shipped import resolve_file
 
     if bool(files) == from_docker:
         raise SwarmsimError(
@@ -42,7 +43,7 @@ def swarm_documents(files: Sequence[str] | None, from_docker: bool, page: str) -
         )
     for file in files or ():
         note_input(file)
-    return inspect_swarm() if from_docker else read_files(files or [])
+    return inspect_swarm() if from_docker else read_files([resolve_file(file) for file in files or ()])
 
 
 def inspect_swarm() -> Iterator[tuple[str, str]]:

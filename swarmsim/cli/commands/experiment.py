@@ -7,6 +7,8 @@ from typing import Annotated
 import typer
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.text import count_of
+from .output import finish
 from .parallelism import Jobs
 from .progress import progress_line
 
@@ -30,7 +32,7 @@ def experiment(
     chosen = [item for id, item in EXPERIMENTS.items() if id.lower() == requested or id.startswith(f"{requested}-")]
     if not chosen:
         raise SwarmsimError(f"unknown experiment `{name}`; choose from {', '.join(EXPERIMENTS)}")
-    all_match = True
+    matching = 0
     for selected in chosen:
         with progress_line() as show:
             samples = selected.samples(
@@ -40,5 +42,5 @@ def experiment(
         if selected is not chosen[0]:
             print()
         print(f"{table}\nsource: {selected.source}", flush=True)
-        all_match = all_match and table.held
-    return 0 if all_match else 1
+        matching += table.held
+    return finish(f"{matching} of {count_of(len(chosen), 'experiment')} reproduced", matching == len(chosen))

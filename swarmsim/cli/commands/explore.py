@@ -26,7 +26,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.batch.record import EXIT_FAILED, NamedRecord, exit_code, format_seeds, seeds_argument
 from swarmsim.scenario.options.overrides import Overrides
-from swarmsim.text import count_of, shell_path
+from swarmsim.text import count_of, last_line, shell_path
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, folder_for_failures, write_numbered
 from .parallelism import Dask, Jobs, runs_on
@@ -37,7 +37,7 @@ from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
 from .termination import Terminated
 from .times import parse_time
-from .unused_options import warn_of_unused
+from .unused_options import echo_assumed_cluster, warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.runner.batch.log import RunLog
@@ -130,6 +130,8 @@ def explore(
     outputs = Outputs({"log": log, "explore json": json_, "junit": junit}, force)
     out = folder_for_failures() if out is None else out
     ensure_writable(out)
+    if not quiet:
+        echo_assumed_cluster(base)
     seconds = None if limit is None else limit / 1e6
     again = " ".join([_command(file, overrides), *(flag for flag, is_set in switches.items() if is_set)])
     search_again = f"{again}{' --matrix' if matrix else ''} --seeds {seeds_argument(seed_list)}"
@@ -337,7 +339,7 @@ def _run_matrix(
         keys = {**(cell.spec.keys or {}), "seed": cell.seed}
         path = write_numbered(path, as_file(relocate_paths(keys, base.file, path), [question]))
         command = f"swarmsim run {shell_path(path)}"
-        for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}: {command}"]:
+        for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}; again: {command}"]:
             echo(line)
     cases = sum(map(len, rows.values()))
     verdict = f"FAIL: {len(failed)} of {count_of(cases, 'case')} did not recover" if failed else "PASS: all recovered"
@@ -348,7 +350,7 @@ def _run_matrix(
 
 def _finish(verdict: str, code: int, runs: int, started: float) -> int:
     """Print the final line, and return the exit code."""
-    echo(f"{verdict} · {count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s · exit {code}")
+    echo(last_line(verdict, f"{count_of(runs, 'run')} in {time.perf_counter() - started:.1f} s", code=code))
     return code
 
 
@@ -393,4 +395,4 @@ def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str)
     question = COMPARISON_QUESTION if base is not None and base.compares else RECOVERY_QUESTION
     comments = [f"Question: {question}", f"Found:    {text}"]
     path = write_numbered(path, as_file(data if base is None else relocate_paths(data, base.file, path), comments))
-    echo(f"  swarmsim run {shell_path(path)}" + ("" if failure.reasons else " --strict"))
+    echo(f"  again: swarmsim run {shell_path(path)}" + ("" if failure.reasons else " --strict"))

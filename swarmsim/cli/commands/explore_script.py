@@ -169,8 +169,8 @@ def _report(search: ScriptSearch, failures: list[CaseResult], out: str, may_repe
         *(f"with {as_flow(entry)}" for entry in data.get("timeline") or ()),
         *last_lines,
         *remarks,
-        _save(search, data, texts[0], out),
         *_limited(others),
+        f"again: {_save(search, data, texts[0], out)}",
     ]
     echo(f"{count_of(len(failures), 'time')}: {texts[0]}")
     for line in details:

@@ -22,7 +22,7 @@ EXAMPLES = {
     "why": "why --from-docker shop_web",
     "diff": "diff worker-crash --seed 1 --seed 2",
     "sweep": "sweep worker-crash --set cluster.workers=3,5 --seeds 1..5",
-    "replay": "replay trace.jsonl --html report.html",
+    "replay": "replay trace.jsonl -o report.html",
     "serve": "serve --managers 3 --workers 2",
     "env": "env",
     "inject": "inject crash w1",

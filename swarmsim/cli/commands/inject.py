@@ -115,7 +115,7 @@ def inject(
         outputs = Outputs({"scenario": divert_text(ctx, value)}, force)
         exported = call_server(server, "export", file=os.path.abspath(value if is_file_name(value) else "-"))
         outputs.write("scenario", [exported["text"]])
-        echo(f"saved {value} (digest {exported['digest'][:12]}); replay it with: swarmsim run {shell_path(value)}")
+        echo(f"saved {value} (digest {exported['digest'][:12]}); again: swarmsim run {shell_path(value)}")
     elif action == "report":
         report = call_server(server, "report")
         echo(report["text"].rstrip("\n"))

@@ -16,7 +16,7 @@ from .lab_files import find_solution, lab_of
 from .lab_grade import grade
 from .lab_options import LabName, RubricFile, Seeds, Stage, select_stages, write_reports
 from .lab_play import play
-from .output import DEFAULT_FOLDER, Force, Outputs, checked_folder, echo, safe_file_name, write_new
+from .output import DEFAULT_FOLDER, Force, Outputs, checked_folder, echo, finish, safe_file_name, write_new
 from .parallelism import Jobs
 from .parsing import CliCommand, reject_options
 from .report_options import Json, Junit, Quiet
@@ -121,9 +121,8 @@ def check(
         echo(f"with partial credit: {format_points(results)}")
         for line in format_deductions(results):
             echo(f"      {line}")
-    echo(f"score: {score(results)} of {len(stages)} stages")
     write_reports(outputs, name, {file: results})
-    return 0 if score(results) == len(stages) else 1
+    return finish(f"score: {score(results)} of {len(stages)} stages", score(results) == len(stages))
 
 
 def _stage_files(folder: str, file: str, stage: str) -> dict[str, str]:
@@ -157,11 +156,11 @@ def _debug(name: str, file: str, stages: list[str], seeds: Sequence[int] | None)
     else:
         job, result = results[0]
     if result.scenario is None:
-        return 1
+        return finish("no run can be repeated", has_passed=False)
     echo(f"repeating seed {result.seed} of {result.stage}, with your breakpoints and prints")
     failure = debug(job, result)
     echo(f"The run has ended. {failure.rule if failure else 'It broke no rule'}")
-    return 0 if result.state == "PASS" and not failure else 1
+    return finish(f"seed {result.seed} of {result.stage}", result.state == "PASS" and not failure)
 
 
 def _headline(result: StageResult) -> str:

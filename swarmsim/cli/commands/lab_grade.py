@@ -9,7 +9,7 @@ import typer
 
 from swarmsim.text import count_of
 from .lab_options import LabName, RubricFile, Seeds, Stage, select_stages, write_reports
-from .output import Force, Outputs, echo, output_option
+from .output import Force, Outputs, echo, finish, output_option
 from .parallelism import Jobs
 from .progress import progress_bar
 from .report_options import Json, Junit, Quiet
@@ -68,10 +68,8 @@ def grade(
             correct += is_correct
             if not quiet or not is_correct or grade.notes:  # a suspected cheat can have full points
                 echo("\n".join(summary(grade.entry.name, grade.results, grade.notes)))
-    if quiet:
-        echo(f"{correct} of {count_of(len(grades), 'submission')} passed every stage")
     results = {grade.entry.name: grade.results for grade in grades}
     write_reports(outputs, name, results, {grade.entry.name: grade.notes for grade in grades})
     if "gradebook" in outputs:
         outputs.write("gradebook", [as_gradebook(grades, skipped)])
-    return 0 if correct == len(grades) else 1
+    return finish(f"{correct} of {count_of(len(grades), 'submission')} passed every stage", correct == len(grades))

@@ -9,9 +9,9 @@ from urllib.parse import quote
 import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
-from swarmsim.text import describe_value
+from swarmsim.text import count_of, describe_value
 from .browser_options import Browser, Port
-from .output import echo
+from .output import echo, finish
 
 
 def learn(
@@ -76,12 +76,11 @@ def _resolve_lesson(requested: str, names: list[str]) -> str:
 def _check(files: dict[str, str]) -> int:
     from swarmsim.tools.play.classroom import verify
 
-    exit_code = 0
+    passed = 0
     for name, file in files.items():
         problems = verify(name, file)
-        if problems:
-            exit_code = 1
+        passed += not problems
         echo(f"{'FAIL' if problems else 'PASS'}  {name}")
         for problem in problems:
             echo(f"  {problem}")
-    return exit_code
+    return finish(f"{passed} of {count_of(len(files), 'lesson')} passed", passed == len(files))

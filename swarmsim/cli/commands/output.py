@@ -32,6 +32,7 @@ from swarmsim.files import (
     write_chunks,
 )
 from swarmsim.terminal import Line, print_lines
+from swarmsim.text import last_line, verdict_word
 from .checksums import with_checksum
 from .replaceable import reason_to_keep
 
@@ -56,6 +57,13 @@ def echo(text: object, file: TextIO | None = None) -> None:
     print_lines([Line(str(text))], sys.stdout if file is None else file)
 
 
+def finish(summary: str, has_passed: bool) -> int:
+    """Print the last line of a command that either passes or fails, and return its exit code."""
+    code = int(not has_passed)
+    echo(last_line(f"{verdict_word(code)}: {summary}", code=code))
+    return code
+
+
 def safe_file_name(name: str) -> str:
     """Convert any name to a file name that is safe to use inside a folder."""
     return re.sub(r"[^\w.-]+", "-", name).strip(".-")[:100] or "run"
@@ -64,6 +72,11 @@ def safe_file_name(name: str) -> str:
 def output_option(*flags: str, help: str) -> Any:
     """Declare an option that names an output file. If that is the standard output, messages go to standard error."""
     return typer.Option(*flags, metavar="FILE", help=help, callback=divert_text)
+
+
+def is_output(param: Any) -> bool:
+    """Return whether typer's parameter was declared with `output_option`."""
+    return getattr(param.callback, "__wrapped__", None) is divert_text
 
 
 def divert_text(ctx: typer.Context, path: str | None) -> str | None:
@@ -176,14 +189,14 @@ def is_file_name(path: str) -> bool:
 
 
 def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> str | None:
-    """Return the figure's path from `--figure` or `--out`, or None for no figure.
+    """Return the figure's path from `--output` or `--out`, or None for no figure.
 
     If the default path cannot be written, or holds a file that must not be replaced, print a warning and return None.
     """
     if figure is not None and out is not None:
-        raise SwarmsimError("--figure and --out cannot be used together")
+        raise SwarmsimError("--output (or --figure) and --out cannot be used together")
     if figure and is_file_name(figure) and not figure.lower().endswith((".svg", ".png", ".pdf")):
-        raise SwarmsimError(f"--figure: {figure} must end in .svg, .png or .pdf")
+        raise SwarmsimError(f"{figure}: a figure must end in .svg, .png or .pdf; a folder is named with --out")
     if figure is not None or out == "":
         return figure or None
     path = os.path.join(checked_folder(DEFAULT_FOLDER if out is None else out), name)

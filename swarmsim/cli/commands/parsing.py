@@ -15,9 +15,9 @@ from typer.core import TyperCommand, TyperGroup
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import is_stream, is_yaml, read_start
-from swarmsim.text import shell_quote
+from swarmsim.text import join_and, shell_quote
 from .help_examples import COMMON_OPTIONS, EXAMPLES
-from .output import echo
+from .output import echo, is_output
 
 
 def reject_options(options: Mapping[str, object], conflict: str) -> None:
@@ -34,6 +34,28 @@ def commands_of(root: Any) -> dict[str, Any]:
         for name, group in root.commands.items()
         for subcommand, command in getattr(group, "commands", {"": group}).items()
     }
+
+
+def preferred_flags(param: Any) -> list[str]:
+    """Return an option's short flag, and then its first long one. Further long ones work too, but are never shown."""
+    return [flag for flag in param.opts if len(flag) <= 2] + [flag for flag in param.opts if len(flag) > 2][:1]
+
+
+_LIMITS = ("--max-downtime", "--within")
+_OUTPUTS = ("-o", "--output", "--out", "--save")
+
+
+def describe_counterpart(flag: str, command: Any) -> str:
+    """Say what a command has instead of another command's option, or return ""."""
+    options = {preferred_flags(param)[-1]: param for param in command.params if not getattr(param, "hidden", False)}
+    if flag in _LIMITS:
+        own = "".join(f"its limit is {limit}" for limit in _LIMITS if limit in options)
+        return (
+            f"{own or 'a scenario sets a limit with `restored_within`'}. In plan, --max-downtime limits the time down "
+            "during a deploy. In survive, --within limits the time down or degraded after a failure"
+        )
+    outputs = [f"{name} {param.metavar}" for name, param in options.items() if name == "--out" or is_output(param)]
+    return f"its outputs are named with {join_and(outputs, len(outputs))}" if flag in _OUTPUTS and outputs else ""
 
 
 def _write_sections(formatter: Any, rows: list[tuple[str, tuple[str, str]]], last: str = "") -> None:
@@ -68,7 +90,8 @@ class CliCommand(TyperCommand):
 
     def format_options(self, ctx: Any, formatter: Any) -> None:
         rows = []
-        for param in sorted(self.get_params(ctx), key=_help_order):
+        for param in map(copy, sorted(self.get_params(ctx), key=_help_order)):
+            param.opts = preferred_flags(param)
             if (record := param.get_help_record(ctx)) is not None:
                 rows.append((getattr(param, "rich_help_panel", None) or f"{param.param_type_name.title()}s", record))
         _write_sections(formatter, rows, last=STACK_HEADING)
@@ -92,13 +115,15 @@ class CliCommand(TyperCommand):
             _reject_script_without_separator(ctx, own_args, takes_value)
             if any(_looks_like_command(arg, is_extra=False) for arg in args[len(own_args) + 1 :][:1]):
                 raise SwarmsimError(f"a file is missing before --; write: {ctx.command_path} FILE -- COMMAND")
+        if "-c" in takes_value:
+            self._reject_further_files(ctx, args)
         value_options = [param for param in options if takes_value[param.opts[0]]]
         for option, values in self._repeated_options(ctx, args, value_options):
             # `--seed 1 --seed 2` means both seeds.
             if option.opts[0] == "--seeds" and any(arg.partition("=")[0] == "--seed" for arg in own_args):
                 args = [*own_args, f"--seeds={','.join(values)}", *args[len(own_args) :]]
             else:
-                flag, last = next(flag for flag in option.opts if flag.startswith("--")), shell_quote(values[-1])
+                flag, last = preferred_flags(option)[-1], shell_quote(values[-1])
                 echo(f"warning: {flag} is given more than once; only the last value, {last}, is used", file=sys.stderr)
         return super().parse_args(ctx, args)
 
@@ -111,6 +136,22 @@ class CliCommand(TyperCommand):
         has_file = all(isinstance(value := values.get(param.name), str | tuple) and value for param in files)
         is_followed_by_file = any(map(is_yaml, args[separator + 1 : separator + 2]))
         return self.name == "serve" or (has_file and not is_followed_by_file)
+
+    def _reject_further_files(self, ctx: Any, args: list[str]) -> None:
+        """Say what to write if a command that reads one stack file is given several files."""
+        values, further, _ = self.make_parser(ctx).parse_args(list(args))
+        if not further or not all(map(os.path.isfile, further)) or values.get("help") is True:
+            return
+        from swarmsim.scenario.docker_import.inspect_output import holds_dump, reject_dump
+
+        arguments = (param.name for param in self.get_params(ctx) if param.param_type_name == "argument")
+        files = [*(values[name] for name in arguments), *further]
+        if self.name == "plan" and holds_dump(files):
+            ctx.fail("write --from before each file of a dump, or give it their folder")
+        reject_dump([file for file in files if not is_yaml(file)])
+        if all(map(is_yaml, further)):
+            merged = " -c ".join(map(shell_quote, files))
+            ctx.fail(f"too many files; to merge stack files, write {merged}, and to run each one, use swarmsim test")
 
     def collect_usage_pieces(self, ctx: Any) -> list[str]:
         return [*super().collect_usage_pieces(ctx), *(["[-- COMMAND...]"] if self.name in SCRIPT_COMMANDS else [])]

@@ -11,7 +11,7 @@ from swarmsim.scenario.options.overrides import Overrides
 from .browser_options import Browser, Port
 from .option_groups import with_overrides
 from .seeds import Seed
-from .unused_options import warn_of_unused
+from .unused_options import echo_assumed_cluster, warn_of_unused
 
 
 @with_overrides()
@@ -53,4 +53,5 @@ def play(
         raft_question = f"how do {servers} Raft servers agree?"
         scenario.question = raft_question if raft else "how does a swarm keep a service running?"
     warn_of_unused(overrides, [scenario], has_clients=True)
+    echo_assumed_cluster(scenario)
     serve(Playground(with_heartbeats(scenario), seed), port, on_started, extension())

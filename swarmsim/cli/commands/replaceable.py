@@ -41,6 +41,7 @@ NAMES = {
     "override": "an override that changes nothing",
     **{f"{command} json": f"a JSON report of {command}" for command in ("run", "test", "explore", "survive", "sweep")},
     "validate json": "a JSON report of validate",
+    "diff json": "a JSON report of diff",
 }
 #: Reports in one of these formats replace each other, whichever commands write them.
 _SHARED_FORMATS = ("json", "html", "markdown", "sarif")
@@ -63,9 +64,9 @@ _SIGNATURES = {
     "override": r"# Written by `swarmsim survive --fix`\.\n# Deploy with[^\n]*\n(# Saved by swarmsim [^\n]*\n)?"
     r"(version:[^\n]*\n)?services: \{\}\s*\Z",
 }
-#: For a Markdown report: the start of the line that closes it, and of any that swarmsim may write after that. The
-#: earliest reports of `survive` have no closing line.
-_LAST_LINES = {"plan markdown": ("Repeat with `",), "markdown": ("</details>", "With `")}
+#: For a Markdown report: patterns for the start of the line that closes it, and of any that swarmsim may write after
+#: that. The earliest reports of `survive` have no closing line.
+_LAST_LINES = {"plan markdown": ("(again:|Repeat with) `",), "markdown": ("</details>", "With `")}
 #: A JSON report has all these keys, in any order, because it may have been reformatted.
 _JSON_KEYS = {
     "run json": {"file", "seed", "state", "lines", "digest"},
@@ -78,6 +79,7 @@ _JSON_KEYS = {
     "sweep json": {"name", "runs_per_variant", "variants"},
     "lab json": {"lab", "submissions", "file_kind", "swarmsim"},
     "validate json": {"files", "file_kind", "swarmsim"},
+    "diff json": {"runs", "identical", "outcomes", "file_kind", "swarmsim"},
     "gradescope": {"score", "output", "output_format", "tests"},
 }
 #: The other top-level keys that any release has written. A key beyond these was added by the user.
@@ -96,6 +98,7 @@ _OTHER_JSON_KEYS = {
     "why json": set(),
     "lab json": set(),
     "validate json": set(),
+    "diff json": set(),
     "gradescope": set(),
     "sweep json": {"runs"},
 }
@@ -167,8 +170,8 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
             for last in (
                 line for line in limited_lines(stream) if line.strip() and not line.startswith("<!-- swarmsim")
             ):
-                is_closed = is_closed or last.startswith(_LAST_LINES[kind][0])
-            if is_closed and not last.startswith(_LAST_LINES[kind]):
+                is_closed = is_closed or bool(re.match(_LAST_LINES[kind][0], last))
+            if is_closed and not re.match("|".join(_LAST_LINES[kind]), last):
                 return "text at its end"
         elif kind in _JSON_KEYS:
             with suppress(ValueError, RecursionError):

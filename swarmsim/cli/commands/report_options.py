@@ -25,7 +25,7 @@ FigureFolder = Annotated[
     str | None, typer.Option(metavar="DIR", help="Folder to write the figure to; '' for no figure; default: out.")
 ]
 FigureFile = Annotated[
-    str | None, output_option(help="Write the figure to this SVG, PNG or PDF file instead; '' for no figure.")
+    str | None, output_option("-o", "--output", "--figure", help="The figure's SVG, PNG or PDF file; '' for none.")
 ]
 UpdateBaseline = Annotated[
     bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")

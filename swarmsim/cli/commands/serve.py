@@ -12,13 +12,14 @@ import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.terminal import print_lines
 from swarmsim.text import shell_path
 from .option_groups import with_overrides
 from .output import DEFAULT_FOLDER, Force, Outputs, echo, folder_for_failures, output_option, write_numbered
 from .report_options import Strict
 from .script import AllowDaemon, XSim, parse_x_sim, script_of, with_script_options
 from .seeds import Seed
-from .unused_options import warn_of_unused
+from .unused_options import echo_assumed_cluster, warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.tools.scripts.records import FinishedCommand
@@ -91,6 +92,8 @@ def serve(
     scenario = prepare_for_serving(starting_scenario(file, overrides, command or (), hosts))
     warn_of_unused(overrides, [scenario], has_clients=True)
     outputs = Outputs({"scenario": save}, force)
+    if command is None:  # otherwise the report says it
+        echo_assumed_cluster(scenario)
     server = Server(
         scenario,
         seed,
@@ -170,12 +173,12 @@ def _save(server: Server, outputs: Outputs) -> None:
     path = outputs.paths["scenario"]
     result = server.simulation.result(path)
     outputs.write("scenario", [scenario_text(result)])
-    echo(f"saved {path} (digest {result.digest[:12]}); replay it with: swarmsim run {shell_path(path)}", sys.stderr)
+    echo(f"saved {path} (digest {result.digest[:12]}); again: swarmsim run {shell_path(path)}", sys.stderr)
 
 
 def _report(finished_command: FinishedCommand, strict: bool) -> int:
     """Print the report of a command, and save the run if it failed. Return the exit code."""
-    from swarmsim.analysis.report.page import print_run
+    from swarmsim.analysis.report import page
     from swarmsim.scenario.files.writer import with_recorded_command
     from swarmsim.tools.scripts.command_verdict import Judge
     from swarmsim.tools.scripts.report import command_run_of
@@ -198,7 +201,7 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     fails_as_test = script_run.returncode or finished_command.is_swarm_dissolved
     if fails_as_test and (finished_command.had_faults or not Judge(finished_command).violations()):
         result.repeated_by = "serve"
-    print_run(result)
-    if script_run.returncode:
-        echo(f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}")
+    exited = f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}"
+    again = [*([exited] if script_run.returncode else []), *page.again_lines(result)]
+    print_lines(page.report_lines(result, again=again), sys.stdout)
     return 1

@@ -10,12 +10,14 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.text import last_line
 from .option_groups import with_overrides
 from .output import Force, Outputs, divert_text, echo, is_file_name, output_option
 from .progress import progress_line
 from .report_options import Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import seed_option
+from .unused_options import echo_assumed_cluster
 
 #: The folder for scenarios that are kept as regression tests.
 REGRESSIONS_FOLDER = "scenarios/regressions"
@@ -32,11 +34,7 @@ def shrink(
     ] = None,
     out: Annotated[
         str | None,
-        typer.Option(
-            metavar="DIR",
-            help="Write NAME.small.yaml to this folder. Unless it exists or ends in /, this is the same as --output.",
-            callback=divert_text,
-        ),
+        typer.Option(metavar="DIR", hidden=True, callback=divert_text),  # an older option, for a file or a folder
     ] = None,
     save: Annotated[
         bool,
@@ -52,6 +50,7 @@ def shrink(
 
     With `-- COMMAND`, it minimizes the timeline under which a deploy script fails.
     """
+    from swarmsim.analysis.checks.verdict import count_checks
     from swarmsim.scenario.files.writer import as_file, relocate_paths, with_recorded_command
     from swarmsim.scenario.run_spec import RunSpec, script_suffix
     from swarmsim.tools.explore.shrink import describe_reduction
@@ -61,7 +60,7 @@ def shrink(
     scenario = RunSpec(file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy), script=script).load()
     if not script and scenario.command is not None and scenario.command.run:
         raise SwarmsimError(f"{file}: fails with a command; to run it, add{script_suffix(scenario.command.run)}")
-    flags = [flag for flag, value in (("--save", save), ("--out", out), ("--output", output)) if value]
+    flags = [flag for flag, value in (("--regression", save), ("--out", out), ("--output", output)) if value]
     if len(flags) > 1:
         raise SwarmsimError(f"{flags[0]} and {flags[1]} cannot be used together")
     path = _regression_path(Path(file)) if save else output or _small_path(Path(file), out)
@@ -84,13 +83,16 @@ def shrink(
     comments = [*question, f"Source:   {source} with seed {seed}, {summary}", f"Failed:   {' '.join(failure.split())}"]
     data = relocate_paths(with_recorded_command(minimal.data, script), scenario.file, path)
     outputs.write("scenario", [as_file(data, comments)])
+    echo_assumed_cluster(scenario)
     for verdict in minimal.result.verdicts:
         if not verdict.passed:
             echo(verdict)
-    print(f"{path} written after {minimal.runs} runs: {summary}")
+    echo(f"{path} written after {minimal.runs} runs: {summary}")
     if {**minimal.data, "seed": seed} == {**scenario.data, "seed": seed}:
         echo(f"nothing was removed, because {file} is already minimal")
-    print(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
+    echo(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
+    state = minimal.result.state  # the verdict is the scenario's, whereas the exit code says that it was minimized
+    echo(last_line(f"{state}: {count_checks(minimal.result.verdicts, state)} in {path}", code=0))
     return 0
 
 

@@ -114,9 +114,9 @@ def survive(
     spec_as_typed = RunSpec(file, overrides)  # for the commands that are printed
     seed_list = parse_seeds("1..3" if seeds is None else seeds)
     policy = Policy(parse_time("--within", within), _parse_categories(fail_on), all_kinds_decide=bool(failure))
+    scenario = spec.load()
     if fix is not None and not is_stack(spec.file):
         raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
-    scenario = spec.load()
     warn_of_unused(overrides, [scenario])
     if not is_stack(spec.file):
         check_starting_state(scenario)

@@ -14,14 +14,14 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
-from swarmsim.text import align_table, count_of
+from swarmsim.text import align_table, count_of, last_line
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
 from .parallelism import Dask, Jobs, runs_on
 from .progress import progress_bar
 from .report_options import FigureFile, FigureFolder, Json, LogFile
 from .seeds import parse_seeds, seeds_option
-from .unused_options import warn_of_unused
+from .unused_options import echo_assumed_cluster, warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.runner.result import Result
@@ -73,6 +73,7 @@ def sweep(
     warn_of_unused(overrides, [plan.spec.adding(set=settings).load() for settings in variants], has_report=True)
     figure = figure_path(figure, out, f"{safe_file_name(plan.name)}-sweep.svg", force)
     outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force, plan.measures)
+    echo_assumed_cluster(plan.spec.adding(set=[axis.settings()[0] for axis in axes]).load())
     run_log = None if log is None else plan.open_log(log)
     if run_log is not None and run_log.outdated:
         echo(f"{log}: {count_of(len(run_log.outdated), 'result')} from another version of swarmsim, kept but not used")
@@ -90,14 +91,15 @@ def sweep(
         echo(line)
     reused = run_log.reused if run_log is not None else 0
     runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
-    parts = [
-        f"{count_of(len(grid.variants), 'variant')} × {count_of(len(grid.seeds), 'seed')}",
+    size = f"{count_of(len(grid.variants), 'variant')} × {count_of(len(grid.seeds), 'seed')}"
+    facts = [
         f"{reused} taken from {log}" if reused else "",
         f"{runs} in {time.perf_counter() - started:.1f} s",
         figure and f"figure: {figure}",
     ]
-    echo(" · ".join(filter(None, parts)))
-    return exit_code(grid.died)
+    code = exit_code(grid.died)
+    echo(last_line(size, *facts, code=code))
+    return code
 
 
 class _UserMeasure:

@@ -116,6 +116,9 @@ def test(
     names = names_by_path(paths, overrides)
     chosen = select_files(list(names))
     if not chosen.files:
+        from swarmsim.scenario.docker_import.inspect_output import reject_dump
+
+        reject_dump(paths)
         raise InputError(f"nothing to run: no scenario and no stack file in {', '.join(paths)}")
     if not any(map(is_stack_file, chosen.files)):
         overrides.check_no_stack_options()
@@ -156,6 +159,9 @@ def test(
             if not quiet or report.state not in ("PASS", "SKIPPED"):
                 _print_report(report, width)
             reports.append(report)
+    assumed = dict.fromkeys(record.assumed_cluster for report in reports for record in report.runs)
+    for sentence in () if quiet else filter(None, assumed):
+        echo(sentence)
     for file in () if quiet else chosen.deployed:
         echo(f"skipped because a scenario deploys it: {names.get(file, file)}")
     baseline_check.finish(reports, outputs)

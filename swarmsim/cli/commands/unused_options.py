@@ -2,6 +2,8 @@
 
 Of several files, one that uses the option is enough. The variables of `--env-file` are not checked, because such a file
 usually serves other programs too.
+
+For the same reason, it names the nodes that are assumed because no option gives them.
 """
 
 from __future__ import annotations
@@ -50,6 +52,14 @@ def warn_of_unused_in_files(overrides: Overrides, files: Sequence[str], has_clie
     except SwarmsimError:
         return  # the worker reports it as the result of that file
     warn_of_unused(overrides, scenarios, has_clients)
+
+
+def echo_assumed_cluster(*scenarios: Scenario | None) -> None:
+    """Say which nodes are assumed for the stack files among these."""
+    from swarmsim.scenario.run_spec import describe_assumed_cluster
+
+    for sentence in filter(None, dict.fromkeys(describe_assumed_cluster(each) for each in scenarios if each)):
+        echo(sentence)
 
 
 def _replaced_sizes(overrides: Overrides) -> Iterator[str]:

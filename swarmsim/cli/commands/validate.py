@@ -18,11 +18,11 @@ import typer
 from swarmsim.errors import ApiError, InputError, ScenarioError, SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
-from swarmsim.text import count_of
+from swarmsim.text import count_of, last_line, verdict_word
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo
 from .report_options import Json, Junit, Quiet
-from .unused_options import warn_of_unused
+from .unused_options import echo_assumed_cluster, warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
@@ -50,6 +50,9 @@ def validate(
     names = names_by_path(files, overrides)
     scenarios, stacks = ([names.get(file, file) for file in paths] for paths in collect_files(list(names)))
     if not scenarios and not stacks:
+        from swarmsim.scenario.docker_import.inspect_output import reject_dump
+
+        reject_dump(files)
         raise InputError(f"nothing to check: no file in {', '.join(files)}")
     if not stacks:
         overrides.check_no_stack_options()
@@ -83,13 +86,15 @@ def validate(
             for warning in warnings:
                 echo(f"{file}: warning: {warning}")
             echo(f"{file}: OK, {summary}" + (" (a stack file)" if file in stacks else ""))
-    if quiet:
-        echo(f"{len(valid)} of {count_of(len(records), 'file')} OK")
+    if not quiet:
+        echo_assumed_cluster(*stack_scenarios)
+    code = exit_code(records)
+    echo(last_line(f"{verdict_word(code)}: {len(valid)} of {count_of(len(records), 'file')} OK", code=code))
     if json_ is not None:
         outputs.write_json("validate json", {"files": items, KIND_KEY: "validate report", VERSION_KEY: __version__})
     if junit is not None:
         outputs.write_junit(records)
-    return exit_code(records)
+    return code
 
 
 def _check_deployment(scenario: Scenario) -> None:

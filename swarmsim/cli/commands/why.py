@@ -18,7 +18,7 @@ from .report_options import Json
 from .seeds import Seed
 from .times import parse_time
 from .traces import open_trace
-from .unused_options import warn_of_unused
+from .unused_options import echo_assumed_cluster, warn_of_unused
 
 #: Reports round the end of a run to a tenth of a second, so `--at` may be this many microseconds past it.
 END_TOLERANCE = 50_000
@@ -28,10 +28,10 @@ END_TOLERANCE = 50_000
 def why(
     file: Annotated[
         str | None,
-        typer.Argument(metavar="FILE", help="A dump of a real swarm, a scenario, a stack file, or a saved trace."),
+        typer.Argument(metavar="FILE", help="A dump's folder or files, a scenario, a stack file, or a saved trace."),
     ] = None,
-    subject: Annotated[
-        str | None,
+    further: Annotated[
+        list[str] | None,
         typer.Argument(
             metavar="WHAT",
             help="A service or node. In a run, also a task, a check, a failed expectation, or `leader`.",
@@ -49,41 +49,46 @@ def why(
 ) -> None:
     """Say what is wrong with a real swarm and what to do next, or explain a state in a run as a chain of causes."""
     from swarmsim.scenario.compose.reader import read_pipe
-    from swarmsim.scenario.docker_import.inspect_output import MAX_JSON_BYTES, is_dump
+    from swarmsim.scenario.docker_import.inspect_output import JSON_SUFFIXES, MAX_JSON_BYTES, is_dump
 
-    if from_docker and subject is not None:
+    files = list(further or ())  # the other files of a dump
+    ends_in_file = bool(files) and files[-1].lower().endswith(JSON_SUFFIXES) and Path(files[-1]).is_file()
+    subject = files.pop() if files and not ends_in_file else None
+    if from_docker and further:
         raise SwarmsimError("--from-docker takes no file; write swarmsim why --from-docker SERVICE")
     if file is None and not from_docker:
         raise SwarmsimError("name a dump, a scenario or a trace, or use --from-docker; see swarmsim docs why")
     if file is not None and not from_docker:
         read_pipe(file, MAX_JSON_BYTES, Path())
-        if not is_dump(file):
+        if not any(map(is_dump, [file, *files])):
+            if files:
+                raise SwarmsimError("only a dump can have several files; name one file and one thing to explain")
             if json_ is not None:
                 Outputs({"why json": json_}, force)  # every command reports a bad path first
                 raise SwarmsimError("--json is for a real swarm; for the causes in a run, use swarmsim run --json")
             return _explain_run(file, subject, overrides, at, seed)
     if at is not None or seed is not None or overrides.given():
         raise SwarmsimError("a real swarm is explained as it is now; the only option that applies to it is --json")
-    dump, subject = (None, file) if from_docker else (file, subject)
+    dump, subject = ([], file) if file is None or from_docker else ([file, *files], subject)
     return _explain_swarm(dump, subject, json_, force)
 
 
-def _explain_swarm(dump: str | None, subject: str | None, json_: str | None, force: bool) -> None:
+def _explain_swarm(dump: list[str], subject: str | None, json_: str | None, force: bool) -> None:
     from swarmsim.advice.why.quorum import manager_problem
     from swarmsim.advice.why.report import answer, as_json, lines
     from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
 
     try:
-        inspected = InspectedObjects.of(swarm_documents(None if dump is None else [dump], dump is None, "why"))
+        inspected = InspectedObjects.of(swarm_documents(dump, not dump, "why"))
     except SwarmsimError:
-        if dump is not None:
+        if dump:
             raise
         inspected = InspectedObjects.of([inspect_engine()])  # without a quorum, nothing else can be listed
         if manager_problem(inspected.infos) is None:
             raise
     outputs = Outputs({"why json": json_}, force)
     result = answer(inspected, subject)
-    echo("\n".join(lines(result, f"swarmsim why {'--from-docker' if dump is None else shell_path(dump)}")))
+    echo("\n".join(lines(result, f"swarmsim why {' '.join(map(shell_path, dump)) or '--from-docker'}")))
     if json_ is not None:
         outputs.write_json("why json", as_json(result))
 
@@ -122,4 +127,5 @@ def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str |
         echo(f"warning: {ending} at {end}, before --at {at}; this is the state then", file=sys.stderr)
         time = None
     text = explain_subject(history, verdicts, stack, subject, time)
+    echo_assumed_cluster(scenario)
     echo("\n".join([*wrap_each([now]), text, *wrap_each(obstacles, "    ")]))

@@ -13,6 +13,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, NamedTuple, NoReturn
@@ -20,7 +21,7 @@ from typing import Any, NamedTuple, NoReturn
 from swarmsim.api.docker_json import responses
 from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
 from swarmsim.errors import InputError, Problem, ScenarioError
-from swarmsim.text import describe_value
+from swarmsim.text import describe_value, shell_path
 from ..compose.reader import MAX_BYTES, STANDARD_INPUT, KeyPath, line_in, parse_yaml, read_text
 from ..language.problems import MAX_PROBLEMS
 from ..steps.deploy import NAMESPACE_LABEL
@@ -48,6 +49,9 @@ _SHAPES = {
 _SUMMARY_FIELDS = {"node": "Hostname", "service": "Replicas", "task": "CurrentState", "network": "IPv6"}
 #: The limit for one file; the tasks of a large swarm take much more space than any scenario.
 MAX_JSON_BYTES = 256 << 20
+JSON_SUFFIXES = (".json", ".jsonl", ".ndjson")
+_DOCKER_KEY = re.compile(r'"(Spec|LocalNodeState|CurrentState|Replicas)"\s*:')
+STACK_KEY = re.compile(r"(?m)^(services|cluster):")
 _EXPECTED = {str: "a string", bool: "true or false without quotes", float: "a number without quotes"}
 #: Whitespace and lines that a terminal adds: comments, Markdown fences, an HTTP status, warnings, headers such as
 #: `Date: ...`, and prompts with a `docker` or `curl` command.
@@ -133,7 +137,21 @@ def is_dump(path: str) -> bool:
         # Reading it as a dump repeats the error, with a dump's limit. A missing file may be a shipped scenario.
         is_there = path == STANDARD_INPUT or Path(path).exists()
         return is_there and not is_trace_file(path)
-    return bool(re.search(r'"(Spec|LocalNodeState|CurrentState|Replicas)"\s*:', text))
+    return bool(_DOCKER_KEY.search(text))
+
+
+def holds_dump(paths: Sequence[str]) -> bool:
+    """Return whether Docker's JSON objects are found in these files or folders. Unlike `is_dump`, never guess."""
+    with suppress(InputError):
+        return any(_DOCKER_KEY.search(text) and not STACK_KEY.search(text) for _, text in read_files(paths))
+    return False
+
+
+def reject_dump(paths: Sequence[str]) -> None:
+    """Raise with the command that converts a dump, if one stands where a stack file or a scenario is needed."""
+    if holds_dump(paths):
+        command = f"swarmsim import {' '.join(map(shell_path, paths))} -o swarm.yaml"
+        raise InputError(f"{paths[0]}: this is a dump of a real swarm; use the scenario that this writes: {command}")
 
 
 def read_files(paths: Sequence[str]) -> Iterator[tuple[str, str]]:
@@ -142,7 +160,7 @@ def read_files(paths: Sequence[str]) -> Iterator[tuple[str, str]]:
         files = [path]
         if Path(path).is_dir():
             children = (child for child in Path(path).iterdir() if not child.name.startswith("."))
-            files = sorted(str(child) for child in children if child.suffix.lower() in (".json", ".jsonl", ".ndjson"))
+            files = sorted(str(child) for child in children if child.suffix.lower() in JSON_SUFFIXES)
             if not files:
                 raise InputError(f"{path}: there are no .json files in this folder")
         yield from ((file, read_text(file, MAX_JSON_BYTES)) for file in files)

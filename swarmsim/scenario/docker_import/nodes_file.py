@@ -16,7 +16,7 @@ from swarmsim.errors import Problem, ScenarioError
 from ..compose.reader import line_in, parse_yaml, read_text
 from ..language.cluster_schema import ClusterConfig
 from ..language.problems import ProblemCollector
-from .inspect_output import MAX_JSON_BYTES, NODES_COMMAND, inspected_nodes
+from .inspect_output import NODES_COMMAND, inspected_nodes, read_files
 from .nodes import hostname, is_down, is_manager, leader_first, node_keys
 
 _FORMAT_HINT = f"write `cluster:` as in a scenario, or: {NODES_COMMAND}"
@@ -24,8 +24,7 @@ _FORMAT_HINT = f"write `cluster:` as in a scenario, or: {NODES_COMMAND}"
 
 def read_nodes(file: str) -> dict[str, Any]:
     """Return the keys of `cluster:` that the file describes, or raise `ScenarioError`."""
-    text = read_text(file, MAX_JSON_BYTES)
-    inspected = inspected_nodes(text, file)
+    inspected = _inspected_nodes(file)
     data, lines = (None, {}) if inspected else parse_yaml(read_text(file), file=file)
     prefix: tuple[Any, ...] = ()
     if inspected:
@@ -44,7 +43,7 @@ def read_nodes(file: str) -> dict[str, Any]:
 
 def down_warnings(file: str) -> list[str]:
     """Return warnings that explain how the nodes that are listed as down are simulated."""
-    nodes = inspected_nodes(read_text(file, MAX_JSON_BYTES), file) or []
+    nodes = _inspected_nodes(file)
     down = _still_down(nodes)
     managers = [hostname(node) for node in down if is_manager(node)]
     workers = [hostname(node) for node in down if not is_manager(node)]
@@ -55,6 +54,11 @@ def down_warnings(file: str) -> list[str]:
         quorum = members // 2 + 1
         warnings.append(f"{text}; the real swarm needs {quorum} of its {members} managers until you remove them")
     return warnings
+
+
+def _inspected_nodes(path: str) -> list[Any]:
+    """Return the nodes in a dump, which is a file or a folder."""
+    return [node for file, text in read_files([path]) for node in inspected_nodes(text, file) or ()]
 
 
 def _still_down(nodes: Sequence[Any]) -> list[Any]:

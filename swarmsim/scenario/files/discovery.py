@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from swarmsim.errors import InputError, ScenarioError
 from swarmsim.files import is_yaml
+from ..compose.reader import STANDARD_INPUT
 from ..deployment.deploys import files_deployed
 from .file_kinds import is_stack, kind_of
 
@@ -19,7 +20,7 @@ def collect_files(paths: list[str]) -> tuple[list[str], list[str]]:
     for path in paths:
         if os.path.isdir(path):
             files += _yaml_files(Path(path), set())
-        elif os.path.exists(path):
+        elif path == STANDARD_INPUT or os.path.exists(path):
             files.append(path)
         else:
             raise InputError(f"{path}: no such file or folder; write the path of a scenario or of a folder of them")

@@ -48,10 +48,6 @@ class ShapeGuess(NamedTuple):
     one_node: Scenario | None  # the stack on one node, or None if it cannot run there
     one_manager: Scenario | None = None  # the stack on one manager with workers, if that is worth trying
 
-    @property
-    def sentence(self) -> str:
-        return f"assumed: {self.likely}, as {self.reason}; give yours with --managers and --workers, or --nodes"
-
     def as_json(self) -> dict[str, Any]:
         judged = [Shape.SEVERAL] if self.one_node is None else MAIN_SHAPES
         return {"assumed": str(self.likely), "why": self.reason, "judged": list(map(str, judged))}

@@ -228,18 +228,19 @@ class ServedSwarm:
 
     def report(self, path: str | os.PathLike[str]) -> str:
         """Save the scenario, and return the text of the report, which ends with the command that replays it."""
-        from swarmsim.analysis.report.page import report_lines
+        from swarmsim.analysis.report.page import again_lines, report_lines
 
         result = self._call(self._control.result(os.fspath(path)))
         _write_new(os.fspath(path), scenario_text(result))
-        lines = [line.text for line in report_lines(result)]
+        lines = [line.text for line in report_lines(result, again=())]
+        lines[-1] = lines[-1].removesuffix(f" · exit {result.exit_code}")  # no command has ended
         if (run := self._last_run) is not None and not run.verdict.passed:
             remark = "the command below replays the requests that it sent, and does not judge it again"
-            lines[-1:-1] = [
+            lines += [
                 f"{run.verdict.state:<8} `{shlex.join(run.command)}` {run.verdict.seen}",
                 f"         {remark}",
             ]
-        return "\n".join(lines)
+        return "\n".join([*lines, *again_lines(result)])
 
     def save(self, path: str | os.PathLike[str]) -> str:
         """Write a scenario that replays the run so far, and return the run's digest."""

@@ -168,15 +168,15 @@ class Control:
 
     async def report(self) -> dict[str, Any]:
         result = await self.result()
-        text = "\n".join([*report_lines(result), "save it for replay: swarmsim inject save FILE"])
+        text = "\n".join(report_lines(result, "save it for replay: swarmsim inject save FILE"))
         return {"text": text, "exit_code": result.exit_code}
 
 
-def report_lines(result: Result) -> list[str]:
-    """Return the report of an unsaved run. The last line, the command that repeats the run, is omitted."""
+def report_lines(result: Result, *again: str) -> list[str]:
+    """Return the report, with these lines instead of the command that repeats the run, which an unsaved run lacks."""
     from swarmsim.analysis.report import page
 
-    return [line.text for line in page.report_lines(result)[:-1]]
+    return [line.text for line in page.report_lines(result, again=again)]
 
 
 def scenario_text(result: Result, data: dict[str, Any] | None = None) -> str:

@@ -56,7 +56,8 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 
 from swarmsim.analysis.checks.outcome import OutcomeTally
-from swarmsim.text import count_of
+from swarmsim.runner.batch.record import worst_state
+from swarmsim.text import count_of, last_line, verdict_word
 from .results import FileReport, SuiteRun
 
 
@@ -69,7 +70,7 @@ def tally(records: Iterable[SuiteRun]) -> OutcomeTally:
 
 
 def summary(reports: list[FileReport], seconds: float, code: int) -> str:
-    """Return a line such as `1 passed, 1 failed, 1 unknown, 1 in error · 15 runs in 2.6 s · exit 2`."""
+    """Return a line such as `FAIL: 1 passed, 1 failed, 1 unknown, 1 in error · 15 runs in 2.6 s · exit 2`."""
     labels = {
         "PASS": "passed",
         "FAIL": "failed",
@@ -85,7 +86,9 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
         parts[0] += f" ({', '.join(f'{count} with {kind}' for kind, count in reservations.items())})"
     runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
     runs += sum(record.crash_points.runs for r in reports for record in r.runs if record.crash_points is not None)
-    return f"{', '.join(parts)} · {count_of(runs, 'run')} in {seconds:.1f} s · exit {code}"
+    is_unknown = worst_state(record for report in reports for record in report.runs) == "UNKNOWN"
+    verdict = f"{'UNKNOWN' if is_unknown else verdict_word(code)}: {', '.join(parts)}"
+    return last_line(verdict, f"{count_of(runs, 'run')} in {seconds:.1f} s", code=code)
 
 
 def as_json(records: Sequence[SuiteRun]) -> str:

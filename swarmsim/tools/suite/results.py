@@ -36,6 +36,7 @@ class SuiteRun(RunRecord):
     twice: bool = False  # the failure appeared only in the second run of `--twice`
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
     mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
+    assumed_cluster: str = ""  # the sentence that names the nodes, if they were assumed
     ended_at: int = 0  # in microseconds
     crash_points: CrashPoints | None = None  # set by `--crash-points` if the run itself passed
 

@@ -23,7 +23,7 @@ from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.overrides import Overrides
-from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.run_spec import RunSpec, describe_assumed_cluster
 from .earlier_measures import longest_unmerged, longest_without_starts
 from .results import FileReport, SuiteRun
 
@@ -98,6 +98,7 @@ def _runner_for(file: str, script: tuple[str, ...], stop: Path) -> CommandRunner
 def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: bool = True) -> SuiteRun:
     history, short_name = result.history, result.scenario.stack.short_name
     record = SuiteRun.of(spec, result, with_digest=with_digest, with_blocks=True, longest_outage=history.longest_outage)
+    record.assumed_cluster = describe_assumed_cluster(result.scenario)
     record.ended_at = result.ended_at
     downtimes = history.downtime.items()
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}

@@ -28,16 +28,16 @@ def test_a_block_has_the_sentence_the_line_the_reason_the_fix_and_the_command():
         "   fix: Run two.",
         "     - replicas: 1",
         "     + replicas: 2",
-        "   repeat: swarmsim run shop",
+        "   again: swarmsim run shop",
     ]
 
 
 def test_every_error_is_shown_and_the_rest_is_counted():
     findings = [ERROR] * 7 + [WARNING] * 4 + [NOTE] * 2
     short, full = "\n".join(text.lines(findings)), "\n".join(text.lines(findings, everything=True))
-    assert [short.count(word) for word in ("error[", "warning[", "note[", "repeat:")] == [7, 3, 0, 8]
+    assert [short.count(word) for word in ("error[", "warning[", "note[", "again:")] == [7, 3, 0, 8]
     assert short.endswith("--all adds the details of every error, and 1 warning, 2 notes: slow and default")
-    assert full.count("repeat:") == 13 and "--all" not in full
+    assert full.count("again:") == 13 and "--all" not in full
 
 
 def test_text_from_a_file_cannot_start_a_line_or_control_the_terminal():

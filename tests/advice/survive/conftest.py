@@ -32,7 +32,7 @@ class SurveyOutput:
     @property
     def repeat_command(self) -> str:
         """The command that repeats the worst finding."""
-        return next(line.partition("repeat: ")[2] for line in self.lines if line.lstrip().startswith("repeat: "))
+        return next(line.partition("again: ")[2] for line in self.lines if line.lstrip().startswith("again: "))
 
     @property
     def headlines(self) -> list[str]:

@@ -99,7 +99,7 @@ SERVICES = st.lists(st.tuples(KINDS, st.lists(CHANGES, max_size=3)), min_size=1,
 def offered_fixes(lines: list[str]) -> Iterator[tuple[str, dict[str, Any], list[str]]]:
     """Read the report as its user would. Yield each fix's text, the new side of its diff, and the command."""
     for block in "\n".join(lines).split("\n\n"):
-        command = re.search(r"repeat: swarmsim (.*)", block)
+        command = re.search(r"again: swarmsim (.*)", block)
         for fix in re.finditer(r"(?ms)^ +(?:manual )?fix\b.*?(?=^   \w|^    (?:fix|manual|advice|repeat))", block):
             body = fix[0].splitlines()
             start = next((n for n, line in enumerate(body) if re.fullmatch(r" +\w+:", line)), None)

@@ -51,6 +51,7 @@ class FakeScenario:
     timeline: list[Any] = field(default_factory=list)
     expect: list[Any] = field(default_factory=list)
     assumed: tuple[str, ...] = ()
+    assumed_roles: tuple[str, ...] = ()
     hosts: tuple[Any, ...] = ()
     command: None = None
     stamp: None = None

@@ -62,7 +62,7 @@ def test_the_last_15_lines_have_the_line_of_the_file_both_causes_and_the_command
     assert "For 71.0 s there was no leader, because of `crash m1, m2`." in text
     assert "only 1 of 3 managers was working, which is no quorum." in text
     assert "At worst, 1 of 4 replicas was available, for 72.6 s." in text
-    assert block[-1] == "again: swarmsim run q.yaml --seed 1"
+    assert block[-2] == "again: swarmsim run q.yaml --seed 1"
     assert "hunter2" not in text
 
 
@@ -197,9 +197,11 @@ def test_the_cause_of_two_failures_is_stated_once_in_the_last_block() -> None:
 
     text = report(run(timeline, RESTORED))
 
-    assert text.count("FAIL: ") == 2
+    assert text.count("FAIL: ") == 2 + 1  # the blocks and the last line
     assert text.count("no node was suitable") == 1
-    assert text.rindex("FAIL: ") < text.index("web.1 was lost at 50.0 s, because of `kill web.1`")
+    assert text.rindex("FAIL: ", 0, text.index("again: ")) < text.index(
+        "web.1 was lost at 50.0 s, because of `kill web.1`"
+    )
     assert text.count("no suitable node") <= 3
 
 
@@ -216,9 +218,9 @@ def test_a_block_refers_to_another_only_if_both_are_about_the_same_outage() -> N
 def test_many_failures_keep_the_report_short_and_are_counted() -> None:
     result = run([CRASH], *({"service": "web", "restored_within": f"{limit}s"} for limit in range(1, 15)))
 
-    assert report(result).count("FAIL: ") == 4
+    assert report(result).count("FAIL: ") == 4 + 1  # the blocks and the last line
     assert "`--all` explains 10 more that did not pass" in report(result)
-    assert sum(line.text.startswith("FAIL: ") for line in full_lines(result)) == 14
+    assert sum(line.text.startswith("FAIL: ") for line in full_lines(result)[:-1]) == 14
 
 
 def test_an_outage_that_a_removal_ends_says_so() -> None:

@@ -155,8 +155,9 @@ def test_quiet_prints_only_verdicts_that_did_not_pass_and_the_footer() -> None:
     text = page(no_leader(), quiet=True)
 
     words = [line.split()[0] for line in text.splitlines() if line[:1].strip()]
-    assert words == ["UNKNOWN:", "UNKNOWN:", "FAIL:", "FAIL", "again:"]
-    assert [line[:7].strip() for line in page(worker_crash(), quiet=True).splitlines()] == ["PASS", "", "again:"]
+    assert words[:3] + words[-2:] == ["UNKNOWN:", "UNKNOWN:", "FAIL:", "again:", "FAIL:"]
+    assert len(words) == 6  # one line has the digest
+    assert [line.split()[0] for line in page(worker_crash(), quiet=True).splitlines()] == ["digest", "again:", "PASS:"]
 
 
 def test_characters_that_the_terminal_cannot_encode_are_replaced() -> None:

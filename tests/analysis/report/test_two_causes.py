@@ -141,7 +141,7 @@ def test_an_expectation_that_fails_for_lack_of_room_cannot_be_satisfied() -> Non
     result = run([CRASH], deploy=NO_ROOM)
 
     assert (result.state, result.outcome) == ("FAIL", "unsatisfiable")
-    assert footer_lines(result, None)[0].text.startswith("FAIL     2 of 5 checks failed")
+    assert footer_lines(result, None)[-1].text.startswith("FAIL: 2 of 5 checks failed")
 
 
 def test_a_late_recovery_is_a_violation_even_if_room_is_lacking_later() -> None:

@@ -359,4 +359,4 @@ def test_why_and_run_why_give_the_causes_and_the_placement(command: Command) -> 
 
     assert "because the scheduler assigns" in explanation
     assert "\nplacement:\n" in explanation
-    assert command("run app.yml -q --why api.1").out.startswith(explanation)
+    assert command("run app.yml -q --why api.1").out.startswith(explanation.partition("\n")[2])

@@ -33,7 +33,7 @@ def test_explore_ends_on_the_failure_and_has_its_coverage_behind_all(capsys: pyt
 
     lines, everything = lines_of(command, capsys), lines_of(f"{command} --all", capsys)
 
-    assert lines[-2] == everything[-2] == "  swarmsim run out/explore-2.yaml"
+    assert lines[-2] == everything[-2] == "  again: swarmsim run out/explore-2.yaml"
     assert [any("situations" in line for line in each) for each in (lines, everything)] == [False, True]
 
 

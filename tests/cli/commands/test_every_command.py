@@ -31,7 +31,7 @@ LINES = {
     "import": ("hosts", "hosts"),
     "times": ("hosts", "hosts"),
     "why": ("app.yml api", "app.yml"),
-    "diff": ("app.yml needs-tag.yml", "app.yml"),
+    "diff": ("app.yml tiny.yaml", "app.yml"),
     "sweep": ("app.yml --seed 1 -j1", "app.yml"),
     "replay": ("trace.jsonl", "trace.jsonl"),
     "serve": ("app.yml", "app.yml"),

@@ -58,14 +58,14 @@ WRITERS = [
     "survive --seeds 1 --jobs 1 --failure gone:w1 --fix fix.yml --baseline b.json --junit j.xml --json j.json "
     "--markdown m.md --sarif s.sarif --html h.html",
     f"run {FAILING} --out '' --record r.jsonl --trace t.jsonl --html h.html --json j.json --junit j.xml",
-    "run --figure f.svg",
+    "run -o f.svg",
     f"test {FAILING} --jobs 1 --junit j.xml --json j.json --baseline b.json",
     "test --crash w1@5s+20s --crash-points --max-points 2 --jobs 1 --out out --junit j.xml --json j.json "
     "--set 'expect=[{node: m1, running: 1}]'",
     "validate --json j.json --junit j.xml",
     "why web",
-    "diff --seed 1 --seed 2",
-    "sweep --set services.web.deploy.replicas=1,2 --seeds 1 --jobs 1 --figure f.svg --csv c.csv --json j.json --log l",
+    "diff --seed 1 --seed 2 --json j.json",
+    "sweep --set services.web.deploy.replicas=1,2 --seeds 1 --jobs 1 -o f.svg --csv c.csv --json j.json --log l",
     "sweep --seeds 1 --jobs 1 --out out",
     "explore --seeds 1..20 --first --jobs 1 --without restart-delay --out out --log l --json j.json --junit j.xml",
     f"shrink {FAILING} -o small.yaml",
@@ -198,7 +198,7 @@ def test_a_printed_command_repeats_the_run_with_or_without_the_value(
     monkeypatch.setenv("PASSWORD", MARKER) if in_shell else monkeypatch.delenv("PASSWORD", raising=False)
     first = command(f"run s.yml {GIVEN} --env TAG=2 --out '' --trace first").out
 
-    second = command(f"{first.splitlines()[-1].removeprefix('again: swarmsim ')} --out '' --trace second").out
+    second = command(f"{first.splitlines()[-2].removeprefix('again: swarmsim ')} --out '' --trace second").out
 
     assert Path("first").read_text().splitlines()[1:-1] == Path("second").read_text().splitlines()[1:-1]
     assert ("the shell does not set PASSWORD" in second) == (not in_shell)

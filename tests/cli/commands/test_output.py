@@ -409,7 +409,7 @@ def test_the_standard_output_gets_the_trace_and_devices_are_written_to(command: 
 
     assert code == 0
     assert json.loads(out.splitlines()[0])["seq"] == 1
-    assert err.splitlines()[-1] == "again: swarmsim run tiny.yaml --seed 1"
+    assert err.splitlines()[-2] == "again: swarmsim run tiny.yaml --seed 1"
 
 
 @posix

@@ -34,7 +34,8 @@ def test_why_explains_the_same_run_as_run_with_the_same_options(command: Command
     explained = command(f"why needs-tag.yml left {options}")
 
     assert re.search(r" 10\.000 .*crash left", explained.out)
-    assert command(f"run needs-tag.yml {options} -q --why left").out.startswith(explained.out)
+    causes = re.sub(r"^assumed: .*\n", "", explained.out)
+    assert command(f"run needs-tag.yml {options} -q --why left").out.startswith(causes)
 
 
 def test_play_starts_from_the_run_that_the_options_describe(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -77,7 +78,7 @@ def test_python_runs_stack_files_and_shipped_names_as_the_command_does(command: 
     result = swarmsim.run(file)
 
     assert re.findall(r"digest (\w+)", printed) == [result.digest[:12]]
-    assert printed.endswith(f"again: {result.again}\n")
+    assert printed.splitlines()[-2] == f"again: {result.again}"
     assert swarmsim.load(Path(file)).data == result.scenario.data
 
 

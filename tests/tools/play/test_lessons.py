@@ -248,7 +248,7 @@ def test_an_unknown_lesson_is_refused_with_the_names(capsys: pytest.CaptureFixtu
 @pytest.mark.parametrize("name", ["1", "01", "elections", "01-elections"])
 def test_a_lesson_is_found_by_number_or_name(name: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["learn", name, "--check"]) == 0
-    assert capsys.readouterr().out == "PASS  01-elections\n"
+    assert capsys.readouterr().out == "PASS  01-elections\nPASS: 1 of 1 lesson passed · exit 0\n"
 
 
 # ---- what a classroom permits ----
