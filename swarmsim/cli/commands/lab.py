@@ -122,7 +122,8 @@ def check(
         for line in format_deductions(results):
             echo(f"      {line}")
     write_reports(outputs, name, {file: results})
-    return finish(f"score: {score(results)} of {len(stages)} stages", score(results) == len(stages))
+    echo(f"score: {score(results)} of {len(stages)} stages")  # graders' scripts look for this line
+    return finish(f"{score(results)} of {len(stages)} stages passed", score(results) == len(stages))
 
 
 def _stage_files(folder: str, file: str, stage: str) -> dict[str, str]:

@@ -109,6 +109,8 @@ def make_test(played: Result, question: str, reads: list[str]) -> Generator[int,
     data["expect"] = [*own, *_expectations(results, has_refusals=bool(refusals))]
     results = yield from runner.run(data, rounds_left=0)
     remarks = list(_left_broken(results))
+    if any("nothing_happens" in expectation for expectation in data["expect"]):
+        remarks.append("`nothing_happens` lets a service pass with the seeds on which it has no outage.")
     if reads:
         _drop_contents(data)
         if has_contents(data):

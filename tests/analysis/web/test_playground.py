@@ -321,6 +321,17 @@ def test_another_stack_in_the_editor_is_not_named_after_the_dropped_file(browser
         expect(user.page.locator("#question")).to_have_text("diary")
 
 
+def test_many_variables_leave_the_name_and_the_button_on_the_screen(browser: Browser) -> None:
+    variables = ", ".join(f'"V{number}=${{V{number}}}"' for number in range(30))
+    with play(browser) as user:
+        user.page.set_viewport_size({"width": 1440, "height": 900})
+        user.press("Open…")
+        user.page.fill("#scenario", f"services: {{blog: {{image: ghost, environment: [{variables}]}}}}")
+
+        expect(user.page.get_by_label("Stack name")).to_be_in_viewport()
+        expect(user.page.get_by_role("button", name="Run", exact=True)).to_be_in_viewport()
+
+
 def test_a_link_names_its_replaced_values_on_both_sides_and_offers_to_keep_them(browser: Browser) -> None:
     with play(browser) as user:
         page = user.page
