@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from tests import cpu_times, skips
-from tests.repeatable import hide_literals
+from tests.support import cpu_times, skips
+from tests.support.repeatable import hide_literals
 
 settings.register_profile("repeatable", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("repeatable")

@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
+from swarmsim.analysis.checks.verdict import Verdict
 from swarmsim.analysis.report import raft_state, tables
 from swarmsim.analysis.report.why import placement_or_causes
 from swarmsim.api.specs import ClusterSpec, Platform
@@ -387,7 +388,7 @@ class Cluster:
         return self.simulation.result()
 
     @property
-    def verdicts(self) -> list[Any]:
+    def verdicts(self) -> list[Verdict]:
         """The verdict of each check and expectation so far."""
         return self.result().verdicts
 

@@ -33,7 +33,7 @@ from swarmsim.machine import SECOND
 from swarmsim.runner.run import infrequent_gc
 from swarmsim.swarm.manager.scheduler import Scheduler
 from tests.benchmarks.measuring import Row, Table, measure, peak, print_peak, table
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 PLAIN = TaskSpec(ContainerSpec("image"))
 TEN_VALUES = TaskSpec(ContainerSpec("image"), placement=Placement(preferences=("node.labels.ten",)))

@@ -18,7 +18,7 @@ from swarmsim.lab.rubric import award_points, load_rubric
 from swarmsim.lab.rules import EXCEPTION, INTERFACE, Severity
 from swarmsim.lab.submission import Submission
 from swarmsim.tools.explore.shrink import minimize
-from tests import nightly
+from tests.support import nightly
 from . import bugs
 
 STAGES = list(raft_run.LAB.stages)

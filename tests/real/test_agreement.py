@@ -17,7 +17,7 @@ import pytest
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.runner.run import run
 from swarmsim.scenario.run_spec import load
-from tests import nightly
+from tests.support import nightly
 from .agreement import (
     RECORDINGS,
     Agreement,

@@ -14,7 +14,7 @@ import pytest
 from swarmsim.advice.plan import planner
 from swarmsim.advice.plan.rollout import Rollout, Setup, simulate
 from swarmsim.cli import app
-from tests.plan_tutorial import FENCED
+from tests.support.plan_tutorial import FENCED
 from .times_agreement import load, score, write_files
 
 TUTORIAL = Path(__file__).parents[2] / "docs/first-plan.md"

@@ -13,7 +13,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import SwarmsimError
-from tests import nightly
+from tests.support import nightly
 
 SCENARIOS = sorted((Path(__file__).parents[2] / "scenarios").rglob("*.yaml"))
 #: A name in a text. The unit of a duration or a size is none.

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from ruamel.yaml import YAML
 
-from tests import nightly
 from tests.advice.survive.conftest import STATELESS, Survive, findings_of, on, skip_fixes, write_stack
+from tests.support import nightly
 
 ROOT = Path(__file__).parents[3]
 STACKS = [

@@ -24,8 +24,8 @@ from swarmsim.analysis.report.summary import service_lines
 from swarmsim.runner.run import run as run_scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.survival.failure_cases import FailureGroup, cases_by_name, default_cases
-from tests import nightly
 from tests.advice.survive.conftest import Survive, on, write_stack
+from tests.support import nightly
 
 ROOT = Path(__file__).parents[3]
 SERVICES = st.fixed_dictionaries(

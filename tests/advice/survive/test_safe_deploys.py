@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from swarmsim.cli import app
 from swarmsim.scenario.options.settings import merged
-from tests import nightly
+from tests.support import nightly
 from .conftest import Survive, on
 
 ON_FAILURE = {"deploy": {"restart_policy": {"condition": "on-failure"}}}

@@ -17,8 +17,8 @@ from ruamel.yaml import YAML
 from swarmsim.advice.survive.bench import Bench
 from swarmsim.cli import app
 from swarmsim.scenario.options.settings import merged
-from tests import nightly
 from tests.advice.survive.conftest import STATELESS, Survive, write_stack
+from tests.support import nightly
 
 HOST_PORT = {"ports": [{"target": 443, "published": 443, "mode": "host"}]}
 DATABASE = {"image": "postgres:16", "volumes": ["store:/var/lib/postgresql/data"]}

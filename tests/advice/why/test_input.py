@@ -17,8 +17,8 @@ from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
 from swarmsim.scenario.docker_import.present import read_present
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.scripts.testing import ServedSwarm
-from tests import nightly
 from tests.real import task_histories
+from tests.support import nightly
 from tests.tools.serve.clients import needs_cli
 from .conftest import Command
 from .dumps import BAD, CRASHES, DATABASE, GOOD, LABELLED, W1_OFF, rewrite, save_dump, write_stack

@@ -16,7 +16,7 @@ from swarmsim.api.present import FailureKind
 from swarmsim.api.states import TaskState
 from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
 from swarmsim.scenario.docker_import.present import read_present
-from tests import nightly
+from tests.support import nightly
 from .conftest import Command, Ran
 from .dumps import BAD, CRASHES, GOOD, Json, Services, host_port, on, reserving, rewrite, save_dump, write_stack
 

@@ -17,7 +17,7 @@ from swarmsim.trace.events import (
     TaskChanged,
 )
 from swarmsim.trace.recorder import Trace
-from tests.entries import fault_ended, fault_started, step_sent
+from tests.support.entries import fault_ended, fault_started, step_sent
 
 SECOND = 1_000_000
 S = TaskState

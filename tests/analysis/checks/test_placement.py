@@ -1,4 +1,4 @@
-"""`nodes` and `per` count a service's containers by place. tests/naive compares them with a witness."""
+"""`nodes` and `per` count a service's containers by place. tests/witness compares them with a witness."""
 
 from __future__ import annotations
 

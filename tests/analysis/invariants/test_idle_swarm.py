@@ -9,7 +9,7 @@ import pytest
 import swarmsim
 from swarmsim.tools.explore.search import run_with_invariants
 from swarmsim.world.sim.links import NetworkLink
-from tests.slips import Slip
+from tests.support.slips import Slip
 
 CUT_OFF = {"at": "10s", "partition": "w1", "for": "3s"}
 

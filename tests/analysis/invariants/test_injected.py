@@ -27,7 +27,7 @@ from swarmsim.swarm.manager.scheduler import Scheduler, generic_resources, share
 from swarmsim.swarm.manager.scheduler.spread import Spread
 from swarmsim.tools.explore.search import run_with_invariants
 from tests.analysis.invariants.test_signatures import OBJECT_NAME
-from tests.slips import Slip
+from tests.support.slips import Slip
 from tests.tools.explore.upstream_bugs import RESERVE, UPSTREAM
 
 CASES = yaml.safe_load(Path(__file__).with_name("injected.yaml").read_text(encoding="utf-8"))

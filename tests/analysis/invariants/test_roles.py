@@ -12,7 +12,7 @@ from swarmsim.tools.explore.search import run_with_invariants
 from swarmsim.world.node.local_manager import LocalManager
 from swarmsim.world.node.supervisor import Supervisor
 from swarmsim.world.sim.peers import Peers
-from tests.slips import Slip
+from tests.support.slips import Slip
 
 
 def _violations(*timeline: Mapping[str, object]) -> tuple[str, ...]:

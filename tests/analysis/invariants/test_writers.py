@@ -11,7 +11,7 @@ from swarmsim.components import Availability, Dispatcher, Orchestrator, RestartS
 from swarmsim.trace.events import DelayChosen, LeadershipGained
 from tests.components.harmful import Cautious, LeastLoaded, Maintenance, RecyclesOneByOne
 from tests.components.trial import SECOND, AdaptiveGrace, BrokenFirstSlowStart
-from tests.slips import Slip
+from tests.support.slips import Slip
 from .test_injected import BUGS, CASES, _violated
 
 

@@ -24,7 +24,7 @@ from swarmsim.trace.events import (
     TaskChanged,
 )
 from swarmsim.trace.recorder import Trace
-from tests.entries import fault_ended, fault_started, step_sent
+from tests.support.entries import fault_ended, fault_started, step_sent
 
 
 def us(seconds: float) -> int:

@@ -23,7 +23,7 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.options.overrides import Origin
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
-from tests.entries import fault_ended, fault_started, step_sent
+from tests.support.entries import fault_ended, fault_started, step_sent
 
 
 def us(seconds: float) -> int:

@@ -22,7 +22,7 @@ from swarmsim.scenario.language.cluster_schema import ClusterConfig, SwarmConfig
 from swarmsim.scenario.language.network_and_raft import LinkConfig, NetworkConfig, RaftSettings
 from swarmsim.scenario.language.schema import SUBJECTS
 from swarmsim.scenario.language.vocabulary import FUTURE_KEYS, VERBS
-from tests.plan_tutorial import follow_tutorial
+from tests.support.plan_tutorial import follow_tutorial
 
 ROOT = Path(__file__).parents[3]
 FILES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]

@@ -19,7 +19,7 @@ from swarmsim.api.states import Availability, IssuanceState, NodeRole, NodeState
 from swarmsim.runner.result import Result
 from swarmsim.trace import events as ev
 from tests.analysis.report.story import Story, us
-from tests.entries import fault_ended, fault_started, step_sent
+from tests.support.entries import fault_ended, fault_started, step_sent
 
 Golden = Callable[[str, str], None]
 

@@ -11,7 +11,7 @@ from swarmsim.api.states import Availability
 from swarmsim.errors import NO_DAEMON
 from swarmsim.trace import events as ev
 from tests.analysis.report.story import Story, us
-from tests.entries import fault_started
+from tests.support.entries import fault_started
 
 SECOND = 1_000_000
 

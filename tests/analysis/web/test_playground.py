@@ -17,7 +17,7 @@ from swarmsim.tools.play import classroom
 from swarmsim.tools.play.lessons import lesson_files, load_lesson
 from swarmsim.tools.play.playground import Playground, extension
 from swarmsim.tools.play.session import EXAMPLE, RAFT
-from tests import nightly
+from tests.support import nightly
 from tests.tools.play.serving import served
 from .driver import chromium, press, tab
 

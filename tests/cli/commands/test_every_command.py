@@ -73,8 +73,8 @@ def test_every_command_is_tested_here() -> None:
     assert sorted([*LINES, *WITHOUT_FILES]) == sorted(COMMANDS)
 
 
-#: The main path of a command, with its exit code and a part of what it prints. tests/cpu_times.py names the tests of
-#: the commands that need a dump or a server.
+#: The main path of a command, with its exit code and a part of what it prints. tests/support/cpu_times.py names the
+#: tests of the commands that need a dump or a server.
 MAIN_PATHS = {
     "plan": (LINES["plan"][0], 0, "PASS: 1 replaced"),
     "survive": (LINES["survive"][0], 0, "PASS"),

@@ -14,7 +14,7 @@ import pytest
 from ruamel.yaml import YAML
 
 from swarmsim.cli import app
-from tests.plan_tutorial import FENCED, follow_tutorial, shell
+from tests.support.plan_tutorial import FENCED, follow_tutorial, shell
 
 pytestmark = pytest.mark.skipif(not (shutil.which("git") and shutil.which("bash")), reason="needs git and bash")
 

@@ -24,7 +24,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.sweep.axes import Axis
 from swarmsim.tools.sweep.grid_results import SweepGrid, SweepRun, Variant
 from swarmsim.trace.events import ContainerStarted
-from tests import nightly
+from tests.support import nightly
 
 ROOT = Path(__file__).parents[3]
 SCENARIO = """\

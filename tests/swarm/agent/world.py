@@ -21,7 +21,7 @@ from swarmsim.api.states import TaskState
 from swarmsim.errors import ApiError
 from swarmsim.machine import Address, Execute, Micros, SendRequest
 from swarmsim.swarm.agent.agent import Agent
-from tests.fake_manager import FakeManager, Promise
+from tests.support.fake_manager import FakeManager, Promise
 
 MS: Micros = 1_000
 SECOND: Micros = 1_000_000

@@ -13,7 +13,7 @@ from swarmsim.api.states import PublishState
 from swarmsim.api.volume_queue import VolumeQueue
 from swarmsim.machine import MILLISECOND, SECOND
 from swarmsim.swarm.manager.csi import UNKNOWN_NODE, CsiManager
-from tests.fake_manager import FakeManager, Promise
+from tests.support.fake_manager import FakeManager, Promise
 
 PENDING_PUBLISH, PUBLISHED, PENDING_NODE_UNPUBLISH, PENDING_UNPUBLISH = PublishState
 SPEC = VolumeSpec("data", Driver("csi"), VolumeAccessMode())

@@ -65,7 +65,7 @@ from swarmsim.world.node.supervisor import Supervisor
 from swarmsim.world.sim.disk import HostDisk
 from swarmsim.world.sim.links import NetworkLink
 from swarmsim.world.sim.peers import Peers
-from tests.slips import Slip
+from tests.support.slips import Slip
 from .upstream_bugs import RESERVE, UPSTREAM
 
 NEUTRAL = swarmsim.load(Path(__file__).with_name("neutral.yaml"))

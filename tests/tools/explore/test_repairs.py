@@ -14,7 +14,7 @@ from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.tools.explore.generators.repairs import Repairs
 from swarmsim.tools.explore.search import GeneratedRun, judge_scenario, search
 from swarmsim.tools.explore.smallest import shrink_failure
-from tests.slips import Slip
+from tests.support.slips import Slip
 
 YamlDict = dict[str, Any]
 

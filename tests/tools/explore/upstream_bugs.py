@@ -19,7 +19,7 @@ from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.orchestrator.update import Updater
 from swarmsim.swarm.manager.scheduler import Scheduler, node_info
 from swarmsim.swarm.manager.scheduler.node_info import NodeInfo
-from tests.slips import Slip
+from tests.support.slips import Slip
 
 UPSTREAM: dict[str, tuple[Slip, ...]] = {
     # 9a9ab364b: a scale-down ignores which tasks run, so it may stop one that does and keep one that does not.

@@ -17,7 +17,7 @@ from swarmsim.tools.explore.generators.scripts import RandomFaults
 from swarmsim.tools.explore.script_search import cause_of
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import processes
-from tests import nightly
+from tests.support import nightly
 from tests.tools.scripts.runs import CRASHING, UPDATE, keys, printed_command, sh
 from tests.tools.serve.clients import needs_cli, send, service
 

@@ -12,7 +12,7 @@ import pytest
 
 from swarmsim.tools.explore.script_search import CaseResult, ScriptSearch
 from swarmsim.tools.serve import processes
-from tests import nightly
+from tests.support import nightly
 from tests.tools.scripts.runs import printed_command
 from tests.tools.serve.clients import needs_cli
 

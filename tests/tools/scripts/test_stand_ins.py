@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import processes
-from tests import nightly
+from tests.support import nightly
 from tests.tools.scripts.runs import needs_new_bash
 
 pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")

@@ -23,7 +23,7 @@ from swarmsim.errors import ApiError
 from swarmsim.machine import RecordingOutbox
 from swarmsim.swarm.ca import Authority
 from swarmsim.swarm.manager.manager import new_cluster
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 SECOND = 1_000_000
 HOUR = 3_600 * SECOND

@@ -15,7 +15,7 @@ from swarmsim.errors import ApiError
 from swarmsim.swarm.manager.key_manager import KEYS_PER_SUBSYSTEM, ROTATION_INTERVAL, SUBSYSTEMS, KeyManager
 from swarmsim.swarm.manager.membership import Member
 from swarmsim.swarm.manager.role_manager import RoleManager
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 SECOND = 1_000_000
 MANAGER, WORKER = NodeRole.MANAGER, NodeRole.WORKER

@@ -12,7 +12,7 @@ from swarmsim.errors import ApiError
 from swarmsim.machine import Machine
 from swarmsim.swarm.manager.membership import Member, RaftMembership
 from swarmsim.swarm.raft.membership import ConfChange, ConfChangeType
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 ADD, REMOVE, UPDATE = ConfChangeType.ADD_NODE, ConfChangeType.REMOVE_NODE, ConfChangeType.UPDATE_NODE
 M1, M2, M3 = (Member(f"m{i}", f"m{i}") for i in (1, 2, 3))

@@ -17,7 +17,7 @@ from swarmsim.swarm.ca.rotation import RootRotations
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.world.cluster import Cluster as Swarm
 from swarmsim.world.cluster import describe
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 from .test_joining import ask, run_for
 
 SECOND = 1_000_000

@@ -21,7 +21,7 @@ from swarmsim.api.specs import (
 )
 from swarmsim.api.states import TaskState
 from swarmsim.swarm.manager.allocator import Allocator
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 SECOND = 1_000_000
 S = TaskState

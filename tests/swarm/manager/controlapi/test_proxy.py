@@ -20,7 +20,7 @@ from swarmsim.api.messages import (
 from swarmsim.errors import ApiError
 from swarmsim.machine import Address, Call, SendRequest
 from swarmsim.swarm.manager.proxy import NO_LEADER, Proxy
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 SECOND = 1_000_000
 RESET = ApiError("Unavailable", "connection error: reset by m2")

@@ -21,7 +21,7 @@ from swarmsim.api.specs import (
 from swarmsim.api.states import NodeRole, NodeState, TaskState
 from swarmsim.errors import ApiError
 from swarmsim.swarm.manager.controlapi import ControlApi
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 INGRESS, HOST = PublishMode.INGRESS, PublishMode.HOST
 SECOND = 1_000_000

@@ -18,7 +18,7 @@ from swarmsim.errors import ApiError
 from swarmsim.machine import Address, Micros
 from swarmsim.swarm.manager.dispatcher import Dispatcher
 from swarmsim.trace.events import HeartbeatExpired
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 MS: Micros = 1_000
 SECOND: Micros = 1_000_000

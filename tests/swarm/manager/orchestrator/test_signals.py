@@ -6,7 +6,7 @@ from swarmsim.api.specs import Replicated
 from swarmsim.errors import ApiError
 from swarmsim.machine import Machine, Sleep
 from swarmsim.swarm.manager.orchestrator.signals import Signal, caused_by, either, run_with_signals
-from tests.fake_manager import FakeManager, FakeOutbox
+from tests.support.fake_manager import FakeManager, FakeOutbox
 from .world import ANY, FAILED, MS, READY, RUNNING, Leader, policy, service
 
 

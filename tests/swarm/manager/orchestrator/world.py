@@ -30,7 +30,7 @@ from swarmsim.swarm.manager.orchestrator import ReplicatedOrchestrator
 from swarmsim.swarm.manager.orchestrator.task import new_task
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.swarm.store.actions import REMOVE
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 MS: Micros = 1_000
 SECOND: Micros = 1_000_000

@@ -27,7 +27,7 @@ from swarmsim.machine import MILLISECOND, SECOND
 from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.scheduler import generic_resources as generic
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
-from tests.fake_manager import FakeManager
+from tests.support.fake_manager import FakeManager
 
 SETTLED = 200 * MILLISECOND  # long enough for a pass and the empty pass after it
 FAR_FUTURE = 10 * SECOND

@@ -49,7 +49,7 @@ def test_a_call_does_not_import_the_other_commands(arguments: list[str]) -> None
 
 def test_validate_does_not_import_the_simulation() -> None:
     """`validate` needs only the scenario language, and the managers' rules for specs."""
-    file = Path(__file__).parents[1] / "scenarios" / "worker-crash.yaml"
+    file = Path(__file__).parents[2] / "scenarios" / "worker-crash.yaml"
     code = f"from swarmsim.cli.app import main; assert main(['validate', {str(file)!r}]) == 0"
     manager = ("swarmsim.swarm.manager.component", "swarmsim.swarm.manager.controlapi", "swarmsim.swarm.store")
     running = (*manager, "swarmsim.swarm.agent", "swarmsim.world.node", "swarmsim.swarm.raft", "swarmsim.swarm.gossip")

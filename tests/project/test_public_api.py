@@ -24,7 +24,7 @@ from swarmsim.scenario.language.editor_schema import json_schema
 from swarmsim.trace.events import EVENTS, HostCrashed, HostStarted
 from swarmsim.trace.recorder import Recorded
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 MODULES = {module: set(names.split()) for module, names in NAMES.items()}
 MODULES["swarmsim.trace.events"] = {event.__name__ for event in EVENTS}
 

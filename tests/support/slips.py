@@ -2,7 +2,7 @@
 
 The piece is looked for in the function's syntax tree, so comments, the docstring, line breaks, redundant parentheses
 and the style of quotes do not matter. Local variables may be renamed, if the piece still fits in only one place.
-tests/test_slips.py checks that every bug still applies.
+tests/project/test_slips.py checks that every bug still applies.
 """
 
 from __future__ import annotations

@@ -30,7 +30,7 @@ def test_expected_to_fail(): assert False
 )
 def test_only_ci_fails_on_a_skip_that_is_not_listed(ci: str, summary: str, tmp_path: Path) -> None:
     (tmp_path / "test_some.py").write_text(TESTS, encoding="utf-8")
-    environment = {**os.environ, "CI": ci, "PYTHONPATH": str(Path(__file__).parents[1])}
+    environment = {**os.environ, "CI": ci, "PYTHONPATH": str(Path(__file__).parents[2])}
     command = [sys.executable, "-m", "pytest", "-p", "tests.conftest", "-p", "no:cacheprovider"]
 
     done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)

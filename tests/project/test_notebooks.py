@@ -14,7 +14,7 @@ from nbclient import NotebookClient
 from nbformat import NotebookNode
 from nbformat.v4 import new_code_cell
 
-FOLDER = Path(__file__).parent.parent / "notebooks"
+FOLDER = Path(__file__).parents[2] / "notebooks"
 SOURCES = sorted(path for path in FOLDER.glob("*.py") if not path.name.startswith("_"))
 EXERCISE = FOLDER / "placement-exercise.py"
 STALE = "is stale; write it again with `make notebooks`"

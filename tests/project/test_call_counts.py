@@ -19,7 +19,7 @@ import swarmsim
 from swarmsim.tools.explore.search import explore_seed
 from swarmsim.tools.explore.smallest import shrink_failure
 
-NEUTRAL = Path(__file__).parent / "tools" / "explore" / "neutral.yaml"
+NEUTRAL = Path(__file__).parents[1] / "tools" / "explore" / "neutral.yaml"
 TOLERANCE = 0.03
 
 

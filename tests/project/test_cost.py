@@ -13,7 +13,7 @@ import swarmsim
 from swarmsim.world.cluster import Cluster, describe
 from swarmsim.world.sim.network import Network
 
-ROOT = Path(__file__).parent.parent
+ROOT = Path(__file__).parents[2]
 HOUR = 3_600_000_000
 
 

@@ -15,7 +15,7 @@ from swarmsim.analysis.history import History, View, leaderless, replicas
 from swarmsim.analysis.history.crash_loops import CrashLoops
 from swarmsim.analysis.history.routes import ClientRoutes
 from swarmsim.trace.routes import Routes
-from tests import nightly
+from tests.support import nightly
 from . import judge
 from .compare import answers, disagreements
 from .sampler import observe

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).parent.parent
+ROOT = Path(__file__).parents[2]
 PACKAGE = ROOT / "swarmsim"
 MAKES_STREAMS = {
     PACKAGE / "lab" / "check.py",  # seeds the module, which a student's code may use

@@ -7,7 +7,7 @@ import ast
 import pytest
 
 from tests.analysis.invariants.test_injected import BUGS
-from tests.slips import replace_code
+from tests.support.slips import replace_code
 from tests.tools.explore.mutants import MUTANTS
 
 ALL_BUGS = MUTANTS | BUGS

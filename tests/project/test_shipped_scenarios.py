@@ -39,9 +39,9 @@ from swarmsim.tools.suite.mutants import MUTANTS
 from swarmsim.tools.suite.mutate import mutate
 from swarmsim.tools.sweep.grid import run_grid
 from swarmsim.trace.events import ContainerExited, ContainerStarted
-from tests import nightly
+from tests.support import nightly
 
-FILES = sorted((Path(__file__).parents[1] / "scenarios").rglob("*.yaml"))
+FILES = sorted((Path(__file__).parents[2] / "scenarios").rglob("*.yaml"))
 FIRST_MUTANTS = tomllib.loads(Path(__file__).with_name("first_mutants.toml").read_text(encoding="utf-8"))
 LETTERS = {BLUE.lower(): "L", ORANGE.lower(): "C", SKY.lower(): "F"}
 CELL = re.compile(r"[×D?]*([LFC]?)(\d*)")

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 #: A command at the start of a line or within a sentence.
 COMMAND = re.compile(r"^(?:\$ )?(swarmsim [a-z].*)$|`(swarmsim [a-z][^`\n]* [^`\n]+)`", re.MULTILINE)
 #: A file that the reader is asked to write. Its name is on the line above the code block.

@@ -72,7 +72,7 @@ def test_a_result_is_true_only_if_it_passed(running: int, state: str) -> None:
 
 
 def test_orchestrator_from_the_manual_scales_a_service_to_its_load() -> None:
-    manual = (Path(__file__).parents[1] / "docs/components.md").read_text("utf-8")
+    manual = (Path(__file__).parents[2] / "docs/components.md").read_text("utf-8")
     names: dict[str, Any] = {"__name__": "manual"}
     exec(next(code for code in re.findall(r"```python\n(.*?)```", manual, re.DOTALL) if "Scaler" in code), names)
     web = {"image": "web:1", "ports": ["80:80"]}

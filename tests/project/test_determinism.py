@@ -12,12 +12,12 @@ import pytest
 
 import swarmsim
 
-ROOT = Path(__file__).parent.parent
+ROOT = Path(__file__).parents[2]
 SCENARIOS = sorted((ROOT / "scenarios").glob("*.yaml"))
 
 _DIGESTS = """
 import sys
-from tests.test_determinism import digest_of_all
+from tests.project.test_determinism import digest_of_all
 for path in sys.argv[1:]:
     print(digest_of_all(path))
 """

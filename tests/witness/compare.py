@@ -1,7 +1,7 @@
 """Compares swarmsim's answers with those of the naive judge.
 
-python -m tests.naive.compare 1..2000      # counts the answers, and lists the disagreements
-python -m tests.naive.compare 17           # also prints the scenario of that seed
+python -m tests.witness.compare 1..2000      # counts the answers, and lists the disagreements
+python -m tests.witness.compare 17           # also prints the scenario of that seed
 """
 
 from __future__ import annotations
@@ -150,7 +150,7 @@ def _form(expect: Keys) -> str:
 def disagreements(seed: int, results: list[Answer]) -> list[str]:
     return [
         f"{answer.question}: swarmsim says {answer.product} ({answer.remark}), the naive judge {answer.naive}\n"
-        f"  again: python -m tests.naive.compare {seed}"
+        f"  again: python -m tests.witness.compare {seed}"
         for answer in results
         if answer.product != answer.naive
     ]

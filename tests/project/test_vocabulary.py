@@ -11,7 +11,7 @@ import pytest
 
 from swarmsim._compat import current_path
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 
 #: Words that may not be part of a name, and what to write instead.
 REPLACEMENTS = {
@@ -102,7 +102,7 @@ def test_our_own_code_imports_no_old_path() -> None:
         f"{file}:{line}: instead of {module}, import {current_path(module)}"
         for file, tree in parsed("swarmsim", "tests", "notebooks", "examples")
         for line, module in imported_modules(tree)
-        if file != "tests/test_public_api.py" and current_path(module)
+        if file != "tests/project/test_public_api.py" and current_path(module)
     ]
 
     assert not problems, "\n".join(problems)

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from tests import cpu_times
+from tests.support import cpu_times
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 
 
 def kept_cases(seconds: float | None, count: int, monkeypatch: pytest.MonkeyPatch, folder: Path) -> list[int]:

@@ -10,7 +10,7 @@ import pytest
 
 from swarmsim.api.objects import DOCKER_VERSION
 
-ROOT = Path(__file__).parent.parent
+ROOT = Path(__file__).parents[2]
 FOLDERS = ("docs", "notebooks", "scenarios", "swarmsim", "tests")
 SUFFIXES = {".md", ".py", ".toml", ".yaml", ".yml"}
 #: Other people's stack files, and this file, which quotes what it forbids.

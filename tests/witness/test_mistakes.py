@@ -8,7 +8,7 @@ from swarmsim.analysis.checks import levels, restored
 from swarmsim.analysis.history import downtime, needed_nodes, starts
 from swarmsim.analysis.history.replicas import Replicas
 from swarmsim.runner.triggers import Triggers
-from tests.slips import Slip
+from tests.support.slips import Slip
 from .compare import answers, disagreements
 
 #: Each mistake, with the first seed that shows it. That seed is tried first, which only saves time.

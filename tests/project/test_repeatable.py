@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.repeatable import hide_literals
+from tests.support.repeatable import hide_literals
 
 
 def examples() -> list[list[int]]:
