@@ -36,7 +36,8 @@ def test_a_reused_connection_gets_a_caveat_and_keeps_the_digest() -> None:
     services = {"api": service(more={"ports": ["81:80"], "sysctls": {"net.ipv4.tcp_keepalive_time": "60"}})}
     fresh, reused = (run(services, {"at": "9s", "request": "api", "rate": "5/s", "reuse": r}) for r in (False, True))
 
-    assert ("stays with its task" in page(fresh), "stays with its task" in page(reused)) == (False, True)
+    assert "stays with its task" not in page(fresh)
+    assert "stays with its task" in page(reused)
     assert fresh.digest == reused.digest
 
 

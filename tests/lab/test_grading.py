@@ -342,7 +342,8 @@ def test_a_link_to_a_classmate_is_pointed_out_or_not_followed():
 
     rows = grade({"kim.py": RIGHT})
 
-    assert (rows["lee"]["total"], "link" in rows["lee"]["notes"]) == ("0", True)
+    assert rows["lee"]["total"] == "0"
+    assert "link" in rows["lee"]["notes"]
     assert "link to kim.py" in rows["max"]["notes"]
 
 
@@ -445,7 +446,8 @@ def test_an_interrupted_grading_leaves_no_process_and_no_folder(number, tmp_path
         grading.send_signal(number)
         errors = grading.communicate()[1]
 
-    assert (grading.returncode, "Traceback" in errors) == (128 + number, False)
+    assert grading.returncode == 128 + number
+    assert "Traceback" not in errors
     assert (is_running(pid), os.listdir("temporary")) == (False, [])
 
 

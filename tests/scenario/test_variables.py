@@ -63,7 +63,8 @@ def test_missing_files_are_listed_together_with_the_variables() -> None:
 def test_unset_variables_are_not_blamed_for_another_mistake() -> None:
     lines = errors("services:\n  a: {image: a, user: $USER}\n  b: {image: b, portz: []}\n")
 
-    assert (len(lines), "portz" in lines[0]) == (1, True)
+    assert len(lines) == 1
+    assert "portz" in lines[0]
 
 
 def test_a_scenario_lists_the_variables_that_its_env_lacks() -> None:

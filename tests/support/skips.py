@@ -23,4 +23,6 @@ def fail_unless_listed(report: pytest.TestReport) -> None:
     reason = report.longrepr[2].removeprefix("Skipped: ")
     if not reason.startswith(tuple(ALLOWED)):
         report.outcome = "failed"
-        report.longrepr = f"skipped in CI: {reason}\nInstall what it needs in .ci/run, or list it in support/skips.py."
+        report.longrepr = (
+            f"skipped in CI: {reason}\nInstall what it needs in .ci/run, or list it in tests/support/skips.py."
+        )

@@ -74,7 +74,8 @@ def test_two_writers_are_an_error_only_if_the_role_is_known(
     app = {"volumes": ["nfs:/uploads"], "deploy": {"update_config": {"order": "start-first"}}, **keys}
 
     for out in (plan({"app": app}, {"app": app | RESTART}), survive({"app": app}, f"{NODES} --failure update")):
-        assert (out.code, "[two-writers]" in out.text) == (code, True)
+        assert out.code == code
+        assert "[two-writers]" in out.text
 
 
 @pytest.mark.parametrize(("changed", "code"), [(1, 0), (2, 1)])
@@ -102,14 +103,18 @@ def test_a_deliberate_trade_off_is_a_warning_unless_an_option_says_otherwise(
 ) -> None:
     out, strict = (survive({"app": keys}, f"{NODES} --failure {failure} {option}") for option in ("", stricter))
 
-    assert (out.code, f"warning[{cause}]" in out.text, "--fail-on" in out.text) == (0, True, True)
-    assert (strict.code, f"error[{cause}]" in strict.text) == (1, True)
+    assert out.code == 0
+    assert f"warning[{cause}]" in out.text
+    assert "--fail-on" in out.text
+    assert strict.code == 1
+    assert f"error[{cause}]" in strict.text
 
 
 def test_a_service_that_needs_a_pinned_one_only_warns_too(survive: Survive) -> None:
     out = survive({"db": DATABASE | ON_W1, "web": {"x-sim": {"needs": "db"}}}, f"{NODES} --failure gone:w1")
 
-    assert (out.code, ("dependency", "web") in out.findings) == (0, True)
+    assert out.code == 0
+    assert ("dependency", "web") in out.findings
 
 
 @pytest.mark.slow
@@ -117,7 +122,9 @@ def test_a_service_that_needs_a_pinned_one_only_warns_too(survive: Survive) -> N
 def test_the_loss_of_the_only_node_is_one_note(survive: Survive, workers: int, code: int, level: str) -> None:
     out = survive({"web": ON_MANAGER}, f"--managers 1 --workers {workers} --all")
 
-    assert (out.code, f"{level}[quorum-lost]" in out.text, "[no-manager]" in out.text) == (code, True, code)
+    assert out.code == code
+    assert f"{level}[quorum-lost]" in out.text
+    assert ("[no-manager]" in out.text) == code
 
 
 @pytest.mark.parametrize("release", ["0.2.0", "0.3.0"])

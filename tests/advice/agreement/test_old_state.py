@@ -99,7 +99,8 @@ def test_a_file_that_git_cannot_read_is_an_error(command: Command) -> None:
 
     planned = command(FROM_GIT)
 
-    assert (planned.code, "filter" in planned.text) == (2, True)
+    assert planned.code == 2
+    assert "filter" in planned.text
 
 
 @pytest.mark.parametrize(("deleted", "code"), [('{"volumes": {"rows": {"name": "live"}}}', 2), ("on: push", 0)])

@@ -57,7 +57,8 @@ def test_all_commands_agree_on_whether_a_restart_loses_data(keys: Keys, reason: 
     change = Change(keys)
 
     for is_lost, text in (change.run(), change.plan(), change.survive()):
-        assert (is_lost, reason in text) == (bool(reason), True)
+        assert is_lost == bool(reason)
+        assert reason in text
 
 
 @pytest.mark.parametrize(
@@ -108,7 +109,8 @@ def test_all_commands_agree_on_whether_a_change_loses_data(old: Keys, new: Keys,
     change = Change(old, new)
 
     for is_lost, text in (change.run(), change.plan(), change.baseline()):
-        assert (is_lost, reason in text) == (bool(reason), True)
+        assert is_lost == bool(reason)
+        assert reason in text
 
 
 def test_no_output_has_the_value_of_a_setting_that_moves_the_data() -> None:

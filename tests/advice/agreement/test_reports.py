@@ -57,7 +57,9 @@ def test_the_label_for_the_virtual_ip_is_that_of_the_version_of_traefik(plan: Pl
 def test_a_wrong_option_is_refused(plan: PlanChange, option: str, error: str) -> None:
     planned = plan(shop(1), shop(2), option)
 
-    assert (planned.code, error in planned.text, option.split(maxsplit=1)[0] in planned.text) == (2, True, True)
+    assert planned.code == 2
+    assert error in planned.text
+    assert option.split(maxsplit=1)[0] in planned.text
 
 
 @pytest.mark.parametrize(
@@ -206,7 +208,9 @@ def test_no_output_of_survive_has_the_value_of_a_variable(survive: Survive, give
 
     written = [path for path in Path().rglob("*.*") if path.is_file()]
     assert [str(path) for path in written if "zq7" in path.read_text()] == []
-    assert ("zq7" in out.text, "${DISK}" in out.text, any(Path("h-runs").iterdir())) == (False, True, True)
+    assert "zq7" not in out.text
+    assert "${DISK}" in out.text
+    assert any(Path("h-runs").iterdir()) is True
 
 
 def test_a_command_of_survive_takes_its_variables_from_the_shell(
@@ -263,4 +267,5 @@ def test_the_requests_of_a_renamed_service_are_refused_as_not_measured(plan: Pla
 
     planned = plan({"web": service}, {"front": service}, f"{ONE_NODE} --prune --request {name}@5/s")
 
-    assert (planned.code, f"{name} {state}, so its requests were not measured" in planned.text) == (2, True)
+    assert planned.code == 2
+    assert f"{name} {state}, so its requests were not measured" in planned.text

@@ -61,7 +61,8 @@ def test_the_advised_labels_lose_no_requests(command: Command, form: str, proxy:
 
     assert (lost(before) > 0, lost(after), after.data["findings"]) == (True, 0, [])
     assert not ("traefik.swarm." in "".join(lines) and "traefik.docker." in "".join(lines))
-    assert ("deploy of its own" in before.text, "=front" in before.text) == (True, False)
+    assert "deploy of its own" in before.text
+    assert "=front" not in before.text
 
 
 @pytest.mark.parametrize(
@@ -77,8 +78,10 @@ def test_the_advised_labels_lose_no_requests(command: Command, form: str, proxy:
 def test_no_label_is_named_if_none_is_safe(plan: PlanChange, keys: dict[str, Any], reason: str) -> None:
     planned = plan(site(1, **keys), site(2, **keys))
 
-    assert (planned.rules("warning"), reason in planned.text) == (["lost-requests"], True)
-    assert ("lbswarm" in planned.text, "fix:" in planned.text) == (False, False)
+    assert planned.rules("warning") == ["lost-requests"]
+    assert reason in planned.text
+    assert "lbswarm" not in planned.text
+    assert "fix:" not in planned.text
 
 
 def test_a_service_that_is_down_anyway_gets_a_note_without_a_label(plan: PlanChange) -> None:
@@ -87,7 +90,8 @@ def test_a_service_that_is_down_anyway_gets_a_note_without_a_label(plan: PlanCha
     guessed, counted = plan(old, new, f"{ONE_NODE} --all"), plan(old, new, COUNTED)
 
     assert (guessed.rules("warning"), guessed.rules("note")) == ([], ["lost-requests"])
-    assert ("lbswarm" in guessed.text + counted.text, "blog is down for" in counted.text) == (False, True)
+    assert "lbswarm" not in guessed.text + counted.text
+    assert "blog is down for" in counted.text
 
 
 @pytest.mark.parametrize(("label", "notes"), [("swarm", ["lost-requests"]), ("docker", [])])
@@ -100,7 +104,9 @@ def test_a_label_that_not_every_version_reads_gets_a_note(plan: PlanChange, labe
 def test_a_label_that_comes_with_the_update_is_too_late(plan: PlanChange) -> None:
     planned = plan(site(1), site(2, SWARM), COUNTED)
 
-    assert (lost(planned) > 0, "only if they go first" in planned.text, "fix:" in planned.text) == (True, True, False)
+    assert (lost(planned) > 0) is True
+    assert "only if they go first" in planned.text
+    assert "fix:" not in planned.text
 
 
 def test_the_new_labels_decide_whether_there_is_a_route(plan: PlanChange) -> None:
@@ -115,7 +121,8 @@ def test_the_new_labels_decide_whether_there_is_a_route(plan: PlanChange) -> Non
 def test_requests_are_lost_while_the_proxy_is_replaced(plan: PlanChange) -> None:
     planned = plan(site(1, SWARM), site(1, SWARM, proxy="traefik:v3.6"), COUNTED)
 
-    assert (lost(planned) > 0, "edge is down for" in planned.text) == (True, True)
+    assert (lost(planned) > 0) is True
+    assert "edge is down for" in planned.text
 
 
 # ---- guessed needs ------------------------------------------------------------------------------------------
@@ -137,7 +144,8 @@ def test_a_plan_loses_requests_for_as_long_as_the_entry_point_is_down(plan: Plan
     down = re.search(r"port 81 down for ([\d.]+) s", planned.text)
     assert down is not None
     assert lost(planned) == pytest.approx(10 * float(down[1]), abs=2)
-    assert (planned.code, "lost, assuming that they need search" in planned.text) == (0, True)
+    assert planned.code == 0
+    assert "lost, assuming that they need search" in planned.text
 
 
 def test_a_need_that_is_ruled_out_loses_no_requests(plan: PlanChange) -> None:
@@ -145,7 +153,8 @@ def test_a_need_that_is_ruled_out_loses_no_requests(plan: PlanChange) -> None:
 
     planned = plan(chain(1, alone), chain(2, alone), f"{ONE_NODE} --request front@10/s")
 
-    assert (lost(planned), "assuming that they" in planned.text) == (0, False)
+    assert lost(planned) == 0
+    assert "assuming that they" not in planned.text
 
 
 def test_a_declared_need_is_counted_once_and_is_no_assumption(plan: PlanChange) -> None:
@@ -153,7 +162,8 @@ def test_a_declared_need_is_counted_once_and_is_no_assumption(plan: PlanChange) 
 
     planned = plan(old, new, f"{ONE_NODE} --request front:api@10/s")
 
-    assert (100 <= lost(planned) < 150, "assuming that they" in planned.text) == (True, False)
+    assert (100 <= lost(planned) < 150) is True
+    assert "assuming that they" not in planned.text
 
 
 def test_a_request_to_the_port_of_a_proxy_needs_its_routes(plan: PlanChange) -> None:
@@ -161,7 +171,8 @@ def test_a_request_to_the_port_of_a_proxy_needs_its_routes(plan: PlanChange) -> 
 
     planned = plan(old, new, f"{ONE_NODE} --request edge@10/s")
 
-    assert (lost(planned) > 0, "assuming that they need blog" in planned.text) == (True, True)
+    assert (lost(planned) > 0) is True
+    assert "assuming that they need blog" in planned.text
 
 
 @pytest.mark.usefixtures("without_fixes")

@@ -104,7 +104,8 @@ def test_with_a_sign_of_several_nodes_the_findings_of_one_are_folded(plan: PlanC
     surveyed = survive({"proxy": PROXY, **others}, UPDATE)
 
     for out in (planned, surveyed):
-        assert (out.code, "warning[port-moves]: proxy" in out.text) == (0, True)
+        assert out.code == 0
+        assert "warning[port-moves]: proxy" in out.text
         assert "error[update-stuck]" in out.text.partition(f"If you have one node or {FOUR}:")[2]
 
 
@@ -228,7 +229,8 @@ def test_a_finding_on_one_node_does_not_fail_an_older_baseline(survive: Survive)
 
     out = survive({"proxy": PROXY}, f"{UPDATE} --baseline known.json")
 
-    assert (out.code, ("update-stuck", "proxy") in out.findings) == (0, True)
+    assert out.code == 0
+    assert ("update-stuck", "proxy") in out.findings
     assert "the swarm of one node was not compared" in out.text
 
 
@@ -238,7 +240,8 @@ def test_a_new_cause_does_not_fail_an_older_baseline(survive: Survive) -> None:
 
     out = survive(services, f"{UPDATE} --managers 3 --baseline known.json")
 
-    assert (out.code, ("split-data", "db") in out.findings) == (0, True)
+    assert out.code == 0
+    assert ("split-data", "db") in out.findings
 
 
 @pytest.mark.parametrize("added", [DATABASE, {"image": "postgres:16"}])

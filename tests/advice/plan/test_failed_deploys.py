@@ -104,7 +104,8 @@ def test_a_pause_in_one_service_fails_the_client_despite_the_rollback_of_another
 
     planned = plan(old, new)
 
-    assert (planned.data["docker_exit_code"], "does not notice" in planned.text) == (1, False)
+    assert planned.data["docker_exit_code"] == 1
+    assert "does not notice" not in planned.text
 
 
 @pytest.mark.parametrize(
@@ -119,7 +120,8 @@ def test_a_pause_in_one_service_fails_the_client_despite_the_rollback_of_another
 def test_no_exit_code_is_promised_if_the_client_waits_for_a_new_service_forever(plan: PlanChange, other: Any) -> None:
     planned = plan({"back": service("back:1")}, {"back": service("back:2", NEVER_HEALTHY), "other": other})
 
-    assert (planned.data["docker_exit_code"], "--detach" in planned.text) == (None, False)
+    assert planned.data["docker_exit_code"] is None
+    assert "--detach" not in planned.text
 
 
 def test_a_slow_start_that_passes_the_health_check_is_no_failure(plan: PlanChange) -> None:

@@ -89,7 +89,9 @@ def test_no_output_has_a_value_that_could_be_secret(
 def test_a_mistake_in_a_password_line_does_not_print_it(command: Command, environment: str) -> None:
     Path("site.yml").write_text(f"services:\n  db:\n    image: db:1\n    environment: {environment}\n")
     planned = command("site.yml --from site.yml --env VALUE=marker")
-    assert (planned.code, "site.yml:4" in planned.text, "marker" in planned.text) == (2, True, False)
+    assert planned.code == 2
+    assert "site.yml:4" in planned.text
+    assert "marker" not in planned.text
 
 
 def test_variables_come_from_the_shell_unless_an_option_sets_them(

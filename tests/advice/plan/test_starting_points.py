@@ -186,7 +186,8 @@ def test_an_external_secret_is_missing_only_if_secrets_were_saved(
 
 def test_the_wrong_stack_name_is_not_taken_for_a_new_stack(command: Command) -> None:
     planned = command(f"{write('docker-compose.yml', {'web': {}})} {dump(spec())}")
-    assert (planned.code, "its stacks are site; name one with --stack" in planned.text) == (2, True)
+    assert planned.code == 2
+    assert "its stacks are site; name one with --stack" in planned.text
     assert command("docker-compose.yml --from dump.json --stack new").actions == {"web": "created"}
 
 

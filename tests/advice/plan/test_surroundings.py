@@ -53,7 +53,8 @@ def test_a_network_that_docker_never_lists_is_the_host_network(
     if is_host:
         assert (planned.actions, planned.assumes("predefined network host")) == ({"web": "unchanged"}, True)
     else:
-        assert (planned.code, "lacks the network" in planned.text) == (2, True)
+        assert planned.code == 2
+        assert "lacks the network" in planned.text
 
 
 FORMATS = ("nodes", "services", "tasks", "networks", "secret", "config", "ps")

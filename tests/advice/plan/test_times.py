@@ -40,7 +40,8 @@ def test_a_measured_time_is_used_and_its_source_is_named(plan: PlanChange) -> No
 
     assert planned.data["services"]["api"]["down"] == pytest.approx(2 + 4 + 1 + 20, abs=0.5)
     assert "healthy after 21.0 s (measured from 2 tasks) stops in 4.0 s (measured from 1 task)" in planned.text
-    assert (planned.code, "assumed times" in planned.text) == (0, False)
+    assert planned.code == 0
+    assert "assumed times" not in planned.text
 
 
 @pytest.mark.parametrize(
@@ -73,7 +74,8 @@ def test_a_wrong_file_of_times_is_refused_with_its_line(command: Command, times:
 
     planned = command(f"{file} --from {file} -c times.yml")
 
-    assert (planned.code, "times.yml:2" in planned.text) == (2, True)
+    assert planned.code == 2
+    assert "times.yml:2" in planned.text
 
 
 @pytest.mark.parametrize(
@@ -197,4 +199,5 @@ def test_a_scenario_refuses_a_file_of_times(name: str, tmp_path: Path, capsys: p
 
     code = app.main([name, str(tmp_path / "swarm.yaml"), "-c", str(tmp_path / "times.yml")])
 
-    assert (code, "an imported swarm takes no times file" in capsys.readouterr().err) == (2, True)
+    assert code == 2
+    assert "an imported swarm takes no times file" in capsys.readouterr().err

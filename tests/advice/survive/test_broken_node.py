@@ -29,7 +29,9 @@ def test_a_service_that_uses_up_its_attempts_is_an_error_with_a_tested_fix(survi
     assert "mail does not come back if a container dies while w2 cannot start new ones" in out.text
     assert "The failed tasks use up max_attempts: 3." in out.text
     [fix] = out.findings[GIVES_UP]["fixes"]
-    assert (fix["removes"], fix["written"], "max_attempts" in fix["changes"][0]["change"]) == (True, True, True)
+    assert fix["removes"] is True
+    assert fix["written"] is True
+    assert "max_attempts" in fix["changes"][0]["change"]
 
 
 @pytest.mark.parametrize(
@@ -153,13 +155,14 @@ def test_an_older_baseline_does_not_fail_for_the_case_until_it_is_updated(surviv
     updated = survive(mail(max_attempts=3), BOTH)
     another = survive(mail(max_attempts=3) | {"web": mail(max_attempts=3)["mail"]}, BOTH)
 
-    assert (old.code, NOT_COMPARED in old.text, "warning[restart-policy]" in old.text) == (0, True, True)
-    assert (old.findings[GIVES_UP]["fails"], "baseline" in old.findings[GIVES_UP]) == (False, False)
-    assert (updated.code, updated.findings[GIVES_UP]["baseline"], NOT_COMPARED in updated.text) == (
-        0,
-        "unchanged",
-        False,
-    )
+    assert old.code == 0
+    assert NOT_COMPARED in old.text
+    assert "warning[restart-policy]" in old.text
+    assert old.findings[GIVES_UP]["fails"] is False
+    assert "baseline" not in old.findings[GIVES_UP]
+    assert updated.code == 0
+    assert updated.findings[GIVES_UP]["baseline"] == "unchanged"
+    assert NOT_COMPARED not in updated.text
     assert (another.code, another.findings["restart-policy", "web"]["baseline"]) == (1, "new")
 
 
@@ -169,7 +172,8 @@ def test_the_case_does_not_make_a_finding_of_an_older_baseline_worse(survive: Su
     out = survive(mail(), f"{BOTH} --within 3s")
 
     assert out.impact("fail-tasks:w2", "mail")["down"] > 1.2 * out.impact("oom", "mail")["down"] + 1
-    assert (out.code, NOT_COMPARED in out.text) == (0, True)
+    assert out.code == 0
+    assert NOT_COMPARED in out.text
 
 
 def test_a_known_case_still_fails_with_an_older_baseline(survive: Survive) -> None:
@@ -189,7 +193,9 @@ def test_a_known_kind_is_compared_on_a_node_that_was_added(survive: Survive, fai
 
     out = survive(services, f"{NODES} --failure {failure} --baseline known.json")
 
-    assert (out.code, out.findings[GIVES_UP]["baseline"], "not compared" in out.text) == (1, "new", False)
+    assert out.code == 1
+    assert out.findings[GIVES_UP]["baseline"] == "new"
+    assert "not compared" not in out.text
 
 
 @pytest.mark.parametrize("release", ["0.2.0", "0.3.0"])
@@ -200,4 +206,5 @@ def test_the_baseline_of_a_release_does_not_know_the_case(survive: Survive, rele
 
     out = survive(mail(max_attempts=3), f"{BROKEN} --baseline known.json")
 
-    assert (out.code, NOT_COMPARED in out.text) == (0, True)
+    assert out.code == 0
+    assert NOT_COMPARED in out.text

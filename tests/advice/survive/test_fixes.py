@@ -277,7 +277,8 @@ def test_a_rollback_that_completes_before_its_task_is_back_is_not_blamed(survive
 
     out = survive({"task": task}, "--failure broken-image --seeds 1..6")
 
-    assert (out.code, ("rollback-fails", "task") in out.findings) == (0, False)
+    assert out.code == 0
+    assert ("rollback-fails", "task") not in out.findings
 
 
 @pytest.mark.parametrize(("policy", "is_shortened"), [({}, True), ({"max_attempts": 3}, False)])

@@ -41,7 +41,8 @@ def test_a_fix_whose_restart_does_harm_is_manual(survive: Survive, services: dic
     services = {name: merged(keys, ON_FAILURE) for name, keys in services.items()}
     output = survive(services, "--failure clean-exit --fix fix.yml")
     (fix,) = output.findings["clean-exit", next(iter(services))]["fixes"]
-    assert (fix["written"], harm in fix["confirm"]) == (False, True)
+    assert fix["written"] is False
+    assert harm in fix["confirm"]
     assert "condition" not in Path("fix.yml").read_text()
 
 

@@ -22,7 +22,9 @@ def test_a_database_that_outlasts_the_wait_fails(keys: dict[str, Any], grace: st
     assert (out.code, finding["fails"]) == (1, True)
     assert "waits only one minute" in finding["why"]
     [advice] = finding["fixes"]  # to deploy a shorter grace period would have two writers once more
-    assert (advice["written"], advice["after"], "scale it to 0" in advice["confirm"]) == (False, None, True)
+    assert advice["written"] is False
+    assert advice["after"] is None
+    assert "scale it to 0" in advice["confirm"]
 
 
 @pytest.mark.parametrize(("role", "code"), [({"role": "singleton"}, 1), ({}, 0)])

@@ -184,7 +184,8 @@ def test_a_wrong_call_says_what_to_write(command: Command, line: str, error: str
 
     ran = command(line)
 
-    assert (ran.code, error in ran.text) == (2, True), ran.text
+    assert ran.code == 2, ran.text
+    assert error in ran.text, ran.text
 
 
 @pytest.mark.slow

@@ -261,7 +261,8 @@ def test_a_crash_loop_without_its_history_is_not_taken_for_a_start(command: Comm
 
     [service] = command("why dump.json --json").data["services"]
 
-    assert (service["name"], service["problems"][0]["code"] in ("may-be-failing", "exit")) == ("shop_app", True)
+    assert service["name"] == "shop_app"
+    assert service["problems"][0]["code"] in ("may-be-failing", "exit")
     assert plan(command, {"app": {}, "web": {}}).rules("warning")
 
 

@@ -44,7 +44,8 @@ def test_draining_the_node_of_the_last_old_replica_takes_the_service_down(comman
 
     ran = command(f"run swarm.yaml --failure drain:{node} --out '' --json")
 
-    assert (ran.code, ran.text.startswith("Now: shop_app 1/2, update paused.")) == (1, True)
+    assert ran.code == 1
+    assert ran.text.startswith("Now: shop_app 1/2, update paused.")
     assert "shop_app 0/2" in ran.text
     assert "non-zero exit (3)" in command("why swarm.yaml shop_app").text
 
@@ -92,7 +93,8 @@ def test_a_pending_task_of_a_scenario_names_the_holder_and_the_amounts(command: 
 
     assert held in command("why swarm.yaml shop_admin").text
     assert too_large in command("why swarm.yaml shop_report").text
-    assert (held in survived, too_large in survived) == (True, True)
+    assert held in survived
+    assert too_large in survived
 
 
 def test_a_slot_that_was_given_up_stays_empty(command: Command) -> None:

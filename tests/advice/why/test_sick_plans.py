@@ -79,7 +79,8 @@ def test_a_variable_does_not_cure_a_failure_before_the_program_runs(command: Com
 
     ran = plan(command, {"app": {"environment": ["LOG=1"]}})
 
-    assert (ran.code, "has already failed here" in ran.text) == (1, True)
+    assert ran.code == 1
+    assert "has already failed here" in ran.text
 
 
 def test_a_spec_that_was_rolled_back_is_expected_to_fail_again(command: Command) -> None:
@@ -128,7 +129,8 @@ def test_a_sick_service_of_another_stack_does_not_fail_the_plan(command: Command
 
     ran = command(f"plan new.yml --from dump.json --stack blog {LIMIT} --jobs 1")
 
-    assert (ran.code, ran.text.startswith("Now: shop_app 0/1, failing.")) == (0, True)
+    assert ran.code == 0
+    assert ran.text.startswith("Now: shop_app 0/1, failing.")
 
 
 def test_moving_a_database_off_its_lost_node_loses_the_data(command: Command) -> None:

@@ -131,7 +131,8 @@ def test_expectation_without_a_service_covers_all_services(start: str, state: st
 
     verdict = run({"restored_within": "30s"}, at("60s", kill="db"), services=services).verdicts[0]
 
-    assert (verdict.state, "db" in verdict.seen) == (state, True)
+    assert verdict.state == state
+    assert "db" in verdict.seen
 
 
 @pytest.mark.parametrize(

@@ -327,7 +327,8 @@ def test_every_repetition_of_the_anchor_is_judged(times: int, state: str) -> Non
 
     verdict = first_verdict(timeline, running(3, "15s", "kill"), services={"web": web})
 
-    assert (verdict.state, f"`kill-{times}`: " in verdict.seen) == (state, True)
+    assert verdict.state == state
+    assert f"`kill-{times}`: " in verdict.seen
 
 
 @pytest.mark.parametrize(("after", "state"), [("drain", "FAIL"), ("drain.end", "FAIL"), ("drain-2", "PASS")])
@@ -368,7 +369,8 @@ def test_a_condition_that_missed_an_outage_is_unknown(verb: str, what: dict[str,
 
     verdict = first_verdict(timeline, expect, services=FULL)
 
-    assert (verdict.state, "`restored_within`" in verdict.seen) == ("UNKNOWN", True)
+    assert verdict.state == "UNKNOWN"
+    assert "`restored_within`" in verdict.seen
     assert first_verdict(timeline, {**expect, "nothing_happens": True}, services=FULL).state == "PASS"
 
 
@@ -413,7 +415,8 @@ def test_too_many_containers_after_a_partition_point_to_restored_within() -> Non
 
     verdict = first_verdict(timeline, running(3, "40s", "partition"))
 
-    assert (verdict.state, verdict.seen.endswith("use `restored_within`")) == ("FAIL", True)
+    assert verdict.state == "FAIL"
+    assert verdict.seen.endswith("use `restored_within`")
     assert first_verdict(timeline, {"service": "web", "restored_within": "40s"}).state == "PASS"
 
 

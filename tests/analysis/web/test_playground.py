@@ -254,7 +254,9 @@ def test_a_test_that_is_saved_right_after_a_crash_passes_beside_the_stack_file(u
 
     text = (tmp_path / "swarm-test.yaml").read_text(encoding="utf-8")
     (tmp_path / "mine.yml").write_text(STACK, encoding="utf-8")
-    assert ("refused" in text, "running: 3" in text, "hunter2" in text) == (True, True, False)
+    assert "refused" in text
+    assert "running: 3" in text
+    assert "hunter2" not in text
     assert [swarmsim.run(tmp_path / "swarm-test.yaml", seed=seed).state for seed in range(1, 11)] == ["PASS"] * 10
 
 

@@ -87,7 +87,9 @@ def test_the_matrix_writes_a_junit_case_for_each_crash(command: Command) -> None
     code, out, _ = command("explore app.yml --managers 1 --workers 0 --matrix --seed 1 -j1 -q --junit r.xml")
 
     cases = ElementTree.parse("r.xml").findall("testcase")
-    assert (code, out.count("\n"), f" {len(cases)} runs " in out) == (0, 1, True)
+    assert code == 0
+    assert out.count("\n") == 1
+    assert f" {len(cases)} runs " in out
 
 
 def test_a_command_with_one_run_takes_seeds_with_one_seed(command: Command) -> None:
@@ -99,7 +101,8 @@ def test_a_command_with_one_run_takes_seeds_with_one_seed(command: Command) -> N
 def test_a_command_with_one_run_names_test_for_several_seeds(command: Command, line: str) -> None:
     code, _, err = command(line)
 
-    assert (code, "swarmsim test --seeds" in err) == (2, True)
+    assert code == 2
+    assert "swarmsim test --seeds" in err
 
 
 @pytest.mark.usefixtures("judged_files")
@@ -178,7 +181,8 @@ def test_a_baseline_knows_an_example_by_its_name_and_by_its_path(command: Comman
 
     code, out, _ = command("test worker-crash -j1 --baseline baseline.json")
 
-    assert (code, "not in baseline.json" in out) == (0, False)
+    assert code == 0
+    assert "not in baseline.json" not in out
 
 
 def test_a_baseline_of_an_example_does_not_depend_on_where_swarmsim_is_installed(command: Command) -> None:
@@ -189,7 +193,8 @@ def test_a_baseline_of_an_example_does_not_depend_on_where_swarmsim_is_installed
 
     assert command(test).code == 0
     code, out, _ = command(f"{test} --set services.web.deploy.restart_policy.delay=9s --tolerance 5%")
-    assert (code, "s in ci/baseline.json" in out) == (1, True)
+    assert code == 1
+    assert "s in ci/baseline.json" in out
 
 
 def test_a_call_leaves_no_options_behind_for_the_next(command: Command) -> None:
@@ -218,7 +223,8 @@ def test_a_variable_that_only_the_shell_has_names_the_option_that_passes_it_on(
     monkeypatch.setenv("TAG", "v17")
     text = "".join(command("validate tag.yml")[1:])
 
-    assert ("the shell has TAG, which --env TAG passes on" in text, "v17" in text) == (True, False)
+    assert "the shell has TAG, which --env TAG passes on" in text
+    assert "v17" not in text
     assert command("validate tag.yml --env TAG").code == 0
 
 
@@ -230,7 +236,8 @@ def test_plan_starts_from_a_pipe_as_from_a_file(command: Command) -> None:
     code, out, _ = command(f"plan app.yml --from /dev/fd/{reader} --seed 1 -j1")
     os.close(reader)
 
-    assert (code, "PASS: 1 unchanged" in out) == (0, True), out
+    assert code == 0, out
+    assert "PASS: 1 unchanged" in out, out
 
 
 @pytest.mark.usefixtures("judged_files")
@@ -273,7 +280,8 @@ def test_an_option_is_not_parsed_as_the_value_of_another_option(command: Command
     for flag in (flag for flag, option in OPTIONS_OF[name].items() if not option.is_flag):
         code, _, err = command(f"{name} {flag} --force")
 
-        assert (code, f"{flag} needs a value" in err) == (2, True)
+        assert code == 2
+        assert f"{flag} needs a value" in err
 
 
 @pytest.mark.parametrize("name", FILE_COMMANDS)

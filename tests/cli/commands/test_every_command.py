@@ -142,14 +142,17 @@ def test_an_output_never_replaces_an_input(command: Command, name: str, flag: st
 @pytest.mark.parametrize(("name", "flag"), [output for output in OUTPUTS if output[0] in SCRIPT_COMMANDS])
 def test_an_output_never_replaces_the_script(command: Command, name: str, flag: str) -> None:
     assert command(f"{line(name)} {flag} deploy.sh --force -- ./deploy.sh")[:2] == (2, "")
-    assert (Path("deploy.sh").read_text().startswith("#!"), Path("ran").exists()) == (True, False)
+    assert Path("deploy.sh").read_text().startswith("#!")
+    assert Path("ran").exists() is False
 
 
 @pytest.mark.parametrize(("name", "flag"), OUTPUTS)
 def test_an_output_is_checked_before_the_run(command: Command, name: str, flag: str) -> None:
     code, out, err = command(f"{line(name)} {flag} vars/report.svg")
 
-    assert (code, out, "vars/report.svg: cannot be " in err) == (2, "", True), err
+    assert code == 2, err
+    assert out == "", err
+    assert "vars/report.svg: cannot be " in err, err
 
 
 @pytest.mark.parametrize(("name", "flag"), [*((name, "") for name in LINES), *(option[:2] for option in FILE_OPTIONS)])
@@ -166,7 +169,9 @@ def test_a_huge_file_is_refused_without_reading_all_of_it(command: Command, name
         tracemalloc.stop()
 
     assert code == (1 if (name, flag) == ("lab grade", "") else 2)  # the other students are still graded
-    assert (str(huge) in out + err, peak < 200 << 20, huge.stat().st_size) == (True, True, 1 << 30)
+    assert str(huge) in out + err
+    assert (peak < 200 << 20) is True
+    assert huge.stat().st_size == 1 << 30
 
 
 @pytest.mark.parametrize(("byte", "reason"), [(b"x", "line 1 is longer than the limit"), (b"\n", "lines are empty")])
@@ -175,7 +180,8 @@ def test_the_limits_apply_to_a_trace_after_it_is_decompressed(command: Command, 
 
     code, _, err = command("replay trace.gz")
 
-    assert (code, reason in err) == (2, True)
+    assert code == 2
+    assert reason in err
 
 
 @pytest.mark.slow
@@ -198,7 +204,8 @@ def test_the_json_of_another_command_does_not_replace_a_baseline(command: Comman
 
     code, _, err = command(f"{line('run')} --json baseline.json")
 
-    assert (code, "is a baseline of survive" in err) == (2, True)
+    assert code == 2
+    assert "is a baseline of survive" in err
 
 
 @pytest.mark.parametrize("name", [name for name in WITH_JSON if name != "survive"])
@@ -208,7 +215,9 @@ def test_a_report_that_may_be_a_baseline_of_an_earlier_release_is_kept(command: 
 
     code, _, err = command(f"{line(name)} --json baseline.json")
 
-    assert (code, "--force" in err, baseline.read_bytes()) == (2, True, before)
+    assert code == 2
+    assert "--force" in err
+    assert baseline.read_bytes() == before
 
 
 def test_force_replaces_a_baseline_of_an_earlier_release(command: Command) -> None:
@@ -223,7 +232,8 @@ def test_a_file_in_the_way_of_the_default_folder_costs_only_the_figure(command: 
 
     by_default, named = command("run tiny.yaml"), command("run tiny.yaml --out out")
 
-    assert (by_default.code, by_default.err.startswith("warning: no figure was written")) == (0, True)
+    assert by_default.code == 0
+    assert by_default.err.startswith("warning: no figure was written")
     assert (named.code, Path("out").read_text()) == (2, "notes")
 
 
@@ -235,7 +245,9 @@ def test_a_failure_is_saved_elsewhere_if_the_default_folder_is_a_file(command: C
     code, out, err = command(f"{name} -- false")
 
     (saved,) = Path("out-2").iterdir()
-    assert (code, "warning: out is not a folder" in err, Path("out").read_text()) == (1, True, "notes")
+    assert code == 1
+    assert "warning: out is not a folder" in err
+    assert Path("out").read_text() == "notes"
     assert f" {saved} " in out
     assert command(f"validate {saved}").code == 0
 

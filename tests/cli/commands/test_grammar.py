@@ -229,7 +229,8 @@ def test_a_stack_can_be_piped_and_its_assumed_nodes_are_named(
 def test_given_nodes_are_not_called_assumed(command: Command, name: str) -> None:
     code, out, err = command(f"{name} --nodes dump {STACK_READERS[name].format('once.yml')}")
 
-    assert (code in (0, 1), "assumed: " in out) == (True, False), err
+    assert code in (0, 1), err
+    assert "assumed: " not in out, err
 
 
 def test_only_the_role_that_was_not_given_is_assumed(command: Command) -> None:
@@ -284,4 +285,5 @@ def test_why_takes_a_service_after_the_files_of_a_dump(command: Command) -> None
 def test_several_stack_files_get_the_option_that_merges_them(command: Command) -> None:
     code, _, err = command("run app.yml once.yml")
 
-    assert (code, "app.yml -c once.yml" in err) == (2, True)
+    assert code == 2
+    assert "app.yml -c once.yml" in err

@@ -167,7 +167,8 @@ def test_no_error_has_a_hidden_value(command: Command, text: str, arguments: str
 
     code, out, err = command(f"run s.yml {arguments}")
 
-    assert (code, MARKER in out + err) == (2, False), err
+    assert code == 2, err
+    assert MARKER not in out + err, err
 
 
 def test_the_report_of_a_bug_has_no_hidden_value(
@@ -177,7 +178,9 @@ def test_the_report_of_a_bug_has_no_hidden_value(
 
     err = command(f"run s.yml {GIVEN} --env=MORE={MARKER}").err
 
-    assert ("--env PASSWORD " in err, "--env=MORE" in err, MARKER in err) == (True, True, False)
+    assert "--env PASSWORD " in err
+    assert "--env=MORE" in err
+    assert MARKER not in err
 
 
 def test_a_printed_command_has_the_values_of_only_those_variables_that_decide_the_run(inputs: set[Path]) -> None:
@@ -220,7 +223,8 @@ def test_a_variable_that_decides_the_run_gets_no_placeholder(command: Command, m
 
     code, _, err = command("validate needs-tag.yml --env TAG")
 
-    assert (code, "write --env TAG=VALUE" in err) == (2, True)
+    assert code == 2
+    assert "write --env TAG=VALUE" in err
 
 
 def test_a_trace_shows_that_a_hidden_value_changed_but_does_not_depend_on_the_value(command: Command) -> None:
@@ -280,7 +284,8 @@ def test_a_log_resumes_only_with_the_same_hidden_values(command: Command, inputs
     same, changed = command(f"{line}one"), command(f"{line}two")
 
     assert "1 taken from l" in same.out
-    assert (changed.code, "a change to the value of a variable" in changed.err) == (2, True)
+    assert changed.code == 2
+    assert "a change to the value of a variable" in changed.err
 
 
 @pytest.mark.slow
@@ -294,4 +299,5 @@ def test_a_log_with_values_and_plain_hashes_still_matches(command: Command, inpu
 
     same, changed = command(f"{line}one"), command(f"{line}two")
 
-    assert ("1 taken from l" in same.out, changed.code) == (True, 2)
+    assert "1 taken from l" in same.out
+    assert changed.code == 2

@@ -470,7 +470,8 @@ def test_failures_are_not_added_to_a_scenario_with_events_of_its_own(command: Co
 
     ran = command(line)
 
-    assert (ran.code, "has its own `timeline`" in ran.err) == (2, True)
+    assert ran.code == 2
+    assert "has its own `timeline`" in ran.err
 
 
 def test_x_sim_labels_set_container_behaviour_in_a_scenario_too() -> None:

@@ -42,7 +42,8 @@ def test_an_error_names_its_cause(command: Command, line: str, message: str) -> 
 
     code, _, err = command(line)
 
-    assert (code, message in err) == (2, True), err
+    assert code == 2, err
+    assert message in err, err
 
 
 @pytest.mark.parametrize(
@@ -64,7 +65,8 @@ def test_an_env_file_is_not_blamed_for_a_variable_that_an_option_sets(command: C
 
     code, _, err = command("validate s.yml --env-file vars --env 'TAG=a b'")
 
-    assert (code, "vars" in err) == (2, False)
+    assert code == 2
+    assert "vars" not in err
 
 
 @pytest.mark.parametrize("data", ["TAG=7\r\n".encode("utf-16"), b"\xef\xbb\xbfexport TAG='7'\r\n"])
@@ -88,7 +90,8 @@ def test_a_baseline_is_read_in_utf_16(command: Command) -> None:
 
     code, out, _ = command("test tiny.yaml -j1 --baseline b.json")
 
-    assert (code, "b.json" in out) == (0, False)
+    assert code == 0
+    assert "b.json" not in out
 
 
 def test_the_nodes_option_accepts_a_dump_above_the_size_limit_for_scenarios(command: Command) -> None:
@@ -116,7 +119,8 @@ def test_validate_reports_specs_that_docker_would_refuse(command: Command, text:
 
     code, _, err = command("validate s.yml")
 
-    assert (code, message in err) == (2, True), err
+    assert code == 2, err
+    assert message in err, err
     assert command("run s.yml -q").code == 1
 
 
@@ -209,8 +213,10 @@ def test_a_wrong_variable_is_blamed_instead_of_an_unrelated_setting(command: Com
 
     variable, setting = command(f"{line}=2 --env 'TAG=a b'").err, command(f"{line}=many --env TAG=1").err
 
-    assert ("(--env sets TAG to `a b`)" in variable, "--set" in variable) == (True, False)
-    assert ("--set" in setting, "--env" in setting) == (True, False)
+    assert "(--env sets TAG to `a b`)" in variable
+    assert "--set" not in variable
+    assert "--set" in setting
+    assert "--env" not in setting
 
 
 def test_a_kind_of_failure_is_applied_with_a_warning_that_names_one_case(command: Command) -> None:

@@ -187,7 +187,8 @@ def test_output_of_a_component_stays_out_of_the_standard_output(command: Command
 
     _, out, err = command("test app.yml -j1 --with-component loud:First --json /dev/stdout")
 
-    assert (len(json.loads(out)["runs"]), "helloagain" in err) == (1, True)
+    assert len(json.loads(out)["runs"]) == 1
+    assert "helloagain" in err
     assert command("run tiny.yaml -q").out
 
 
@@ -231,7 +232,8 @@ def test_force_replaces_a_report_that_was_changed(
 
     code, _, err = command(line)
 
-    assert (code, "replace it with --force" in err) == (2, True)
+    assert code == 2
+    assert "replace it with --force" in err
     assert (command(f"{line} --force").code, replaced_by("report")) == (0, same_kinds(kind))
 
 
@@ -252,7 +254,9 @@ def test_a_file_in_the_way_of_the_default_figure_only_causes_a_warning(
 
     code, out, err = command(line)
 
-    assert (code, ".svg" in out, Path(figure).read_text()) == (0, False, "<svg>mine</svg>")
+    assert code == 0
+    assert ".svg" not in out
+    assert Path(figure).read_text() == "<svg>mine</svg>"
     assert err.startswith("warning: no figure was written")
     assert command(f"{line} --out out").code == 2
 
@@ -281,7 +285,9 @@ def test_no_override_is_written_for_a_stack_that_does_not_come_up(command: Comma
 
     code, out, _ = command("survive down.yml -j1 --seeds 1 --fix f.yml --markdown m.md")
 
-    assert (code, Path("f.yml").exists(), "f.yml" in Path("m.md").read_text()) == (1, False, False)
+    assert code == 1
+    assert Path("f.yml").exists() is False
+    assert "f.yml" not in Path("m.md").read_text()
     assert "did not write f.yml" in out
 
 

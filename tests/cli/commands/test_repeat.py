@@ -242,7 +242,8 @@ def test_a_served_swarm_takes_a_shipped_name_and_prints_its_command(command: Com
 def test_a_second_failure_is_refused(command: Command) -> None:
     ran = command("run site.yml --failure off:w1 --failure off:w2")
 
-    assert (ran.code, "--failure is given more than once" in ran.err) == (2, True)
+    assert ran.code == 2
+    assert "--failure is given more than once" in ran.err
 
 
 def test_a_misspelt_keyword_of_load_is_named() -> None:

@@ -56,7 +56,9 @@ def test_the_file_is_refreshed_unless_the_user_has_added_to_it(command: Command)
 def test_a_wrong_option_is_refused(command: Command, options: str, error: str) -> None:
     ran = command(f"times dump.json {options}")
 
-    assert (ran.code, ran.out, error in ran.err) == (2, "", True)
+    assert ran.code == 2
+    assert ran.out == ""
+    assert error in ran.err
 
 
 def test_nothing_is_written_if_no_time_can_be_measured(command: Command) -> None:

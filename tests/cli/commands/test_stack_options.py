@@ -95,4 +95,5 @@ def test_python_reports_errors_according_to_the_kind_of_file(command: Command) -
 def test_a_node_property_that_is_given_as_a_value_and_as_a_mapping_is_refused(command: Command) -> None:
     ran = command("run app.yml --node w1:labels=ssd --node w1:labels.disk=ssd")
 
-    assert (ran.code, "w1 is given both `labels` and `labels.disk`" in ran.err) == (2, True)
+    assert ran.code == 2
+    assert "w1 is given both `labels` and `labels.disk`" in ran.err

@@ -87,7 +87,8 @@ def test_a_first_start_without_a_health_check_is_not_used() -> None:
 def test_a_timestamp_that_a_reconnect_has_overwritten_is_not_used() -> None:
     pinned = measure(dump("leader-change")).services["shop_pinned"]
 
-    assert ("start" in pinned.keys, pinned.not_used) == (False, {NotUsed.RECONNECTED: 1})
+    assert "start" not in pinned.keys
+    assert pinned.not_used == {NotUsed.RECONNECTED: 1}
 
 
 def test_the_end_of_an_update_shows_a_start_that_a_reconnect_has_overwritten() -> None:

@@ -197,7 +197,9 @@ def test_a_task_whose_bind_source_is_missing_on_a_node_eventually_moves_elsewher
 
     error = 'invalid mount config for type "bind": bind source path does not exist: '
     state, _, message, text = final_states(result)["web"]
-    assert (state, message, text.startswith(error)) == ("REJECTED", "preparing", True)
+    assert state == "REJECTED"
+    assert message == "preparing"
+    assert text.startswith(error)
     running = [r.event.node for r in result.trace.of(ContainerStarted)]
     assert len(running) == 3
     assert "w1" not in running

@@ -79,10 +79,14 @@ def test_a_search_in_which_a_component_never_acts_is_unknown(explore: Explore, k
 @pytest.mark.parametrize("options", ["--seeds 3..4", "--seeds 1 --matrix"])
 def test_a_search_passes_only_with_a_file_that_has_the_service(explore: Explore, options: str) -> None:
     code, out = explore(f"frontend.yaml {options} --junit r.xml", idle.ScalesFrontend)
-    assert (code, "ScalesFrontend acted in" in out, junit_failures()) == (0, True, [])
+    assert code == 0
+    assert "ScalesFrontend acted in" in out
+    assert junit_failures() == []
 
     code, out = explore(f"shop.yaml {options} --junit r.xml", idle.ScalesFrontend)
-    assert (code, "UNKNOWN: ScalesFrontend" in out, len(junit_failures())) == (1, True, 1)
+    assert code == 1
+    assert "UNKNOWN: ScalesFrontend" in out
+    assert len(junit_failures()) == 1
     assert re.search(r"services: (probe, )?shop", out)
 
 
@@ -98,7 +102,9 @@ def test_strict_allows_some_runs_in_which_a_component_is_idle(explore: Explore) 
 def test_a_component_that_raises_fails_the_search_and_is_not_called_untested(explore: Explore) -> None:
     code, out = explore("shop.yaml --seeds 3", Raises)
 
-    assert (code, "FAIL: 1 of 1" in out, "not tested" in out) == (1, True, False)
+    assert code == 1
+    assert "FAIL: 1 of 1" in out
+    assert "not tested" not in out
 
 
 @pytest.mark.slow

@@ -96,7 +96,8 @@ timeline:
 def test_a_link_has_no_value_of_a_variable_but_a_test_keeps_the_tag() -> None:
     tab = opened()
 
-    assert ("v1" in tab.do("share")["file"], "TAG: v1" in tab.do("save_test")["file"]) == (False, True)
+    assert "v1" not in tab.do("share")["file"]
+    assert "TAG: v1" in tab.do("save_test")["file"]
 
 
 def test_a_changed_secret_still_replaces_the_tasks_in_the_saved_file(tmp_path: Path) -> None:
@@ -296,7 +297,8 @@ def test_a_saved_test_fails_once_the_file_has_fewer_replicas_or_services(action:
 
     saved = tab.do("save_test")
 
-    assert (saved["reads"], "secret-" in saved["file"]) == (["mine.yml"], False)
+    assert saved["reads"] == ["mine.yml"]
+    assert "secret-" not in saved["file"]
     assert [state_beside(saved["file"], stack, tmp_path) for stack in EDITS] == ["PASS", "fails", "fails"]
 
 
@@ -323,7 +325,8 @@ def test_a_saved_test_reads_all_the_files_that_play_was_given(tmp_path: Path) ->
 
     saved = Tab(Playground(scenario)).do("save_test")
 
-    assert (saved["reads"], "secret-" in saved["file"]) == (["mine.yml", "prod.yml"], False)
+    assert saved["reads"] == ["mine.yml", "prod.yml"]
+    assert "secret-" not in saved["file"]
     assert run_text(saved["file"], tmp_path).passed
     (tmp_path / "db.env").unlink()
     assert state_beside(saved["file"], files["mine.yml"], tmp_path) == "fails"

@@ -75,7 +75,10 @@ def test_advance_stops_at_the_requested_time_and_sends_only_changes(swarm: Tab) 
 
     quiet = swarm.do("advance", to=11 * S)
 
-    assert (quiet["now"], quiet["data"], "setup" in quiet, "actions" in quiet) == (11 * S, None, False, False)
+    assert quiet["now"] == 11 * S
+    assert quiet["data"] is None
+    assert "setup" not in quiet
+    assert "actions" not in quiet
 
 
 @pytest.mark.slow
@@ -189,7 +192,9 @@ def test_stale_tab_is_notified_and_changes_nothing(swarm: Tab, request_: dict[st
 
     answer = other.send(**request_)
 
-    assert (answer["ok"], answer["stale"], "file" in answer) == (False, True, False)
+    assert answer["ok"] is False
+    assert answer["stale"] is True
+    assert "file" not in answer
     assert other.actions == swarm.actions == ["crash: w2"]
 
 
@@ -246,7 +251,9 @@ def test_a_mistake_is_explained_and_changes_nothing(swarm: Tab, request_: dict[s
 
     assert message in answer["error"]
     assert ".yaml" not in answer["error"]
-    assert (answer["ok"], answer["revision"], "setup" in answer) == (False, revision, False)
+    assert answer["ok"] is False
+    assert answer["revision"] == revision
+    assert "setup" not in answer
 
 
 def test_a_disabled_rule_applies_to_the_whole_run_and_its_violation_is_reported(raft: Tab, tmp_path: Path) -> None:

@@ -131,7 +131,8 @@ def needing(program: str, *values: str) -> object:
 def test_a_failure_with_a_real_clock_is_unknown(folder: Path, script: str, warning: str) -> None:
     done = failing(script)
 
-    assert (done.verdict.state, warning in "".join(done.notes)) == ("UNKNOWN", True), done.notes
+    assert done.verdict.state == "UNKNOWN", done.notes
+    assert warning in "".join(done.notes), done.notes
 
 
 def test_a_failure_is_not_excused_by_a_clock_that_is_not_used(folder: Path) -> None:
@@ -149,7 +150,8 @@ def test_without_proc_a_failure_is_unknown(monkeypatch: pytest.MonkeyPatch) -> N
 
     done = failing("sleep 5")
 
-    assert (done.verdict.state, "Without Linux's /proc" in "".join(done.notes)) == ("UNKNOWN", True)
+    assert done.verdict.state == "UNKNOWN"
+    assert "Without Linux's /proc" in "".join(done.notes)
 
 
 @pytest.mark.slow
@@ -250,7 +252,8 @@ def test_the_cli_shows_simulated_ages_without_a_command() -> None:
         script = "docker service ps web; docker service logs --since 1m web; docker ps"
         output = subprocess.check_output(script, shell=True, env=swarm.environ(), text=True)
 
-    assert ("Running about an hour ago" in output, "Up About an hour" in output) == (True, True), output
+    assert "Running about an hour ago" in output, output
+    assert "Up About an hour" in output, output
     assert "[simulated]" not in output
 
 

@@ -155,7 +155,8 @@ def test_a_script_without_the_separator_gets_the_corrected_command(cli: Any, lin
 def test_a_script_after_the_separator_is_not_read_as_the_missing_file(cli: Any) -> None:
     code, output = cli("run -- ./no_retry.sh")
 
-    assert (code, "a file is missing" in output) == (2, True), output
+    assert code == 2, output
+    assert "a file is missing" in output, output
 
 
 def test_a_scenario_is_not_mistaken_for_a_script(cli: Any) -> None:

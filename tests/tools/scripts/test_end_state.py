@@ -93,7 +93,8 @@ def test_exit_code_0_is_wrong_after_a_lost_request_and_another_code_is_true(
     ignoring = sh(f"{first}; sleep 60; {second}; sleep 90", keys(AWAY), "bash")
     reporting = sh(f"set -e; {first}; sleep 55; {second}", keys(AWAY), "bash")
 
-    assert (cause_of(ignoring), difference in ignoring.verdict.seen) == ("false-success/not-deployed", True), ignoring
+    assert cause_of(ignoring) == "false-success/not-deployed", ignoring
+    assert difference in ignoring.verdict.seen, ignoring
     assert (reporting.returncode, reporting.passed) == (1, True), reporting
     assert "hunter2" not in ignoring.verdict.seen
 
@@ -147,7 +148,8 @@ def test_a_reported_failure_that_leaves_a_node_drained_passes_with_a_warning() -
 
     done = sh(script, losing("update node w1", number=2))
 
-    assert (done.passed, "left w1 drained" in "".join(done.notes)) == (True, True), done
+    assert done.passed is True, done
+    assert "left w1 drained" in "".join(done.notes), done
 
 
 @pytest.mark.slow
@@ -175,7 +177,8 @@ def test_a_lost_write_that_leaves_no_trace_passes_with_a_warning() -> None:
 
     done = sh(script, losing("update node w1"))
 
-    assert (done.passed, "did not repeat the lost request" in "".join(done.notes)) == (True, True), done
+    assert done.passed is True, done
+    assert "did not repeat the lost request" in "".join(done.notes), done
 
 
 @pytest.mark.slow
@@ -212,7 +215,8 @@ def test_the_fixture_says_that_it_cannot_compare_a_run_with_faults() -> None:
         succeeded = swarm.run(["sh", "-c", f"{UPDATE}; sleep 60"])
         failed = swarm.run(["sh", "-c", f"{UPDATE} --force; sleep 60; exit 1"])
 
-    assert (succeeded.passed, "not compared" in "".join(succeeded.notes)) == (True, True)
+    assert succeeded.passed is True
+    assert "not compared" in "".join(succeeded.notes)
     assert failed.verdict.state == "UNKNOWN"
 
 

@@ -154,7 +154,10 @@ def shell(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shell]:
 def test_another_daemon_is_refused_however_it_is_named(shell: Shell, line: str, reason: str) -> None:
     done = shell(line)
 
-    assert (done.returncode, done.stdout, REFUSED in done.stderr, reason in done.stderr) == (1, "", True, True), done
+    assert done.returncode == 1, done
+    assert done.stdout == "", done
+    assert REFUSED in done.stderr, done
+    assert reason in done.stderr, done
 
 
 @pytest.mark.parametrize(
@@ -182,7 +185,9 @@ def test_another_daemon_is_refused_however_it_is_named(shell: Shell, line: str, 
 def test_a_call_that_reaches_no_other_daemon_goes_ahead(shell: Shell, line: str) -> None:
     done = shell(line)
 
-    assert (done.returncode, done.stdout.startswith("real docker"), done.stderr) == (0, True, ""), done
+    assert done.returncode == 0, done
+    assert done.stdout.startswith("real docker"), done
+    assert done.stderr == "", done
 
 
 def test_the_usual_call_starts_no_python(shell: Shell) -> None:
@@ -195,7 +200,8 @@ def test_the_usual_call_starts_no_python(shell: Shell) -> None:
 def test_a_refusal_shows_no_credentials(shell: Shell, url: str) -> None:
     message = shell(f"docker -H '{url}' ps").stderr
 
-    assert ("://a.invalid" in message, "hunter2" in message) == (True, False)
+    assert "://a.invalid" in message
+    assert "hunter2" not in message
 
 
 @pytest.mark.parametrize(
@@ -211,7 +217,9 @@ def test_a_refusal_shows_no_credentials(shell: Shell, url: str) -> None:
 def test_sudo_runs_other_programs_without_the_real_sudo(shell: Shell, line: str, code: int, output: str) -> None:
     done = shell(line)
 
-    assert (done.returncode, done.stdout, REFUSED in done.stderr) == (code, output, False)
+    assert done.returncode == code
+    assert done.stdout == output
+    assert REFUSED not in done.stderr
 
 
 @pytest.mark.parametrize(
@@ -361,7 +369,8 @@ def test_the_sdk_is_refused_over_the_network(other: Bystander, scheme: str) -> N
 
         output = subprocess.check_output([sys.executable, "-c", script, other.url], env=swarm.environ(), text=True)
 
-        assert (output.startswith(REFUSED), remote.was_contacted) == (True, False)
+        assert output.startswith(REFUSED)
+        assert remote.was_contacted is False
 
 
 def test_the_sdk_reaches_only_simulated_and_allowed_daemons(other: Bystander) -> None:
@@ -374,7 +383,9 @@ def test_the_sdk_reaches_only_simulated_and_allowed_daemons(other: Bystander) ->
 
             lines = subprocess.check_output(command, env=swarm.environ(), text=True).splitlines()
 
-    assert (lines[:2], lines[2].startswith(REFUSED), other.was_contacted) == (["1", "2"], True, False)
+    assert lines[:2] == ["1", "2"]
+    assert lines[2].startswith(REFUSED)
+    assert other.was_contacted is False
 
 
 # -- the options --
@@ -390,7 +401,9 @@ def test_the_printed_command_keeps_the_options(cli: Any) -> None:
         _, repeated = cli(printed_command(output))
 
     assert "command.copy_folder=false" in printed_command(output)
-    assert ("builder" in output, "builder" in repeated, REFUSED in output + repeated) == (True, True, False)
+    assert "builder" in output
+    assert "builder" in repeated
+    assert REFUSED not in output + repeated
 
 
 @pytest.mark.parametrize("command", ["run", "test", "explore", "shrink", "serve"])
@@ -398,5 +411,7 @@ def test_allow_daemon_needs_a_command_and_an_address(cli: Any, command: str) -> 
     without_command = cli(f"{command} shop.yml --allow-daemon ssh://builder.invalid")
     without_address = cli(f"{command} shop.yml --allow-daemon '' -- true")
 
-    assert (without_command[0], "add -- COMMAND" in without_command[1]) == (2, True)
-    assert (without_address[0], "needs an address" in without_address[1]) == (2, True)
+    assert without_command[0] == 2
+    assert "add -- COMMAND" in without_command[1]
+    assert without_address[0] == 2
+    assert "needs an address" in without_address[1]

@@ -97,7 +97,8 @@ def test_a_pass_names_the_nodes_that_were_left_drained() -> None:
 def test_a_manager_that_is_down_is_not_mistaken_for_a_wrong_docker_host() -> None:
     done = sh("docker node update --label-add a=b w1; true", keys({**CRASH, "at": "steady"}))
 
-    assert (cause_of(done), "DOCKER_HOST" in done.verdict.seen) == ("no-request", False), done
+    assert cause_of(done) == "no-request", done
+    assert "DOCKER_HOST" not in done.verdict.seen, done
 
 
 @pytest.mark.slow
@@ -125,7 +126,9 @@ def test_a_first_deployment_that_keeps_crashing_fails() -> None:
 def test_a_command_that_sends_no_request_does_not_pass(cli: Any) -> None:
     code, output = cli("serve --managers 1 --private-image r.example.com --x-sim 'shpo:2=exit: 1' -- true")
 
-    assert (code, "sent no request" in output, "--x-sim shpo:2" in output) == (1, True, True), output
+    assert code == 1, output
+    assert "sent no request" in output, output
+    assert "--x-sim shpo:2" in output, output
 
 
 def test_the_command_gets_none_of_the_users_docker_configuration(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -144,7 +147,8 @@ def test_opening_a_scenario_never_runs_its_command(cli: Any) -> None:
 
     for line, code in (("run -q failed.yaml", 1), ("test -j 1 failed.yaml", 1), ("shrink failed.yaml", 2)):
         exit_code, output = cli(line)
-        assert (exit_code, "-- touch ran" in " ".join(output.split())) == (code, True), output
+        assert exit_code == code, output
+        assert "-- touch ran" in " ".join(output.split()), output
     assert not Path("ran").exists()
 
 
@@ -197,7 +201,9 @@ def test_the_printed_command_and_shrink_run_the_script_again(cli: Any) -> None:
 def test_explore_finds_a_bug_and_prints_a_command_that_fails_again(cli: Any) -> None:
     code, output = cli("explore shop.yml --first -j 1 --set 'budget.only=[partition]' -- sh fixed_sleep.sh")
 
-    assert (code, "before the new version" in output, "not deterministic" in output) == (1, True, False), output
+    assert code == 1, output
+    assert "before the new version" in output, output
+    assert "not deterministic" not in output, output
     assert cli(printed_command(output))[0] == 1
 
 
@@ -206,7 +212,8 @@ def test_explore_finds_a_bug_and_prints_a_command_that_fails_again(cli: Any) -> 
 def test_explore_fails_a_script_that_deploys_nothing(cli: Any) -> None:
     code, output = cli("explore shop.yml -j 1 -- docker service ls")
 
-    assert (code, "it deployed nothing" in output) == (1, True), output
+    assert code == 1, output
+    assert "it deployed nothing" in output, output
     assert cli(printed_command(output))[0] == 1
 
 

@@ -40,7 +40,8 @@ def counting(script: str) -> Path:
 def test_a_correct_release_passes_every_fault_on_its_writes(cli: Any) -> None:
     code, output = cli("explore shop.yml --seeds 1 --json result.json -- bash release.sh")
 
-    assert (code, "16 of 16 faults on writes tried" in output) == (0, True), output
+    assert code == 0, output
+    assert "16 of 16 faults on writes tried" in output, output
     assert json.loads(Path("result.json").read_text())["write_faults"] == {"total": 16, "tried": 16}
 
 
@@ -52,7 +53,8 @@ def test_an_unchecked_write_is_found_and_named(cli: Any, monkeypatch: pytest.Mon
 
     code, output = cli("explore shop.yml --first -- bash release.sh")
 
-    assert (code, f"when the request to {WRITES[number - 1]}" in output) == (1, True), output
+    assert code == 1, output
+    assert f"when the request to {WRITES[number - 1]}" in output, output
     assert cli(printed_command(output))[0] == 1
 
 
@@ -77,7 +79,9 @@ def test_a_command_that_sends_no_request_runs_only_once(cli: Any, line: str) -> 
 
     code, output = cli(f"{line} -- sh counted.sh")
 
-    assert (bool(code), count.read_text(), "not run again" in " ".join(output.split())) == (True, "\n", True), output
+    assert bool(code) is True, output
+    assert count.read_text() == "\n", output
+    assert "not run again" in " ".join(output.split()), output
 
 
 @pytest.mark.slow
@@ -88,7 +92,9 @@ def test_a_run_that_leaves_the_simulation_after_a_fault_ends_the_search(cli: Any
 
     code, output = cli("explore shop.yml -j 1 -- sh counted.sh")
 
-    assert (code, "other.sock" in output, "not run again" in output) == (1, True, True), output
+    assert code == 1, output
+    assert "other.sock" in output, output
+    assert "not run again" in output, output
     assert len(count.read_text()) == 3  # two runs without faults, and the first with one
 
 
@@ -116,7 +122,9 @@ def test_a_search_whose_failures_may_come_from_a_real_clock_is_unknown(
 
     code, output = cli(f"explore shop.yml -- {shutil.which('docker')} service update -d --image shop:2 shop_web")
 
-    assert (code, output.splitlines()[-1].split(":")[0], "/proc" in output) == (1, "UNKNOWN", True), output
+    assert code == 1, output
+    assert output.splitlines()[-1].split(":")[0] == "UNKNOWN", output
+    assert "/proc" in output, output
 
 
 @pytest.mark.slow

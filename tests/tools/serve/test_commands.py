@@ -175,7 +175,8 @@ def test_more_hosts_than_open_files_are_refused_or_get_a_higher_limit(sh: Shell)
 def test_serve_fails_if_the_command_or_a_check_does(sh: Shell, options: str, script: str, code: int, text: str) -> None:
     exit_code, output = sh(f"swarmsim serve --paused {options} -- sh -c '{script}'")
 
-    assert (exit_code, text in output) == (code, True), output
+    assert exit_code == code, output
+    assert text in output, output
     assert (sh.folder / "out" / "served.yaml").exists() == bool(code)
 
 
@@ -205,7 +206,9 @@ def test_the_cli_waits_until_a_service_has_converged(sh: Shell) -> None:
 
     code, output = sh(f"swarmsim serve --speed 20 -- {script}")
 
-    assert (code, "3 out of 3 tasks" in output, "converged" in output) == (0, True, True), output
+    assert code == 0, output
+    assert "3 out of 3 tasks" in output, output
+    assert "converged" in output, output
 
 
 @pytest.mark.slow
@@ -221,7 +224,9 @@ def test_inspect_finds_secrets_and_stats_says_that_it_is_not_simulated(sh: Shell
 
     code, output = sh(f"swarmsim serve --paused -- sh -c '{' && '.join(script)}'")
 
-    assert (code, "found:key" in output, "is not simulated" in output) == (0, True, True), output
+    assert code == 0, output
+    assert "found:key" in output, output
+    assert "is not simulated" in output, output
 
 
 def pattern(shown: str) -> str:

@@ -91,7 +91,8 @@ def test_a_network_with_wrong_addresses_is_refused(swarm: ServedSwarm) -> None:
             body = {"Name": "n", "Driver": driver, "IPAM": {"Config": [{"Subnet": "10.5.0.0/24", **pool}]}}
             answer = send(swarm, "POST /networks/create", body)
 
-            assert (answer.status, text in answer.data["message"]) == (400, True), answer.data
+            assert answer.status == 400, answer.data
+            assert text in answer.data["message"], answer.data
 
 
 def test_container_is_linked_to_its_task_and_its_network(swarm: ServedSwarm) -> None:
@@ -104,7 +105,8 @@ def test_container_is_linked_to_its_task_and_its_network(swarm: ServedSwarm) -> 
 
     assert task["Status"]["ContainerStatus"]["ContainerID"] == container["Id"]
     assert network["Containers"][container["Id"]]["IPv4Address"] == task["NetworksAttachments"][0]["Addresses"][0]
-    assert (len(network["Peers"]), "lb-back" in network["Containers"]) == (2, True)
+    assert len(network["Peers"]) == 2
+    assert "lb-back" in network["Containers"]
     assert send(swarm, f"GET /tasks/other.1.{task['ID']}").status == 404
     assert len(send(swarm, f"GET /tasks{filters(desired_state=[''])}").data) == 2
     assert len(send(swarm, f"GET /nodes{filters(role=[''], membership=[''])}").data) == 2

@@ -295,7 +295,8 @@ def test_networks_in_the_deprecated_field_are_attached_and_stay_there(swarm: Ser
     assert [vip["NetworkID"] for vip in created["Endpoint"]["VirtualIPs"]] == [front]
     assert update(swarm, "/services/web", spec | {"Labels": {"a": "b"}}).status == 200
     refused = update(swarm, "/services/web", spec | {"Networks": [{"Target": "b"}]})
-    assert (refused.status, "must be migrated to TaskSpec" in refused.data["message"]) == (501, True)
+    assert refused.status == 501
+    assert "must be migrated to TaskSpec" in refused.data["message"]
     spec["TaskTemplate"]["Networks"] = spec.pop("Networks")
     assert update(swarm, "/services/web", spec).status == 200
     assert send(swarm, "GET /services/web").data["Spec"] == spec
