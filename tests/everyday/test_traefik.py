@@ -164,7 +164,7 @@ def test_a_missing_route_is_certain_only_if_all_possible_versions_agree(
     found = list(unrouted(scenario(image, labels, **deploy)))
 
     assert [(name, not flaw.doubt) for name, flaw in found] == [("blog", certain) for certain in is_certain]
-    assert not any(value in " ".join(flaw) for _, flaw in found for value in ("front", "always"))
+    assert not any(value in repr(flaw) for _, flaw in found for value in ("front", "always"))
 
 
 def test_a_value_from_a_variable_is_not_certain_to_be_wrong() -> None:

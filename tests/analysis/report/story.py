@@ -56,6 +56,7 @@ class FakeScenario:
     command: None = None
     stamp: None = None
     adjustments: tuple[str, ...] = ()
+    unread_files: tuple[str, ...] = ()
     cluster: Any = field(default_factory=lambda: SimpleNamespace(only=None, images={}, private_images=()))
     data: dict[str, Any] = field(default_factory=dict)
     strict: bool = False

@@ -275,7 +275,7 @@ def test_stack_rm_sees_finished_tasks_until_it_has_counted_them(swarm: ServedSwa
 def test_a_bug_in_a_control_command_is_reported_as_one(monkeypatch: pytest.MonkeyPatch) -> None:
     swarm = ServedSwarm(managers=1, workers=0, paused=True)
     folder = Path(swarm.environ()[SOCKET_DIR_VARIABLE])
-    monkeypatch.setattr("swarmsim.tools.serve.control.report_lines", lambda _: int("x"))
+    monkeypatch.setattr("swarmsim.tools.serve.control.report_lines", lambda *_: int("x"))
 
     with pytest.raises(SwarmsimError, match="unexpected keyword argument"):
         call_server(folder, "status", colour="red")
