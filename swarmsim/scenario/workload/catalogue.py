@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from functools import cache
-from pathlib import Path
 from typing import Any, NamedTuple
 
 
@@ -64,9 +63,10 @@ class KnownImage(NamedTuple):
 @cache
 def catalogue() -> tuple[KnownImage, ...]:
     import tomllib  # most commands never need it
+    from importlib.resources import files  # in the browser, the package is an archive
 
     rows = []
-    for name, program in tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8")).items():
+    for name, program in tomllib.loads(files(__package__).joinpath("catalogue.toml").read_text("utf-8")).items():
         for image in program.pop("images"):
             keys = program | image
             rows.append(KnownImage(name, **keys | {"role": Keeps(keys["role"])}))

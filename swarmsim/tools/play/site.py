@@ -153,7 +153,7 @@ def _build_runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str
     swarmsim_files = dict(_files_in(Path(__file__).parents[2], "swarmsim/"))
     unpacked = {name: package_files.pop(name) for name in list(package_files) if name.startswith("pydantic_core/")}
     sources = package_files | swarmsim_files
-    modules = {name: data for name, data in sources.items() if name.endswith(".py") and _is_needed(name)}
+    modules = {name: data for name, data in sources.items() if name.endswith((".py", ".toml")) and _is_needed(name)}
     # HTML reports need the viewer's files.
     modules |= {name: data for name, data in swarmsim_files.items() if name.startswith("swarmsim/analysis/web/static/")}
     unpacked |= {f"lessons/{name}.yaml": read_text(file).encode() for name, file in lessons.items()}
