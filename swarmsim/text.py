@@ -104,6 +104,12 @@ def closest_name(word: str, known: Iterable[str]) -> str:
     return next((name for name in known if name.lower() == word.lower()), "") or closest_match(word, known)
 
 
+def suggest_name(word: str, known: Iterable[str], otherwise: str) -> str:
+    """Like `suggest`, but prefer a name that differs from `word` only in case."""
+    name = closest_name(word, known)
+    return f"did you mean `{name}`?" if name else otherwise
+
+
 def format_names(names: Sequence[str], limit: int = 12) -> str:
     """Join the names with commas, and shorten a list of more than `limit` names with "and N more"."""
     if len(names) <= limit:

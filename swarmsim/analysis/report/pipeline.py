@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import closest_name, format_names, natural_key, wrap
+from swarmsim.text import format_names, natural_key, suggest_name, wrap
 from ..history import History
 from ..history.tasks import TaskHistory
 from .columns import WIDTH
@@ -51,7 +51,6 @@ def task_table(history: History, task: TaskHistory, until: Micros) -> list[str]:
 def _not_found_message(history: History, subject: str) -> str:
     services = list(history.services.by_name)
     slots = dict.fromkeys(task.last.name for task in history.tasks.by_id.values())
-    suggestion = closest_name(subject, [*services, *slots])
     known = f"the services are {format_names(services)}" if services else "it has no services"
-    hint = f"did you mean `{suggestion}`?" if suggestion else known
+    hint = suggest_name(subject, [*services, *slots], known)
     return f"--pipeline: this run has no service or task `{subject}`; {hint}"

@@ -13,7 +13,7 @@ from typing import Any, TypeGuard
 
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.records import dataclass
-from swarmsim.text import closest_name, format_names
+from swarmsim.text import closest_name, format_names, suggest_name
 from ..faults.loss import parse_percentage
 from .properties import PER_NODE
 from .vocabulary import GROUPS, VERBS
@@ -181,10 +181,8 @@ class KnownNames:
             raise ValueError(f"`{text}` could be {' or '.join(matches)}; write the full name")
         if self.allows_any_service:
             return text
-        close = closest_name(text, [*self.services, *self.aliases])
-        if close:
-            raise ValueError(f"unknown service `{text}`; did you mean `{close}`?")
-        raise ValueError(f"unknown service `{text}`; {self._services_hint()}")
+        hint = suggest_name(text, [*self.services, *self.aliases], self._services_hint())
+        raise ValueError(f"unknown service `{text}`; {hint}")
 
     def _services_hint(self) -> str:
         return f"the services are {format_names(self.services)}" if self.services else "the file has no services"
@@ -195,9 +193,8 @@ class KnownNames:
         name = normalize_reference(text) if isinstance(text, str) else text
         if name in self.images:
             return str(name)
-        close = closest_name(str(name), self.images)
         hint = f"the images are {format_names(self.images)}" if self.images else "no service has an image with a tag"
-        raise ValueError(f"no service has the image `{text}`; " + (f"did you mean `{close}`?" if close else hint))
+        raise ValueError(f"no service has the image `{text}`; {suggest_name(str(name), self.images, hint)}")
 
     # -- nodes --
     def node(self, text: str) -> str:

@@ -22,7 +22,7 @@ from swarmsim.api.mounts import local_data, remote_mounts, shared_data
 from swarmsim.api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob, RestartCondition
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import closest_name, format_names
+from swarmsim.text import format_names, suggest_name
 from swarmsim.world.sim.registry import repository
 from ..deployment.placement_check import unmet_constraint_warnings
 from ..loader import Scenario, is_starting_state
@@ -544,9 +544,8 @@ def cases_by_name(scenario: Scenario, names: Sequence[str]) -> list[FailureCase]
     for name in names:
         matches = [case for case in known if name in (case.name, case.prefix)]
         if not matches:
-            close = closest_name(name, [case.name for case in known])
             kinds = format_names(list(dict.fromkeys(case.prefix for case in known)))
-            hint = f"did you mean `{close}`?" if close else f"there are {kinds}"
+            hint = suggest_name(name, [case.name for case in known], f"there are {kinds}")
             if name == "storage":
                 hint = "it has no shared storage; declare a mounted file server with x-sim: {shared: PATH}"
             raise SwarmsimError(f"--failure: there is no failure `{name}` of this stack; {hint}")
