@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from swarmsim.analysis.history.routes import ClientRoutes
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import RouteExpected
 from swarmsim.trace.recorder import Recorded
@@ -28,9 +29,7 @@ def forecast_routes(cluster: Cluster) -> None:
         return
     for recorded in trace.of(*clients.routes.handlers):
         clients.on_event(recorded)
-    tasks: dict[str, list[str]] = {}  # by node
-    for container in cluster.containers():
-        tasks.setdefault(container.node, []).append(container.task)
+    tasks = group_pairs((container.node, container.task) for container in cluster.containers())  # by node
 
     def awaits_gossip(node: str) -> bool:
         missing = filter(None, (clients.missing_route(task, node) for task in tasks[node]))

@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.report.unused import COMPONENT, CONDITION, FAULT, LOOP, METHOD, X_SIM, Unused
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
 from swarmsim.components.call_counts import CallCounts, is_never_called, never_called
 from swarmsim.components.invariant import Invariant
@@ -109,10 +110,7 @@ def _why_idle(kind: type, cluster: Cluster, calls: CallCounts, observer: Invaria
 
 def acts_of(cluster: Cluster) -> Acts:
     merged = {key: spec for engine in cluster.engines.values() for key, spec in engine.performed_actions.items()}
-    acts: Acts = {}
-    for (service, act, _), spec in merged.items():
-        acts.setdefault(service, []).append((act, spec))
-    return acts
+    return group_pairs((service, (act, spec)) for (service, act, _), spec in merged.items())
 
 
 def _unused_faults(scenario: Scenario, timeline: TimelineRunner, has_traffic: bool) -> Iterator[Unused]:

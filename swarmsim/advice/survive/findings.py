@@ -12,6 +12,7 @@ from functools import cached_property
 from swarmsim.advice.findings.ranking import Harm, harm_of
 from swarmsim.advice.impact.services import Impact, deploy_error
 from swarmsim.analysis.history.services import should_run
+from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
@@ -105,10 +106,8 @@ def collect_symptoms(trials: Iterable[Trial]) -> dict[SymptomKey, Symptom]:
 
 
 def group_by_cause(symptoms: Iterable[Symptom], scenario: Scenario) -> list[SurveyFinding]:
-    by_cause: dict[Cause, list[Symptom]] = {}
     worst_first = sorted(symptoms, key=lambda s: (s.is_error, s.baseline != "unchanged", s.rank), reverse=True)
-    for symptom in worst_first:
-        by_cause.setdefault(symptom.problem.cause, []).append(symptom)
+    by_cause = group_by(worst_first, lambda symptom: symptom.problem.cause)
     findings = [SurveyFinding(cause, group) for cause, group in by_cause.items()]
     return sorted(findings, key=lambda f: (not f.fails, f.symptoms[0].harm(scenario), list(Cause).index(f.cause)))
 
@@ -268,8 +267,5 @@ def _why_not_up(start: Trial, first: Result) -> list[str]:
 
 
 def _placement(result: Result) -> Placement:
-    placement: dict[str, list[str]] = {}
-    for task in result.history.tasks.by_id.values():
-        if should_run(task.last) and task.last.node and task.last.service in result.scenario.services:
-            placement.setdefault(task.last.service, []).append(task.last.node)
-    return placement
+    tasks = (task.last for task in result.history.tasks.by_id.values() if should_run(task.last))
+    return group_pairs((t.service, t.node) for t in tasks if t.node and t.service in result.scenario.services)

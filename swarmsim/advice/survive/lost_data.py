@@ -9,6 +9,7 @@ from swarmsim.advice.impact.services import desired_tasks
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.traffic import service_of
+from swarmsim.api.grouping import group_by
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
@@ -21,9 +22,7 @@ from .trial import ServiceProblem
 
 
 def data_problems(scenario: Scenario, history: History, failure: str) -> Iterator[ServiceProblem]:
-    moves: dict[str, list[LeftBehind]] = {}
-    for move in history.data.left_behind:
-        moves.setdefault(service_of(move.name), []).append(move)
+    moves = group_by(history.data.left_behind, lambda move: service_of(move.name))
     kind = kind_of(failure)
     affected: Counter[str] = Counter()
     risks: dict[str, list[DataRisk]] = {}

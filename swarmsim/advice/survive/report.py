@@ -16,6 +16,7 @@ from swarmsim.advice.impact.entry_points import EntryPoint, PathStep, RequestPat
 from swarmsim.advice.impact.request_counts import describe_assumed_needs
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.specs import RestartCondition
 from swarmsim.runner.batch.record import exit_code
 from swarmsim.scenario.compose import origin
@@ -434,10 +435,8 @@ class Report:
         if further := self.further_changes():
             comments += ["", "These changes prevent problems that the other changes would bring out:"]
             comments += [f"  {text}" for text in further]
-        trade_offs: dict[str, list[str]] = {}
-        for fix in self.repair.written:
-            if fix.trade_off:
-                trade_offs.setdefault(fix.trade_off, []).append(self.short_name(fix.service))
+        with_trade_off = [fix for fix in self.repair.written if fix.trade_off]
+        trade_offs = group_pairs((fix.trade_off, self.short_name(fix.service)) for fix in with_trade_off)
         comments += ["", "Trade-offs:"] if trade_offs else []
         comments += [f"  {join_and(names, 10)}: {text}" for text, names in trade_offs.items()]
         settings = (setting for fix in self.repair.written for setting in fix.settings)

@@ -19,6 +19,7 @@ from collections.abc import Sequence
 from swarmsim.advice.findings import text as findings_text
 from swarmsim.analysis.report.page import node_assumptions
 from swarmsim.analysis.report.summary import MAX_LISTED_NAMES
+from swarmsim.api.grouping import group_by
 from swarmsim.blocks import WIDTH, join_sections, paragraph
 from swarmsim.scenario.compose.convert import external_warning
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
@@ -27,7 +28,6 @@ from swarmsim.scenario.workload.times import TimeSource
 from swarmsim.text import align_table, count_of, join_and, join_commas, last_line, wrap
 from .assumptions import assumptions
 from .blocks import all_groups, findings, level, message, total_counts, verdict
-from .findings import Symptom
 from .report import Report, format_requests
 from .sentences import table_notes
 from .trial import FailureTrials, most_unreachable
@@ -297,10 +297,7 @@ def _override_summary(report: Report) -> list[str]:
     for own, group in all_groups(fixed):
         original = next(each for each in report.all_shapes if each.shape is own.shape)
         where = f", on {own.where}" if own.is_folded else ""
-        by_status: dict[str, list[Symptom]] = {}
-        for symptom in group:
-            by_status.setdefault(original.status_after(symptom), []).append(symptom)
-        for status, symptoms in by_status.items():
+        for status, symptoms in group_by(group, original.status_after).items():
             out += paragraph(f"{status}: {message(own, symptoms)}{where} [{group[0].problem.cause}]", "  ", "    ")
     out += [f"  {trial.headline}" for trial in fixed.not_judged]
     if any(fix.label for fix in report.repair.written):

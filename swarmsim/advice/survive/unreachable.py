@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.api.grouping import group_by
 from swarmsim.scenario.compose.findings import Category
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.text import join_and
@@ -37,9 +38,8 @@ def lost_routes(report: Report, limit: int = 99) -> list[LostRoute]:
     trials = [trial for trial in report.survey.trials if trial.failure and not kind_of(trial.failure).stops_all_nodes]
     routed = (name for name in report.services if name in report.paths.routed)
     worst = {name: trial for name in routed if (trial := most_unreachable(name, trials, NOTABLE))}
-    by_run: dict[str, list[str]] = {}
-    for name in sorted(worst, key=lambda name: worst[name].unreachable[name].rank, reverse=True):
-        by_run.setdefault(worst[name].name, []).append(name)
+    worst_first = sorted(worst, key=lambda name: worst[name].unreachable[name].rank, reverse=True)
+    by_run = group_by(worst_first, lambda name: worst[name].name)
     return [_lost_route(report, names, worst[names[0]], limit) for names in by_run.values()]
 
 

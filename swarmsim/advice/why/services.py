@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from swarmsim.advice.findings.finding import Fix
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
 from swarmsim.api.specs import FailureAction, Global, GlobalJob, Replicated, UpdateConfig, UpdateOrder
@@ -71,10 +72,7 @@ def _limitation(service: PresentService, problem: LiveFinding) -> str:
 
 
 def _what_runs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[str]:
-    by_spec: dict[str, list[RealTask]] = {}
-    for state, task in service.holders:
-        if state.activity is Activity.RUNNING:
-            by_spec.setdefault(state.spec, []).append(task)
+    by_spec = group_pairs((state.spec, task) for state, task in service.holders if state.activity is Activity.RUNNING)
     listed_image = service.spec.task.container.image.partition("@")[0]
     for spec, tasks in by_spec.items():
         image, nodes = image_of(service, tasks[0]), join_and([task.node or "an unknown node" for task in tasks], 6)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import Availability
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import NodeChanged, NodeLeft
@@ -26,11 +27,7 @@ def excluded_clients(history: History) -> dict[Period, list[str]]:
         outside = state.outside_main_group(lambda f: f.share == 1 and any(map(f.covers, (VXLAN, ESP, GOSSIP))))
         for node in outside.keys() - state.cut_off.keys():
             by_node.setdefault(node, []).append(Period(since, until))
-    by_period: dict[Period, list[str]] = {}
-    for node in sorted(by_node):
-        for period in merge_periods(by_node[node]):
-            by_period.setdefault(period, []).append(node)
-    return by_period
+    return group_pairs((period, node) for node in sorted(by_node) for period in merge_periods(by_node[node]))
 
 
 def removed_ports(history: History, name: str) -> Iterator[tuple[str, Period]]:

@@ -11,6 +11,7 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.text import count_of
@@ -240,8 +241,4 @@ def in_counts(value: int, counts: Counts) -> bool:
 
 def merge_handlers(listeners: list[Any]) -> Mapping[type, list[Callable[[Recorded], None]]]:
     """Merge the handlers of all listeners into one table, by event class."""
-    handlers: dict[type, list[Callable[[Recorded], None]]] = {}
-    for listener in listeners:
-        for kind, handler in listener.handlers.items():
-            handlers.setdefault(kind, []).append(handler)
-    return handlers
+    return group_pairs((kind, handler) for listener in listeners for kind, handler in listener.handlers.items())

@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.constraints import ConstraintError
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import Availability, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
@@ -102,9 +103,7 @@ def _stored_states(history: History, constraints: tuple[str, ...], at: Micros) -
 
 def describe_unsuitable(nodes: list[UnsuitableNode]) -> str:
     """Return a text such as `m1 is drained, w1 is down, w2 and w3 are full`."""
-    names_by_state: dict[Unsuitability, list[str]] = {}
-    for node in nodes:
-        names_by_state.setdefault(node.state, []).append(node.name)
+    names_by_state = group_pairs((node.state, node.name) for node in nodes)
     parts = (
         f"{join_and(names)} {'is' if len(names) == 1 else 'are'} {state}" for state, names in names_by_state.items()
     )

@@ -9,6 +9,7 @@ from itertools import takewhile
 from operator import attrgetter, gt
 from typing import TypeVar
 
+from swarmsim.api.grouping import group_by
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.states import UPDATE_PAUSED, NodeState, TaskState
 from swarmsim.api.values import Micros
@@ -165,10 +166,7 @@ class RunSnapshot:
 
     @cached_property
     def _task_changes(self) -> dict[str, list[Recorded]]:
-        by_service: dict[str, list[Recorded]] = {}
-        for recorded in self.events(TaskChanged):
-            by_service.setdefault(recorded.event.service, []).append(recorded)
-        return by_service
+        return group_by(self.events(TaskChanged), lambda recorded: recorded.event.service)
 
     def host(self, problem: Violation) -> SwarmNode | None:
         """Return the host of the problem's node. A host that joins again gets a node ID such as `w1~2`."""

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import UpdateState
 from swarmsim.text import join_and
 from ..history import History, View
@@ -23,10 +24,8 @@ def end_states(history: History) -> dict[str, str]:
         last = history.tasks.by_id[task].last
         images.setdefault(last.service, set()).add(last.image.partition("@")[0])
     services = [service for service in history.services.by_name.values() if not service.removed and not service.is_job]
-    updated: dict[int, list[str]] = {}
-    for service in services:
-        if service.update.now is UpdateState.COMPLETED:
-            updated.setdefault(_last_update(history, service), []).append(service.name)
+    completed = [service for service in services if service.update.now is UpdateState.COMPLETED]
+    updated = group_pairs((_last_update(history, service), service.name) for service in completed)
     problems = {s.name: "; ".join(_problems(history, s, images.get(s.name, set()), updated)) for s in services}
     return {name: with_short_digests(text) for name, text in problems.items() if text}
 

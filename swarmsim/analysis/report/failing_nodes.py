@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.text import count_of, join_and
 from swarmsim.trace.events import ContainerNotKilled, NodeFailedTask
 from ..history import History
@@ -16,10 +17,7 @@ def affected_services(history: History) -> set[str]:
 
 
 def failures_by_error(history: History) -> dict[str, list[NodeFailedTask]]:
-    by_error: dict[str, list[NodeFailedTask]] = {}
-    for recorded in history.trace.of(NodeFailedTask):
-        by_error.setdefault(recorded.event.error, []).append(recorded.event)
-    return by_error
+    return group_pairs((recorded.event.error, recorded.event) for recorded in history.trace.of(NodeFailedTask))
 
 
 def describe_failing_nodes(history: History) -> list[str]:

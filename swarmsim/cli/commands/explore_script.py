@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.checks.outcome import OutcomeTally
+from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import NamedRecord, exit_code
 from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths, with_recorded_command
 from swarmsim.scenario.loader import Scenario
@@ -122,10 +123,7 @@ def _announce(result: CaseResult) -> None:
 
 
 def _report_notes(results: list[CaseResult], known: list[str]) -> None:
-    results_by_note: dict[str, list[CaseResult]] = {}
-    for result in results:
-        for note in result.notes:
-            results_by_note.setdefault(note, []).append(result)
+    results_by_note = group_pairs((note, result) for result in results for note in result.notes)
     for note, (first, *others) in results_by_note.items():
         if note not in known:
             example = f"when {first.hit}" if first.hit else f"with seed {first.case.seed}"
@@ -133,10 +131,7 @@ def _report_notes(results: list[CaseResult], known: list[str]) -> None:
 
 
 def _report_failures(search: ScriptSearch, results: list[CaseResult], out: str) -> None:
-    causes: dict[str, list[CaseResult]] = {}
-    for result in results:
-        if result.record.state != "PASS":
-            causes.setdefault(result.record.cause, []).append(result)
+    causes = group_pairs((result.record.cause, result) for result in results if result.record.state != "PASS")
     has_ended = any(result.ends_search for result in results)
     for failures in sorted(causes.values(), key=lambda group: (group[-1].ends_search, -len(group))):
         try:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import os
-from collections import defaultdict
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.errors import InputError
 from swarmsim.files import MAX_SOURCE_BYTES, read_start
 from ..archives import ARCHIVE_SUFFIXES
@@ -40,10 +40,7 @@ def find_entries(folder: str, lab: str, is_single: bool = False) -> tuple[list[E
         paths = [path for path in sorted(Path(folder).iterdir()) if not is_ignored(path.name)]
     except OSError as error:
         raise InputError(f"{folder}: cannot be read: {error.strerror}") from None
-    paths_by_student = defaultdict(list)
-    for path in paths:
-        if student := _student(path):
-            paths_by_student[student].append(path)
+    paths_by_student = group_pairs((student, path) for path in paths if (student := _student(path)))
     entries = [entry for student, own in paths_by_student.items() for entry in _entries_of(student, own, lab)]
     if not entries:
         raise InputError(f"{folder}: has no submissions; each is a file NAME.py, a folder or an archive")

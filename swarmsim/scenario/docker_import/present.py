@@ -19,6 +19,7 @@ from typing import Any
 from swarmsim.api import docker_json
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.docker_json.shapes import Json
+from swarmsim.api.grouping import group_by
 from swarmsim.api.mounts import local_data
 from swarmsim.api.objects import Node
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, Failure, FailureKind, ServiceNow, TaskNow, describe_now
@@ -83,9 +84,7 @@ class PresentSwarm:
         stamps = [parse_timestamp(item.get("UpdatedAt")) for item in (*objects["node"], *objects["service"])]
         #: When the dump was taken. Without `docker info`, it may have been any time after this.
         self.time = max(filter(None, (*clocks, *stamps, *(task.updated_at for task in records.tasks))), default=0)
-        tasks: dict[str, list[TaskRecord]] = {}
-        for task in records.tasks:
-            tasks.setdefault(task.data["ServiceID"], []).append(task)
+        tasks = group_by(records.tasks, lambda task: task.data["ServiceID"])
         unsaved = tasks.keys() - {data["ID"] for data in objects["service"]}
         self._has_unsaved_service = any(id and tasks[id][-1].data["DesiredState"] != "remove" for id in unsaved)
         self.services: dict[str, PresentService] = {}

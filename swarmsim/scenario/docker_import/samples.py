@@ -28,6 +28,7 @@ from typing import NamedTuple
 
 from swarmsim.api.docker_json.formats import micros
 from swarmsim.api.docker_json.shapes import Json
+from swarmsim.api.grouping import group_by
 from swarmsim.api.health import DEFAULT_INTERVAL, first_verdict, health_check
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, DEFAULT_MONITOR, ContainerSpec, HealthConfig
 from swarmsim.api.values import Micros
@@ -141,9 +142,7 @@ class ServiceSamples:
         self.discarded: list[DiscardedStart] = []
         self.not_used: dict[str, NotUsed] = {}  # by task ID
         self._last_updated, self._last_updated_at = self._end_of_update(tasks)
-        slots: dict[int | str, list[TaskRecord]] = {}
-        for task in tasks:
-            slots.setdefault(task.data["Slot"] or task.node, []).append(task)
+        slots = group_by(tasks, lambda task: task.data["Slot"] or task.node)
         for slot in slots.values():
             self._measure_slot(slot)
 

@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.api.docker_json.formats import micros
 from swarmsim.api.docker_json.shapes import Always, Json, Pointer, read_all
+from swarmsim.api.grouping import group_by
 from swarmsim.api.specs import DEFAULT_RESTART_DELAY, DEFAULT_STOP_GRACE, ContainerSpec, HealthConfig
 from swarmsim.api.values import Micros
 from swarmsim.machine import SECOND
@@ -136,9 +137,7 @@ class TaskRecords:
         self._future = None if last_update is None else last_update + _FUTURE
         self._settings: dict[str, list[tuple[Any, TaskSettings]]] = {}  # by service ID: the latest specs that were read
         self.tasks = list(map(self._read, tasks))
-        by_node: dict[str, list[TaskRecord]] = {}
-        for task in self.tasks:
-            by_node.setdefault(task.node, []).append(task)
+        by_node = group_by(self.tasks, lambda task: task.node)
         self.clock_errors = {node: _clock_error(own, node_updates.get(node)) for node, own in by_node.items() if node}
         for task in self.tasks:
             task.reached_at = _reached_at(task, self.clock_errors.get(task.node, 0))

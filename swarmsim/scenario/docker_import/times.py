@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from swarmsim.api.docker_json.shapes import Json
+from swarmsim.api.grouping import group_by
 from swarmsim.api.health import first_verdict, health_check, last_passing_probe
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, DurationRange
 from swarmsim.api.values import Micros, format_duration
@@ -24,7 +25,7 @@ from swarmsim.text import count_of, format_range, join_and
 from ..compose.measured import TOO_LONG, WITH_PULL, WITH_WAIT
 from .inspect_output import InspectedObjects
 from .samples import PULL, DiscardedStart, NotUsed, ServiceSamples, Start, Stop, SwarmHistory
-from .task_records import TaskRecord, TaskRecords
+from .task_records import TaskRecords
 
 #: Times are rounded to this unit, because a node reports its tasks ten times a second.
 _UNIT: Micros = 100_000
@@ -65,9 +66,7 @@ def measure_times(inspected: InspectedObjects, records: TaskRecords | None = Non
     nodes = inspected.objects["node"]
     records = records or TaskRecords(inspected.objects["task"], nodes)
     swarm = SwarmHistory(records, nodes)
-    by_service: dict[str, list[TaskRecord]] = {}
-    for task in records.tasks:
-        by_service.setdefault(task.data["ServiceID"], []).append(task)
+    by_service = group_by(records.tasks, lambda task: task.data["ServiceID"])
     services = {}
     for service in filter(_keeps_running, inspected.objects["service"]):
         samples = ServiceSamples(service, by_service.get(service["ID"], ()), swarm)

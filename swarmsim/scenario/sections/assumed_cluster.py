@@ -21,6 +21,7 @@ from math import ceil
 from typing import Any
 
 from swarmsim.api.constraints import Constraint
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.mounts import local_data
 from swarmsim.api.objects import BUILT_IN_PLUGINS, LINUX
 from swarmsim.api.specs import GenericResource, Global, NetworkSpec, Platform, Replicated, ServiceSpec
@@ -476,10 +477,7 @@ def _changed_keys(before: HostConfig, host: HostConfig) -> dict[str, Any]:
 
 def _options(nodes: Mapping[str, Mapping[str, Any]]) -> list[str]:
     """Format node properties as `--label` and `--node` options, with adjacent nodes joined into ranges."""
-    nodes_by_option: dict[tuple[str, str], list[str]] = {}
-    for name, keys in nodes.items():
-        for pair in _pairs(keys):
-            nodes_by_option.setdefault(pair, []).append(name)
+    nodes_by_option = group_pairs((pair, name) for name, keys in nodes.items() for pair in _pairs(keys))
     order = list(nodes)
     return [
         f"--{option} {shlex.quote(f'{selector}:{text}')}"

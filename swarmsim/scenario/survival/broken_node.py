@@ -16,6 +16,7 @@ from functools import cache, partial
 from typing import Any
 
 from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.specs import DEFAULT_RESTART_DELAY, RestartCondition
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.machine import SECOND
@@ -93,9 +94,7 @@ def _victims(scenario: Scenario, fitting: tuple[str, ...]) -> dict[str, Micros]:
 
     A clustered application loses only one member. A service that exits with one that it needs has no container left.
     """
-    by_group: dict[tuple[str, ...], list[ServiceFacts]] = {}
-    for name in fitting:
-        by_group.setdefault(roles(scenario)[name].group or (name,), []).append(ServiceFacts(scenario, name))
+    by_group = group_pairs((roles(scenario)[name].group or (name,), ServiceFacts(scenario, name)) for name in fitting)
     victims = [max(members, key=_may_give_up) for members in by_group.values()]
     holds = {facts.name: _hold(facts) for facts in victims}
     single = {facts.name for facts in victims if (facts.replicas or len(facts.eligible)) == 1}

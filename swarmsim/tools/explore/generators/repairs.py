@@ -25,6 +25,7 @@ from random import Random
 from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.invariants.fit import nodes_that_fit
 from swarmsim.analysis.invariants.time_limits import OLD_TASK_TIMEOUT
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import Replicated, TaskSpec
 from swarmsim.api.states import Availability, TaskState
@@ -83,9 +84,7 @@ class Repairs:
         findings = result.judgement.findings
         if result.outcome is Outcome.VIOLATION or any(finding.name not in REPAIRABLE for finding in findings):
             return None
-        stuck: dict[str, list[str]] = {}
-        for finding in findings:
-            stuck.setdefault(finding.problem.service, []).append(finding.name)
+        stuck = group_pairs((finding.problem.service, finding.name) for finding in findings)
         for service in result.cluster.store().services.values() if stuck else ():
             if _keeps_failing(service.spec.task) and not is_job(service) and not self._is_users(service.name):
                 stuck.setdefault(service.name, [EXITING])  # it is between two exits, and would be stuck next time

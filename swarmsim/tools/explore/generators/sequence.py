@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import ClassVar
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.faults.crash import Crash
 from swarmsim.scenario.language.selectors import NODE_OF_EVENT
@@ -53,10 +54,7 @@ class SequenceGenerator(TimelineGenerator):
 
     def _pick_trigger(self, events: Sequence[tuple[float, str, str]], since: int) -> tuple[int, YamlDict] | None:
         """Pick an event after `since`, and return its time and a trigger for it. All event types are equally likely."""
-        kinds: dict[str, list[float]] = {}
-        for at, kind, node in events:
-            if at * 1000 > since and node:
-                kinds.setdefault(kind, []).append(at)
+        kinds = group_pairs((kind, at) for at, kind, node in events if at * 1000 > since and node)
         if not kinds:
             return None
         kind = self.rng.choice(sorted(kinds))

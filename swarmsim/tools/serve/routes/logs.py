@@ -5,12 +5,12 @@ No program really runs, so a log has one line for each start, health change and 
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import AsyncGenerator, Callable, Iterable
 from datetime import UTC, datetime
 from urllib.parse import quote_plus
 
 from swarmsim.api import docker_json as dj
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.messages import GetService
 from swarmsim.api.objects import Task
 from swarmsim.api.specs import TaskSpec
@@ -125,9 +125,7 @@ def _stream_logs(
         position, is_last = len(trace), has_ended()
         yield b""
         if tail is not None:
-            by_task = defaultdict(list)
-            for recorded, container in lines:
-                by_task[container.task].append((recorded, container))
+            by_task = group_pairs((container.task, (recorded, container)) for recorded, container in lines)
             lines = [line for task_lines in by_task.values() for line in task_lines[max(len(task_lines) - tail, 0) :]]
         while True:
             for recorded, container in lines:
