@@ -60,7 +60,7 @@ from .replicas import Loss, Replicas
 from .requests import ClientRequests, clients
 from .services import ServiceHistories
 from .starts import interruptions
-from .step_function import FOREVER, Period, StepFunction, joint_spans
+from .step_function import FOREVER, Period, StepFunction, joint_spans, running_total
 from .tasks import TaskHistories
 
 if TYPE_CHECKING:
@@ -287,10 +287,7 @@ class History:
             for since, until, is_on in node.on.spans(node.since, FOREVER):
                 changes[since] += is_on
                 changes[until] -= is_on
-        count = StepFunction(0)
-        for at in sorted(changes):
-            count.put(at, count.now + changes[at])
-        return count
+        return running_total(changes)
 
     @cached_property
     def expired_waits(self) -> list[ExpiredWait]:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from swarmsim.api.values import Micros
 from . import History
 from .reasons import View
-from .step_function import FOREVER, Period, StepFunction, joint_spans, merge_periods
+from .step_function import FOREVER, Period, joint_spans, merge_periods, running_total
 
 
 class AbsentNodes(NamedTuple):
@@ -29,9 +29,7 @@ def absent_nodes(history: History, name: str, view: View) -> AbsentNodes:
             if is_away:
                 changes[since] += 1
                 changes[until] -= 1
-    absent = StepFunction(0)
-    for at in sorted(changes):
-        absent.put(at, absent.now + changes[at])
+    absent = running_total(changes)
     periods = []
     for since, until, (count, away, desired) in joint_spans(0, FOREVER, record.counts[view], absent, service.desired):
         if 0 < count < desired <= count + away:

@@ -26,7 +26,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .needed_nodes import NeededNodes
-from .step_function import FOREVER, StepFunction
+from .step_function import FOREVER, StepFunction, running_total
 
 Handler = Callable[[Recorded], None]
 
@@ -126,10 +126,7 @@ class ServiceHistory:
                 changes[start] = changes.get(start, 0) + 1
                 if end is not None:
                     changes[end] = changes.get(end, 0) - 1
-        count = StepFunction(0)
-        for at in sorted(changes):
-            count.put(at, count.now + changes[at])
-        return count
+        return running_total(changes)
 
     # -- event handlers --
     def on_service_changed(self, recorded: Recorded, nodes: Iterable[events.NodeChanged]) -> None:

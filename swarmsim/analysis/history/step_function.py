@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from swarmsim.api.values import Micros
@@ -102,3 +102,11 @@ def joint_spans(
                 indexes[i] += 1
         if at < until:
             yield at, until, tuple(f.values[index] for f, index in zip(functions, indexes, strict=True))
+
+
+def running_total(changes: Mapping[Micros, int]) -> StepFunction[int]:
+    """Return a count that starts at 0, and changes by the given amount at each time."""
+    total = StepFunction(0)
+    for at in sorted(changes):
+        total.put(at, total.now + changes[at])
+    return total

@@ -17,6 +17,7 @@ from swarmsim.trace.events import ComponentCommand, EntryNotFired, HostCrashed, 
 from swarmsim.trace.recorder import Trace
 from ..history import History, StepFunction, read
 from ..history.entries import TimelineAction, describe_command, format_step
+from ..history.step_function import running_total
 from . import style
 from .names import list_nodes, short_names
 from .steps import thin_out
@@ -118,10 +119,7 @@ def _count_active_faults(windows: Sequence[EntryWindow]) -> StepFunction[int]:
         if w.until is not None:
             changes[w.start] = changes.get(w.start, 0) + 1
             changes[w.until] = changes.get(w.until, 0) - 1
-    depths = StepFunction(0)
-    for at in sorted(changes):
-        depths.put(at, depths.now + changes[at])
-    return depths
+    return running_total(changes)
 
 
 def _draw_verticals(axes: Axes, times: list[Micros], color: str, dashes: tuple[int, int]) -> None:

@@ -25,7 +25,7 @@ from ..history import History, View
 from ..history.downtime import outage_periods
 from ..history.reasons import Reason, Status, TaskRecord
 from ..history.services import ServiceHistory
-from ..history.step_function import Period, StepFunction, joint_spans
+from ..history.step_function import Period, StepFunction, joint_spans, running_total
 
 MIN_LENGTH: Micros = 5_000_000
 ALWAYS_MENTIONED: Micros = 20_000_000
@@ -139,10 +139,7 @@ def _listed_as_desired(history: History, service: ServiceHistory) -> StepFunctio
             is_counted = write.event.action != "REMOVE" and write.event.desired is TaskState.RUNNING
             changes[write.at] += is_counted - was_counted
             was_counted = is_counted
-    count = StepFunction(0)
-    for at in sorted(changes):
-        count.put(at, count.now + changes[at])
-    return count
+    return running_total(changes)
 
 
 def _is_worth_a_note(hidden: HiddenOutage) -> bool:
