@@ -535,4 +535,3 @@ class KeepAlive(NamedTuple):
     """A request to the gRPC health service. Returns True, which means that "Raft" is SERVING."""
 
     service: str = "Raft"
-    sent_at: Micros = 0

@@ -131,7 +131,6 @@ class TimelineRunner:
         self.steady = simpy.Event(self.env)
         self.steady_at: Micros | None = None
         self.created = False  # every command at 0s has had its response
-        self.created_at: Micros = 0
         self._creation_done = simpy.Event(self.env)  # with a state to restore, entries wait for this
         self.is_restored = False  # the swarm has been brought into the state of the scenario's `now` section
         self.on_change: list[Callable[[], None]] = []  # called whenever an entry starts, ends or is abandoned
@@ -193,7 +192,6 @@ class TimelineRunner:
         if state is not None:
             self.is_restored = yield from state.restore()
         self.created = True
-        self.created_at = self.env.now
         if state is not None:
             self._creation_done.succeed()
         self._notify()

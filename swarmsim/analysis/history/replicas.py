@@ -262,7 +262,7 @@ class Replicas:
             self._update_needed_nodes(self._changed_global.popitem()[0], at)
         for replica, change in self._changed_replicas.items():
             service, before, last_task = self._services[replica.service], replica.status.now, replica.best
-            status = self._replica_status(replica, at) if self._is_desired(replica, at) else None
+            status = self._replica_status(replica) if self._is_desired(replica, at) else None
             replica.status.put(at, status)
             if replica.service in self._global and replica.newest is not None:
                 is_missing = status is not None and not replica.available
@@ -301,7 +301,7 @@ class Replicas:
             return bool(replica.available)
         return self._history.services.by_name[replica.service].needed_nodes.includes(stored.node, at)
 
-    def _replica_status(self, replica: Replica, at: Micros) -> Status | None:
+    def _replica_status(self, replica: Replica) -> Status | None:
         if replica.available:
             best, *others = replica.available
             if others:

@@ -72,7 +72,7 @@ def suspect_node(state: GossipState, statement: Suspect, out: Outbox, relay: boo
         return False
     else:
         member_count = state.member_count(out.now)
-        suspicion = Suspicion.begin(state.config, member_count, statement.accuser, statement.incarnation, out.now)
+        suspicion = Suspicion.begin(state.config, member_count, statement.accuser, out.now)
         state.suspicions[statement.node] = suspicion
         state.set_member(member._replace(state=SUSPECT, incarnation=statement.incarnation, changed_at=out.now))
         state.members_changed = True

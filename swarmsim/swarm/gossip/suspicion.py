@@ -12,7 +12,6 @@ from random import Random
 
 from swarmsim.machine import MILLISECOND, Micros
 from .config import GossipConfig
-from .messages import Incarnation
 
 
 def min_timeout(mult: int, n: int, interval: Micros) -> Micros:
@@ -42,7 +41,7 @@ def estimate_detection(config: GossipConfig, n: int, probers: int, rng: Random) 
         intervals = sum(min(1 + turn * missed_nacks, config.awareness_max_multiplier) for turn in turns)
         accusations.append(rng.randrange(config.probe_interval) + intervals * config.probe_interval)
     first, *others = sorted(accusations)
-    suspicion = Suspicion.begin(config, n, "", Incarnation(0, 0), first)
+    suspicion = Suspicion.begin(config, n, "", first)
     declared_at = first + suspicion.timeout
     for index, at in enumerate(others):
         if at < declared_at and suspicion.confirm(str(index)):
@@ -53,12 +52,9 @@ def estimate_detection(config: GossipConfig, n: int, probers: int, rng: Random) 
 class Suspicion:
     """A running suspicion of one incarnation of a member. `k` confirmations bring it to the shortest timeout."""
 
-    __slots__ = ("accusers", "confirmations", "incarnation", "k", "longest", "shortest", "started")
+    __slots__ = ("accusers", "confirmations", "k", "longest", "shortest", "started")
 
-    def __init__(
-        self, accuser: str, incarnation: Incarnation, k: int, shortest: Micros, longest: Micros, now: Micros
-    ) -> None:
-        self.incarnation = incarnation
+    def __init__(self, accuser: str, k: int, shortest: Micros, longest: Micros, now: Micros) -> None:
         self.k = k
         self.shortest = shortest
         self.longest = longest
@@ -67,13 +63,13 @@ class Suspicion:
         self.accusers: dict[str, None] = {accuser: None}
 
     @classmethod
-    def begin(cls, config: GossipConfig, n: int, accuser: str, incarnation: Incarnation, now: Micros) -> Suspicion:
+    def begin(cls, config: GossipConfig, n: int, accuser: str, now: Micros) -> Suspicion:
         """Start a suspicion in a cluster of `n` members."""
         shortest = min_timeout(config.suspicion_mult, n, config.probe_interval)
         longest = config.suspicion_max_timeout_mult * shortest
         k = config.suspicion_mult - 2 if config.confirmations is None else config.confirmations
         k = expected_confirmations(k, n)
-        return cls(accuser, incarnation, k, shortest, longest, now)
+        return cls(accuser, k, shortest, longest, now)
 
     @property
     def timeout(self) -> Micros:

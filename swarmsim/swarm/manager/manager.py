@@ -17,7 +17,6 @@ from swarmsim.api.states import NodeRole
 from swarmsim.machine import Address, Handler, Machine, Outbox
 from swarmsim.trace.events import LeadershipEnded, LeadershipGained
 from ..ca.root import first_root
-from ..store.memory_store import MemoryStore
 from ..store.transaction import NameConflictError
 from .component import START_ORDER, STOP_ORDER
 from .validation import PREDEFINED
@@ -33,7 +32,6 @@ class Manager(Machine):
         self,
         node: str,
         node_id: str,
-        store: MemoryStore,
         spec: ClusterSpec,
         factory: ComponentFactory,
         organisation: str = "",
@@ -41,7 +39,6 @@ class Manager(Machine):
     ) -> None:
         self.node = node
         self.node_id = node_id
-        self.store = store
         self.spec = spec
         self.factory = factory
         # From the node's certificate. It becomes the cluster ID if this manager founds the swarm.

@@ -54,7 +54,6 @@ class PendingChange(NamedTuple):
 class RaftMember(Protocol):
     """The part of `raft_node.RaftNode` that this module uses."""
 
-    node: str
     id: int
     raw: RawNode
 

@@ -37,15 +37,11 @@ class LeaderSource(Protocol):
     def leader_host(self) -> str:
         """Return the leader's host, or "" if the leader is unknown or unreachable."""
 
-    @property
-    def is_leader(self) -> bool: ...
-
 
 class NoRaftNode:
     """A stand-in for the Raft node while a manager is joining or shutting down. It never has a leader."""
 
     ticks_without_leader = 0
-    is_leader = False
 
     def leader_host(self) -> str:
         return ""

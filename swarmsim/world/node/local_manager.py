@@ -92,7 +92,7 @@ class LocalManager:
 
         manager_class = without(Manager, differences)
         extras = tuple(custom_orchestrators(differences))  # the names of the user's additional components
-        manager = manager_class(host.name, identity.node_id, store, spec, create, identity.organisation, extras)
+        manager = manager_class(host.name, identity.node_id, spec, create, identity.organisation, extras)
         self.machine = manager
         host.performers[Update] = make_performer(
             self._with_clock(raft, raft.proposer.update), lambda effect: effect.change

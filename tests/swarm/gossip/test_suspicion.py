@@ -4,14 +4,11 @@ import pytest
 
 from swarmsim.machine import MILLISECOND, SECOND
 from swarmsim.swarm.gossip.config import GossipConfig
-from swarmsim.swarm.gossip.messages import Incarnation
 from swarmsim.swarm.gossip.suspicion import Suspicion, expected_confirmations, min_timeout
-
-ONE = Incarnation(0, 1)
 
 
 def suspicion(k: int, shortest: float, longest: float) -> Suspicion:
-    return Suspicion("me", ONE, k, round(shortest * SECOND), round(longest * SECOND), now=0)
+    return Suspicion("me", k, round(shortest * SECOND), round(longest * SECOND), now=0)
 
 
 @pytest.mark.parametrize(
@@ -29,7 +26,7 @@ def test_the_shortest_timeout_grows_with_log10_of_the_cluster(n: int, scale: int
 )
 def test_lan_suspicions_run_between_the_shortest_and_six_times_that(n: int, shortest: int) -> None:
     """With the settings for a local network the longest timeout is six times the shortest."""
-    pending = Suspicion.begin(GossipConfig(), n, "me", ONE, now=0)
+    pending = Suspicion.begin(GossipConfig(), n, "me", now=0)
 
     assert (pending.shortest, pending.longest) == (shortest * MILLISECOND, 6 * shortest * MILLISECOND)
 
@@ -90,7 +87,7 @@ def test_the_shortest_timeout_applies_if_no_confirmations_are_expected() -> None
 def test_death_comes_sooner_with_confirmations(n: int, confirmations: int, dead_after: int) -> None:
     """Up to three confirmations shorten the timeout. With four nodes or fewer, none is expected."""
     config = GossipConfig(probe_interval=100 * MILLISECOND, suspicion_mult=5, suspicion_max_timeout_mult=2)
-    pending = Suspicion.begin(config, n, "me", ONE, now=0)
+    pending = Suspicion.begin(config, n, "me", now=0)
 
     for i in range(confirmations):
         pending.confirm(f"n{i}")

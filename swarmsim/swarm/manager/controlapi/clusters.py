@@ -15,7 +15,6 @@ from swarmsim.api.specs import ROOT_CERT_VALIDITY, ClusterSpec, RootCertificate
 from swarmsim.errors import ApiError
 from swarmsim.machine import SECOND, Micros, Outbox
 from swarmsim.swarm.ca.signing import IsCaReachable, never_reachable
-from swarmsim.swarm.store.memory_store import MemoryStore
 from .ca_rotation import CaConfigUpdate
 from .lookup import PendingResponse, RequestHandlers, invalid_argument
 
@@ -28,8 +27,7 @@ EXPIRED_CERT_GRACE: Micros = 7 * 24 * HOUR
 class ClustersApi:
     """The handler for cluster updates. `reachable` returns whether an external CA responds."""
 
-    def __init__(self, store: MemoryStore, reachable: IsCaReachable = never_reachable) -> None:
-        self.store = store
+    def __init__(self, reachable: IsCaReachable = never_reachable) -> None:
         self.reachable = reachable
         self.serve: RequestHandlers = {m.UpdateCluster: self.update}
 

@@ -40,7 +40,7 @@ class ControlApi(Machine):
             TasksApi(store),
             NetworksApi(store, node),
             SecretsAndConfigsApi(store),
-            ClustersApi(store),
+            ClustersApi(),
             VolumesApi(store),
             ListingApi(store),
         )
