@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from swarmsim.api.behaviour import settings_from_labels
 from swarmsim.api.present import CURRENT
@@ -78,7 +78,7 @@ class Comparison:
         failing = [self.full_name("--fail-update", name) for name in self.options.failing]
         for name in [*failing, *filter(self.fails_on_its_lock, sent)]:
             behaviour = replace(sent[name].task.container.behaviour, run=(_CRASH_AFTER, _CRASH_AFTER), exit=1)
-            sent[name] = with_container(sent[name], behaviour=behaviour)
+            sent[name] = sent[name].with_container(behaviour=behaviour)
         return sent
 
     def kept_mounts(self, name: str) -> list[Mount]:
@@ -122,7 +122,7 @@ class Comparison:
             is_met = (running_names - stopped).union(dict(own.needs))  # a new need cannot have been unmet so far
             needs = tuple(need for need in behaviour.needs if need[0] in running_names and need[0] in is_met)
             behaviour = replace(behaviour, needs=needs, starts_on=service.nodes or own.starts_on)
-            specs.append(self.running.adapt_service(with_container(service.spec, behaviour=behaviour)))
+            specs.append(self.running.adapt_service(service.spec.with_container(behaviour=behaviour)))
         return self._with_services([*specs, *self.running.other_services])
 
     @cached_property
@@ -132,7 +132,7 @@ class Comparison:
         for name, service in self.running.services.items():
             if service.state and service.state.spec_with_data != CURRENT:
                 older = self.running.adapt_service(service.spec_named(service.state.spec_with_data))
-                task = with_container(older, behaviour=specs[name].task.container.behaviour).task
+                task = older.with_container(behaviour=specs[name].task.container.behaviour).task
                 specs[name] = replace(specs[name], task=task)
         return self.before if specs == self.before.services else self._with_services([*specs.values()])
 
@@ -276,10 +276,6 @@ class Comparison:
 def _data_sources(scenario: Scenario, name: str) -> set[str]:
     spec = scenario.services.get(name)
     return {expanded(mount, name).source for mount in data_mounts(spec.task.container)} - {""} if spec else set()
-
-
-def with_container(spec: ServiceSpec, **changes: Any) -> ServiceSpec:
-    return replace(spec, task=replace(spec.task, container=replace(spec.task.container, **changes)))
 
 
 def published_ports(spec: ServiceSpec) -> set[tuple[int, str]]:

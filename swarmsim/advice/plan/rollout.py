@@ -45,7 +45,6 @@ from swarmsim.scenario.steps.request import Request
 from swarmsim.scenario.workload.roles import MemberGroup
 from swarmsim.trace.events import StepAnswered, StepSent
 from .client_exit import combined, exit_code_for
-from .comparison import with_container
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -149,10 +148,10 @@ def with_behaviours(setup: Setup, running: _BehaviourOf, new: _BehaviourOf) -> S
     """Return the set-up with another behaviour for each running and each new service."""
 
     def changed(specs: Specs, behaviour: _BehaviourOf) -> Specs:
-        return replace(specs, services=tuple(with_container(s, behaviour=behaviour(s)) for s in specs.services))
+        return replace(specs, services=tuple(s.with_container(behaviour=behaviour(s)) for s in specs.services))
 
     def earlier(state: ServiceNow) -> ServiceNow:
-        return replace(state, specs={name: with_container(s, behaviour=running(s)) for name, s in state.specs.items()})
+        return replace(state, specs={name: s.with_container(behaviour=running(s)) for name, s in state.specs.items()})
 
     now = {name: earlier(state) for name, state in setup.now.items()}
     return replace(setup, running=changed(setup.running, running), new=changed(setup.new, new), now=now)

@@ -18,7 +18,7 @@ from swarmsim.scenario.steps.request import parse_rate
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import MemberGroup, roles
 from .changes import Action
-from .comparison import Comparison, with_container
+from .comparison import Comparison
 from .rollout import DeployClient, Setup, Specs
 from .sick_start import starting_states
 
@@ -143,7 +143,7 @@ def _running_spec(plan: Comparison, name: str) -> ServiceSpec:
     as_placed = plan.running.adapt_service(replace(running.spec, task=(running.task_specs or [running.spec.task])[0]))
     placement = as_placed.task.placement if any(running.nodes) else old.task.placement
     spec = replace(old, task=replace(task, placement=placement))
-    return with_container(spec, behaviour=behaviour)
+    return spec.with_container(behaviour=behaviour)
 
 
 def _groups(plan: Comparison) -> dict[MemberGroup, int]:

@@ -11,7 +11,7 @@ from swarmsim.scenario.docker_import.earlier_specs import fails_alike, marked, w
 from swarmsim.scenario.sections.now import with_running_slots
 from swarmsim.scenario.workload.facts import ServiceFacts
 from .changes import compare
-from .comparison import Comparison, with_container
+from .comparison import Comparison
 from .running import RunningService
 from .spec_diff import differences
 
@@ -151,7 +151,7 @@ def _simulated(plan: Comparison, name: str, key: str, real: ServiceSpec) -> Serv
         spec = replace(spec, task=replace(plan.after.services[name].task, placement=spec.task.placement))
     else:
         spec = marked(spec, key)
-    return with_container(spec, behaviour=replace(plan.before.services[name].task.container.behaviour, starts_on=()))
+    return spec.with_container(behaviour=replace(plan.before.services[name].task.container.behaviour, starts_on=()))
 
 
 def _completed(spec: ServiceSpec, state: ServiceNow) -> tuple[ServiceSpec, ServiceNow]:

@@ -100,9 +100,8 @@ def _ignoring_sigterm(scenario: Scenario, seed: int) -> tuple[dict[str, Impact],
         return {}, {}
 
     def until_killed(spec: ServiceSpec) -> ServiceSpec:
-        container = spec.task.container
-        container = replace(container, behaviour=replace(container.behaviour, stop=NEVER))
-        return replace(spec, task=replace(spec.task, container=container)) if spec.name in names else spec
+        behaviour = replace(spec.task.container.behaviour, stop=NEVER)
+        return spec.with_container(behaviour=behaviour) if spec.name in names else spec
 
     changed = scenario.copy_with(stack=scenario.stack.with_specs(until_killed))
     result = run_until_settled(changed.then(cases_by_name(scenario, ["update"])[0].entries), seed)

@@ -179,8 +179,7 @@ def _with_simulator_fields(spec: ServiceSpec, current: ServiceSpec | None, image
         raise InvalidJson(str(error)) from None
     if new_behaviour.run is None and isinstance(spec.mode, ReplicatedJob | GlobalJob):
         new_behaviour = replace(new_behaviour, run=(behaviour.DEFAULT_JOB_RUN_TIME, behaviour.DEFAULT_JOB_RUN_TIME))
-    container = replace(spec.task.container, behaviour=new_behaviour, credentials_sent_at=credentials)
-    return replace(spec, task=replace(spec.task, container=container))
+    return spec.with_container(behaviour=new_behaviour, credentials_sent_at=credentials)
 
 
 def _x_sim_settings(spec: ServiceSpec, images: Images) -> dict[str, Any]:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
-from dataclasses import replace
 from functools import partial
 from itertools import product
 from typing import TYPE_CHECKING, Annotated, Any
@@ -102,8 +101,7 @@ def _check_deployment(scenario: Scenario) -> None:
     from swarmsim.swarm.manager.validation import CONFIGS, SECRETS, check_file_spec, check_name, check_service_spec
 
     def check_service(spec: Any) -> None:
-        container = replace(spec.task.container, secrets=(), configs=())  # these get their IDs only at deployment
-        check_service_spec(replace(spec, task=replace(spec.task, container=container)))
+        check_service_spec(spec.with_container(secrets=(), configs=()))  # these get their IDs only at deployment
 
     checks: dict[str, Callable[[Any], None]] = {
         "network": lambda spec: check_name(spec.name),

@@ -71,7 +71,7 @@ def fails_alike(failure: Failure, failed: ServiceSpec, other: ServiceSpec) -> bo
     """
     image = other.task.container.image
     if image == failed.task.container.image.partition("@")[0]:
-        failed = replace(failed, task=replace(failed.task, container=replace(failed.task.container, image=image)))
+        failed = failed.with_container(image=image)
     first, second = (
         service_spec_from_json(service_spec_to_json(spec, insert_defaults=True)) for spec in (failed, other)
     )
@@ -79,5 +79,4 @@ def fails_alike(failure: Failure, failed: ServiceSpec, other: ServiceSpec) -> bo
 
 
 def marked(spec: ServiceSpec, name: str) -> ServiceSpec:
-    container = replace(spec.task.container, labels={**spec.task.container.labels, MARKER_LABEL: name})
-    return replace(spec, task=replace(spec.task, container=container))
+    return spec.with_container(labels={**spec.task.container.labels, MARKER_LABEL: name})

@@ -70,7 +70,7 @@ def _with_credentials_from(spec: ServiceSpec, sent_at: Micros | None) -> Service
     """Set the spec's credentials. They are represented by the time at which they were sent, or None for none."""
     if spec.task.container.credentials_sent_at == sent_at:
         return spec
-    return replace(spec, task=replace(spec.task, container=replace(spec.task.container, credentials_sent_at=sent_at)))
+    return spec.with_container(credentials_sent_at=sent_at)
 
 
 def warn(cluster: Cluster, context: StepContext, warning: str, image: str) -> None:

@@ -305,7 +305,7 @@ def _with_sources_as_sent(spec: ServiceSpec, current: ServiceSpec | None) -> Ser
     )
     if mounts == container.mounts:
         return spec
-    return replace(spec, task=replace(spec.task, container=replace(container, mounts=mounts)))
+    return spec.with_container(mounts=mounts)
 
 
 class CreateServiceWrite(ServiceWrite):
