@@ -355,6 +355,11 @@ class ContainerSpec(Spec):
     # The time at which registry credentials were sent (`PullOptions`). New credentials do not make a task outdated.
     credentials_sent_at: Micros | None = field(default=None, compare=False, repr=False)
 
+    @property
+    def stop_grace(self) -> Micros:
+        """The stop grace period, or its default."""
+        return DEFAULT_STOP_GRACE if self.stop_grace_period is None else self.stop_grace_period
+
 
 @dataclass(frozen=True, slots=True)
 class Driver(Spec):

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING
 
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.engine import KILL_TIMEOUT
-from swarmsim.api.specs import DEFAULT_STOP_GRACE
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import (
@@ -87,8 +86,7 @@ class PendingWork:
         """Wait for an engine that must first stop a container that hangs. Its node rejoins only after that."""
         for container in self._cluster.engines[recorded.event.node].running():
             if container.program is not None and container.program.hangs:
-                grace = container.spec.spec.container.stop_grace_period
-                takes = (DEFAULT_STOP_GRACE if grace is None else grace) + KILL_TIMEOUT
+                takes = container.spec.spec.container.stop_grace + KILL_TIMEOUT
                 self._wait_until(recorded.at + takes + self._bound.quiet_time)
 
     def _on_connection_delayed(self, recorded: Recorded) -> None:

@@ -9,7 +9,7 @@ from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history.writers import TwoWriters
 from swarmsim.api.specs import UpdateOrder
-from swarmsim.scenario.workload.facts import ServiceFacts, stop_grace
+from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, label_of
@@ -135,7 +135,7 @@ def _cause(plan: Plan, new: ServiceFacts, overlap: TwoWriters | None) -> WriterC
         return cause_of_overlap(starts_first=starts_first, are_replicas=_are_replicas(overlap), outlasted_wait=True)
     if starts_first and _may_overlap(plan, new):
         return WriterCause.START_FIRST
-    if is_replaced and stop_grace(ServiceFacts(plan.before, new.name).container) > OLD_TASK_TIMEOUT:
+    if is_replaced and ServiceFacts(plan.before, new.name).container.stop_grace > OLD_TASK_TIMEOUT:
         return WriterCause.LONG_GRACE
     return None
 

@@ -41,7 +41,7 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.deployment.stacks import deadlocked_services
 from swarmsim.scenario.survival.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
-from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts, stop_grace
+from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.flaws import (
     PORT_REASON,
     Flaw,
@@ -409,7 +409,7 @@ class _Diagnosis:
         for name in dict.fromkeys(e.service for e in exits if e.why == "stopped" and e.code == EXIT_KILLED):
             if name in self.scenario.services:
                 container = self.scenario.services[name].task.container
-                grace, stop_time = stop_grace(container), max(container.behaviour.stop)
+                grace, stop_time = container.stop_grace, max(container.behaviour.stop)
                 if container.behaviour.stop == NEVER:
                     effect = f"always killed after {format_seconds(grace)}, which slows every update and drain"
                     yield ServiceProblem(Cause.KILLED, name, effect, (grace,))
@@ -466,7 +466,7 @@ class _Diagnosis:
             facts = ServiceFacts(self.scenario, name)
             if facts.replicas == 0 or facts.update.order is UpdateOrder.START_FIRST:
                 continue
-            grace = stop_grace(facts.container)
+            grace = facts.container.stop_grace
             is_measured = ContainerTimes.of(self.scenario, name).stop_source is not TimeSource.ASSUMED
             may_outlast = grace > OLD_TASK_TIMEOUT and not is_measured
             has_outlasted = any(service_of(wait.name) == name for wait in self.history.expired_waits)

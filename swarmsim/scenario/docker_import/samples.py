@@ -334,11 +334,11 @@ class ServiceSamples:
         if not self._could_stop_in(task, stopped_at - replaced_at):
             raise _Unusable(NotUsed.UNEXPLAINED)
         time = max(0, stopped_at - replaced_at - _until_sigterm(task))
-        grace = task.settings.stop_grace // SECOND * SECOND
+        grace = task.settings.container.stop_grace // SECOND * SECOND
         return Stop(time, task.container_status.get("ExitCode") == EXIT_KILLED and time >= grace - SAME_TIME)
 
     def _could_stop_in(self, task: TaskRecord, time: Micros) -> bool:
-        return -SAME_TIME <= time - _until_sigterm(task) <= task.settings.stop_grace + _SLACK
+        return -SAME_TIME <= time - _until_sigterm(task) <= task.settings.container.stop_grace + _SLACK
 
 
 def _shortest_start(check: HealthConfig | None) -> Micros:

@@ -157,7 +157,11 @@ class RealTask:
         if check is None or self.lifetime is None:
             return False
         # Probes that time out make the verdict later, and an engine before 25.0 has no start interval.
-        return earliest * 3 // 4 <= self.lifetime <= 2 * earliest + self.record.settings.stop_grace + _STOP_MARGIN
+        return (
+            earliest * 3 // 4
+            <= self.lifetime
+            <= 2 * earliest + self.record.settings.container.stop_grace + _STOP_MARGIN
+        )
 
     def as_failure(self) -> Failure:
         if not self.kind.is_in_program:

@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from swarmsim.api.docker_json.formats import micros
 from swarmsim.api.docker_json.shapes import Always, Json, Pointer, read_all
 from swarmsim.api.grouping import group_by
-from swarmsim.api.specs import DEFAULT_RESTART_DELAY, DEFAULT_STOP_GRACE, ContainerSpec, HealthConfig
+from swarmsim.api.specs import DEFAULT_RESTART_DELAY, ContainerSpec, HealthConfig
 from swarmsim.api.values import Micros
 from swarmsim.machine import SECOND
 
@@ -57,11 +57,6 @@ class TaskSettings(NamedTuple):
 
     container: ContainerSpec  # only its image, health check and grace period
     restart_delay: Micros
-
-    @property
-    def stop_grace(self) -> Micros:
-        period = self.container.stop_grace_period
-        return DEFAULT_STOP_GRACE if period is None else period
 
     @classmethod
     def of(cls, spec: Any) -> TaskSettings:

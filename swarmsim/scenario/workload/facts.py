@@ -14,7 +14,6 @@ from swarmsim.api.mounts import local_data, shared_data
 from swarmsim.api.specs import (
     DEFAULT_MONITOR,
     NO_RESOURCES,
-    ContainerSpec,
     GlobalJob,
     Mount,
     Placement,
@@ -26,7 +25,6 @@ from swarmsim.api.specs import (
     is_within,
 )
 from swarmsim.api.values import Micros
-from swarmsim.world.sim.engine import STOP_GRACE
 from ..compose.origin import external_volumes
 from ..deployment.placement_check import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
 from ..language.cluster_schema import HostConfig
@@ -48,10 +46,6 @@ _NETWORK_PATH = re.compile(
     r"(?<![a-z])(nfs|nas|gluster|gfs|ceph|efs|smb|cifs|samba|share[ds]?|moose|seaweed|juice)(fs)?(?![a-z])",
     re.IGNORECASE,
 )
-
-
-def stop_grace(container: ContainerSpec) -> Micros:
-    return STOP_GRACE if container.stop_grace_period is None else container.stop_grace_period
 
 
 def under_another_stack_name(scenario: Scenario, host: str) -> str:

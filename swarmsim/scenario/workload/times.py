@@ -17,7 +17,6 @@ from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_range, join_and
 from ..compose.measured import COUNT_KEYS, DISCARDED_KEYS, MEASURED, START_KEYS, TOO_LONG, measured_in_use
 from ..compose.origin import x_sim_settings
-from .facts import stop_grace
 
 if TYPE_CHECKING:
     from ..loader import Scenario
@@ -148,7 +147,7 @@ class ContainerTimes:
     def stop(self) -> DurationRange:
         """The time from SIGTERM until the container exits or is killed."""
         low, high = self._behaviour.stop
-        return min(low, stop_grace(self.container)), min(high, stop_grace(self.container))
+        return min(low, self.container.stop_grace), min(high, self.container.stop_grace)
 
     @property
     def never_stops(self) -> bool:
@@ -158,7 +157,7 @@ class ContainerTimes:
     @property
     def has_own_grace_period(self) -> bool:
         """Whether the grace period was set. `docker service inspect` fills in the default, so that does not count."""
-        return stop_grace(self.container) != DEFAULT_STOP_GRACE
+        return self.container.stop_grace != DEFAULT_STOP_GRACE
 
     @property
     def may_miss_its_check(self) -> DurationRange | None:
@@ -173,7 +172,7 @@ class ContainerTimes:
         if check := health_check(self.container):
             is_healthy = first_verdict(check, min(self._behaviour.health or self._behaviour.listen)).health
             state = "healthy" if is_healthy is Health.HEALTHY else "unhealthy"
-        stop = "killed after" if min(self._behaviour.stop) > stop_grace(self.container) else "stops in"
+        stop = "killed after" if min(self._behaviour.stop) > self.container.stop_grace else "stops in"
         state += " within" if self.is_start_a_bound else " after"
         return [
             f"{state} {format_range(self.start)} ({self._describe_source(self.start_source, 'start')})",

@@ -15,7 +15,6 @@ from swarmsim.api.health import first_verdict, health_check
 from swarmsim.api.objects import Cluster, Network, Node, Service, Task
 from swarmsim.api.specs import (
     DEFAULT_RESTART_DELAY,
-    DEFAULT_STOP_GRACE,
     ContainerSpec,
     Global,
     GlobalJob,
@@ -248,7 +247,7 @@ def _timing_fields(spec: ServiceSpec) -> tuple[Micros, Micros, Micros, int, Micr
     return (
         DEFAULT_RESTART_DELAY if restart is None or restart.delay is None else restart.delay,
         _max_start_time(container),
-        DEFAULT_STOP_GRACE if container.stop_grace_period is None else container.stop_grace_period,
+        container.stop_grace,
         update.parallelism,
         update.delay,
         monitor_period(update),

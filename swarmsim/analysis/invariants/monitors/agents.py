@@ -8,7 +8,6 @@ from __future__ import annotations
 from typing import ClassVar
 
 from swarmsim.api.objects import Task, Volume
-from swarmsim.api.specs import DEFAULT_STOP_GRACE
 from swarmsim.api.states import Component, NodeState, PublishState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -102,8 +101,7 @@ class AgentMonitor(DeadlineMonitor):
 
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         if old is not None and old.id in self._running and (new is None or new.desired_state > TaskState.COMPLETE):
-            grace = old.spec.container.stop_grace_period
-            self._expect(_NOT_STOPPED, old, self._view.now, DEFAULT_STOP_GRACE if grace is None else grace)
+            self._expect(_NOT_STOPPED, old, self._view.now, old.spec.container.stop_grace)
 
     def _on_container_exited(self, recorded: Recorded) -> None:
         id = recorded.event.task
