@@ -38,7 +38,7 @@ from swarmsim.text import format_names
 from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.world.cluster import Cluster, ClusterDescription
-from swarmsim.world.sim.clock import trigger
+from swarmsim.world.sim.clock import call_later, trigger
 from .description import describe, needs_gossip
 from .endless_loops import EndlessLoopDetector
 from .gc_tuning import infrequent_gc
@@ -271,18 +271,13 @@ class Simulation:
         return self._turn(self.now if self._turn_at == self.now else self.now + 1)
 
     def _turn(self, at: Micros, priority: int = TURN_PRIORITY) -> simpy.Event:
-        event = simpy.Event(self.env)
-        event.callbacks.append(self._begin_turn)
-        trigger(self.env, event, priority, at - self.now)
-        return event
+        return call_later(self.env, self._begin_turn, priority, at - self.now)
 
     def _begin_turn(self, _: simpy.Event) -> None:
         self._turn_at = self.now
         if not self._turn_ending:
             self._turn_ending = True
-            event = simpy.Event(self.env)
-            event.callbacks.append(self._end_turn)
-            trigger(self.env, event, AFTER_TURN_PRIORITY)
+            call_later(self.env, self._end_turn, AFTER_TURN_PRIORITY)
 
     def _end_turn(self, _: simpy.Event) -> None:
         self._turn_ending = False

@@ -21,7 +21,7 @@ from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.resolved import EventCondition, Expectation, TimelineEntry
 from swarmsim.trace.recorder import Recorded
-from swarmsim.world.sim.clock import trigger
+from swarmsim.world.sim.clock import call_later
 from .timeline import LATE_PRIORITY
 
 if TYPE_CHECKING:
@@ -72,9 +72,7 @@ class Triggers:
     def _schedule_check(self) -> None:
         if not self._check_scheduled:
             self._check_scheduled = True
-            event = simpy.Event(self.env)
-            event.callbacks.append(self._check)
-            trigger(self.env, event, LATE_PRIORITY + 1)  # also after the entries that begin at `steady`
+            call_later(self.env, self._check, LATE_PRIORITY + 1)  # also after the entries that begin at `steady`
 
     def _check(self, event: Any) -> None:
         self._check_scheduled = False

@@ -25,7 +25,7 @@ from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace.events import NodeChanged, ServiceChanged, SteadyReached
 from swarmsim.trace.recorder import Recorded
-from swarmsim.world.sim.clock import trigger
+from swarmsim.world.sim.clock import call_later
 from .overtime import Overtime
 from .pending_work import PendingWork
 from .timeline import LATE_PRIORITY, TimelineRunner
@@ -128,9 +128,7 @@ class RunWatcher:
         """Schedule a check for the end of the current microsecond."""
         if not self._check_scheduled:
             self._check_scheduled = True
-            event = simpy.Event(self.env)
-            event.callbacks.append(self._check)
-            trigger(self.env, event, LATE_PRIORITY)
+            call_later(self.env, self._check, LATE_PRIORITY)
 
     def _check(self, event: simpy.Event) -> None:
         self._check_scheduled = False

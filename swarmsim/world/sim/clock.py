@@ -116,6 +116,14 @@ def trigger(env: SimClock, event: simpy.Event, priority: int, delay: Micros = 0,
     env.schedule(event, priority, delay)
 
 
+def call_later(env: SimClock, callback: Callable[[simpy.Event], None], priority: int, delay: Micros = 0) -> simpy.Event:
+    """Schedule a new event that calls `callback`, and return it."""
+    event = simpy.Event(env)
+    event.callbacks.append(callback)
+    trigger(env, event, priority, delay)
+    return event
+
+
 class Wakeup(simpy.Event):
     """An event that one process can wait for repeatedly. It never enters SimPy's queue."""
 

@@ -17,7 +17,7 @@ from swarmsim.machine import STREAM, Address, Call, Machine
 from swarmsim.trace.events import EngineStarting, HostCrashed, HostStarted, ProcessPanicked, WriteTorn
 from swarmsim.trace.recorder import NullTrace, Trace
 from . import rng
-from .clock import SimClock, trigger
+from .clock import SimClock, call_later
 from .disk import HostDisk
 from .driver import EFFECTS, Driver, EffectFailure, Performer
 from .network import ANSWER, CALL, MESSAGE, Network, Packet
@@ -266,9 +266,8 @@ class Host:
         self._panicking = True
         will_restart = not self._is_start_limit_reached()
         seq = self.trace.record(ProcessPanicked(self.name, str(panic), will_restart), self.env.now, cause)
-        crash_event = simpy.Event(self.env)
-        crash_event.callbacks.append(lambda _: self._crash_after_panic(seq, will_restart))
-        trigger(self.env, crash_event, URGENT)  # let the current call stack unwind, but run before any other event
+        # Let the current call stack unwind, but run before any other event.
+        call_later(self.env, lambda _: self._crash_after_panic(seq, will_restart), URGENT)
 
     def _is_start_limit_reached(self) -> bool:
         recent = [at for at in self._starts if self.env.now + RESTART_SEC - at < START_LIMIT_INTERVAL]
