@@ -70,8 +70,12 @@ def describe_value(value: Any) -> str:
         return "a mapping"
     if isinstance(value, list | tuple):
         return "a list"
-    text = str(value)
-    return f"`{text if len(text) <= 60 else text[:57] + '...'}`"
+    return f"`{truncate(str(value))}`"
+
+
+def truncate(text: str) -> str:
+    """Shorten a text from a user's file to 60 characters, for an error message."""
+    return text if len(text) <= 60 else text[:57] + "..."
 
 
 def key_without_value(key: Any) -> str:

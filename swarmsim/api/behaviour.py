@@ -193,12 +193,17 @@ def _paths_by_node(value: Any) -> tuple[tuple[str, tuple[str, ...]], ...]:
     return tuple((str(node), _paths(paths)) for node, paths in value.items())
 
 
+def _strings(value: Any, hint: str, expected: str) -> tuple[str, ...]:
+    """Read one string or a list of them. An empty string is invalid."""
+    items = value if isinstance(value, list | tuple) else [value]
+    for item in items:
+        if not isinstance(item, str) or not item:
+            raise _invalid(item, hint, expected=expected)
+    return tuple(items)
+
+
 def _paths(value: Any) -> tuple[str, ...]:
-    paths = value if isinstance(value, list | tuple) else [value]
-    for path in paths:
-        if not isinstance(path, str) or not path:
-            raise _invalid(path, "write one such as /srv/data", expected="a valid path")
-    return tuple(paths)
+    return _strings(value, "write one such as /srv/data", expected="a valid path")
 
 
 def _needs(value: Any) -> tuple[tuple[str, str], ...]:
@@ -223,11 +228,7 @@ def _uses(value: Any) -> tuple[tuple[str, str], ...]:
 
 
 def _nodes(value: Any) -> tuple[str, ...]:
-    names = value if isinstance(value, list | tuple) else [value]
-    for name in names:
-        if not isinstance(name, str) or not name:
-            raise _invalid(name, "write one node for each replica, such as [w1, w2, w1]", expected="a node")
-    return tuple(names)
+    return _strings(value, "write one node for each replica, such as [w1, w2, w1]", expected="a node")
 
 
 def _refresh_period(value: Any) -> int:

@@ -13,6 +13,7 @@ from functools import lru_cache
 from typing import Any, TypeGuard
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.text import truncate
 
 Micros = int
 
@@ -61,7 +62,7 @@ def _parse_text(text: str) -> Micros:
     micros = _total(parts)
     if order != sorted(set(order)):
         corrected = format_duration(round(micros))
-        raise ValueError(f"`{_truncate(text)}`: use each unit once, from largest to smallest; write {corrected}")
+        raise ValueError(f"`{truncate(text)}`: use each unit once, from largest to smallest; write {corrected}")
     if micros.denominator != 1:
         raise ValueError(f"`{text}` is finer than a microsecond; write {format_duration(round(micros))}")
     return int(micros)
@@ -74,10 +75,10 @@ def parse_duration_range(text: Any) -> tuple[Micros, Micros]:
         return micros, micros
     first, _, last = text.partition("..")
     if not first or not last:
-        raise ValueError(f"`{_truncate(text)}` is an incomplete range; write both ends, such as 1s..3s")
+        raise ValueError(f"`{truncate(text)}` is an incomplete range; write both ends, such as 1s..3s")
     if _NUMBER.fullmatch(first) and _DURATION.fullmatch(last):
         _, unit = _PART.findall(last)[0]
-        raise ValueError(f"`{_truncate(text)}`: both ends need a unit; write {first}{unit}..{last}")
+        raise ValueError(f"`{truncate(text)}`: both ends need a unit; write {first}{unit}..{last}")
     low, high = parse_duration(first), parse_duration(last)
     if low > high:
         raise ValueError(f"`{text}` is in descending order; write {last}..{first}")
@@ -130,16 +131,16 @@ def _format_decimal(us: Micros, unit: Micros) -> str:
 
 
 def _invalid_duration_message(text: str) -> str:
-    display = _truncate(text)
+    display = truncate(text)
     squeezed = _WHITESPACE.sub("", text)
     if _NUMBER.fullmatch(text):
         return f"`{display}` has no unit; write {_with_unit(text)}"
     if squeezed != text and _DURATION.fullmatch(squeezed):
         return f"`{display}` has a space; write {format_duration(round(_total(_PART.findall(squeezed))))}"
     if text.startswith("-") and _DURATION.fullmatch(text[1:]):
-        return f"`{display}` is negative; write {_truncate(text[1:])}"
+        return f"`{display}` is negative; write {truncate(text[1:])}"
     if _DURATION.fullmatch(text.lower()):
-        return f"`{display}`: units must be lowercase; write {_truncate(text.lower())}"
+        return f"`{display}`: units must be lowercase; write {truncate(text.lower())}"
     return f"`{display}` is not a valid duration; write numbers with units us, ms, s, m, h, d, such as 30s or 1m30s"
 
 
@@ -151,10 +152,6 @@ def _total(parts: list[tuple[str, str]]) -> Fraction:
 def _with_unit(number: str) -> str:
     number = number.lstrip("-")
     return f"{number}s" if _NUMBER.fullmatch(number) and len(number) < 16 else "for instance 30s"
-
-
-def _truncate(text: str) -> str:
-    return text if len(text) <= 60 else text[:57] + "..."
 
 
 def _describe(value: Any) -> str:

@@ -9,8 +9,8 @@ from typing import Any
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.advice.harm import unnamed_restart
 from swarmsim.api.docker_json.shapes import Json
-from swarmsim.api.specs import PublishMode
 from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.swarm.manager.validation import needs_ingress
 from swarmsim.text import join_and
 from .diagnosis import Certainty, LiveFinding, docker
 from .swarm import ExaminedSwarm
@@ -27,8 +27,7 @@ _READ_LOG = Fix.run("journalctl -u docker | grep -i allocat", "Run it on the lea
 
 def unallocated(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
     targets = {attachment.target for attachment in service.spec.task.networks}
-    ports = service.spec.endpoint.ports if service.spec.endpoint else ()
-    uses_ingress = any(port.publish_mode is PublishMode.INGRESS for port in ports)
+    uses_ingress = needs_ingress(service.spec)
     saved = swarm.inspected.objects["network"]
     networks = [
         each for each in saved if {each["Id"], each.get("Name")} & targets or (uses_ingress and each["Ingress"])

@@ -14,7 +14,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.text import shell_quote
 from .lab_files import find_solution, lab_of
 from .lab_grade import grade
-from .lab_options import LabName, RubricFile, Seeds, Stage, select_stages, write_reports
+from .lab_options import LabName, RubricFile, Seeds, SolutionFile, Stage, select_stages, write_reports
 from .lab_play import play
 from .output import DEFAULT_FOLDER, Force, Outputs, checked_folder, echo, finish, safe_file_name, write_new
 from .parallelism import Jobs
@@ -45,9 +45,7 @@ def start(name: LabName, folder: Annotated[str, typer.Argument(metavar="[DIR]", 
 
 @lab.command(cls=CliCommand)
 def check(
-    file: Annotated[
-        str | None, typer.Argument(metavar="[FILE]", help="Default: the lab's file in this folder.")
-    ] = None,
+    file: SolutionFile = None,
     stage: Stage = None,
     seeds: Seeds = None,
     out: Annotated[

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from swarmsim.lab.check import StageResult
 
 LabName = Annotated[LabChoice, typer.Argument(metavar="LAB", help=" or ".join(LabChoice) + ".")]
+SolutionFile = Annotated[str | None, typer.Argument(metavar="[FILE]", help="Default: the lab's file in this folder.")]
 Stage = Annotated[
     str | None,
     typer.Option(metavar="NAME", help="Only this stage, by its name or number. `all` adds the optional ones."),

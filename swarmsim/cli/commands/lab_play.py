@@ -11,6 +11,7 @@ import typer
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from .browser_options import Browser, Port
 from .lab_files import find_solution, lab_of
+from .lab_options import SolutionFile
 from .seeds import seed_option
 
 #: The seconds after which a call that cannot be interrupted, such as `sleep`, ends the command with its stack.
@@ -18,9 +19,7 @@ BLOCKED_LIMIT = 20
 
 
 def play(
-    file: Annotated[
-        str | None, typer.Argument(metavar="[FILE]", help="Default: the lab's file in this folder.")
-    ] = None,
+    file: SolutionFile = None,
     servers: Annotated[
         int | None, typer.Option(min=3, max=7, help="How many Raft servers (default 5), or workers (default 3).")
     ] = None,

@@ -14,6 +14,7 @@ from fractions import Fraction
 from typing import Any
 
 from swarmsim.api.values import Micros
+from swarmsim.text import truncate
 
 _INT64_LIMIT = 1 << 63  # an int64 is at least -_INT64_LIMIT, and less than _INT64_LIMIT
 _NANOS = {"ns": 1, "us": 10**3, "µs": 10**3, "μs": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
@@ -41,7 +42,7 @@ def duration(text: str) -> Micros:
         raise ValueError(_invalid_duration_message(text))
     nanos = sum(int(Fraction(_pad_decimal(number)) * _NANOS[unit]) for number, unit in _PART.findall(text))
     if nanos >= _INT64_LIMIT:
-        raise ValueError(f'time: invalid duration "{_truncate(text)}"')
+        raise ValueError(f'time: invalid duration "{truncate(text)}"')
     micros = nanos // 1000
     return -micros if text.startswith("-") else micros
 
@@ -52,11 +53,11 @@ def _invalid_duration_message(text: str) -> str:
     while match := _NUMBER.match(rest):
         unit = _UNIT.match(rest, match.end())
         if unit is None:
-            return f'time: missing unit in duration "{_truncate(text)}"'
+            return f'time: missing unit in duration "{truncate(text)}"'
         if unit[0] not in _NANOS:
-            return f'time: unknown unit "{_truncate(unit[0])}" in duration "{_truncate(text)}"'
+            return f'time: unknown unit "{truncate(unit[0])}" in duration "{truncate(text)}"'
         rest = rest[unit.end() :]
-    return f'time: invalid duration "{_truncate(text)}"'
+    return f'time: invalid duration "{truncate(text)}"'
 
 
 def _pad_decimal(number: str) -> str:
@@ -68,16 +69,16 @@ def size(text: str) -> int:
     """Parse a size like `RAMInBytes` in github.com/docker/go-units."""
     split = max(text.rfind(letter) for letter in "0123456789. ")  # the last character before the suffix
     if split < 0:
-        raise ValueError(f"invalid size: '{_truncate(text)}'")
+        raise ValueError(f"invalid size: '{truncate(text)}'")
     amount = parse_float(text[: split + 1].removesuffix(" "))
     suffix = text[split + 1 :]
     if amount < 0:
-        raise ValueError(f"invalid size: '{_truncate(text)}'")
+        raise ValueError(f"invalid size: '{truncate(text)}'")
     lowercase = suffix.lower()
     if lowercase in ("", "b"):
         return _int64(amount)
     if lowercase[0] not in _SUFFIXES or lowercase[1:] not in ("", "b", "ib"):
-        raise ValueError(f"invalid suffix: '{_truncate(lowercase if len(suffix) <= 3 else suffix)}'")
+        raise ValueError(f"invalid suffix: '{truncate(lowercase if len(suffix) <= 3 else suffix)}'")
     return _int64(amount * float(1024 ** (_SUFFIXES.index(lowercase[0]) + 1)))
 
 
@@ -89,25 +90,25 @@ def _int64(amount: float) -> int:
 def parse_float(text: str) -> float:
     """Parse a decimal number like Go's strconv.ParseFloat."""
     if not _FLOAT.fullmatch(text) or len(text) > _MAX_NUMBER_LENGTH:
-        raise ValueError(f'strconv.ParseFloat: parsing "{_truncate(text)}": invalid syntax')
+        raise ValueError(f'strconv.ParseFloat: parsing "{truncate(text)}": invalid syntax')
     try:
         amount = float(text)
     except ValueError:  # misplaced underscores
-        raise ValueError(f'strconv.ParseFloat: parsing "{_truncate(text)}": invalid syntax') from None
+        raise ValueError(f'strconv.ParseFloat: parsing "{truncate(text)}": invalid syntax') from None
     if math.isinf(amount):
-        raise ValueError(f'strconv.ParseFloat: parsing "{_truncate(text)}": value out of range')
+        raise ValueError(f'strconv.ParseFloat: parsing "{truncate(text)}": value out of range')
     return amount
 
 
 def parse_int(text: str) -> int:
     """Parse an integer like Go's strconv.Atoi."""
     if not re.fullmatch(r"[-+]?[0-9]+", text, re.ASCII):
-        raise ValueError(f'strconv.Atoi: parsing "{_truncate(text)}": invalid syntax')
+        raise ValueError(f'strconv.Atoi: parsing "{truncate(text)}": invalid syntax')
     digits = text.lstrip("+-").lstrip("0") or "0"
     number = int(digits) if len(digits) < 20 else _INT64_LIMIT  # Python refuses to parse very long numbers
     number = -number if text.startswith("-") else number
     if not -_INT64_LIMIT <= number < _INT64_LIMIT:
-        raise ValueError(f'strconv.Atoi: parsing "{_truncate(text)}": value out of range')
+        raise ValueError(f'strconv.Atoi: parsing "{truncate(text)}": value out of range')
     return number
 
 
@@ -115,7 +116,7 @@ def nano_cpus(text: str) -> int:
     """Parse a rational number of CPUs into whole billionths, like `ParseCPUs` in docker/cli opts."""
     cpus = _rational(text)
     if cpus is None:
-        raise ValueError(f"failed to parse {_truncate(text)} as a rational number")
+        raise ValueError(f"failed to parse {truncate(text)} as a rational number")
     nano = cpus * 10**9
     if nano.denominator != 1:
         raise ValueError("value is too precise")
@@ -234,7 +235,3 @@ def _read_quoted(text: str, i: int) -> tuple[str, int]:
     if i == len(text):
         raise ValueError("EOF found when expecting closing quote")
     return word, i + 1
-
-
-def _truncate(text: str) -> str:
-    return text if len(text) <= 60 else text[:57] + "..."
