@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Any
 from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.report.unused import COMPONENT, FAULT, Unused, unread
 from swarmsim.api.values import Micros, parse_duration
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import SwarmsimError, import_pandas
 from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import repeat_command, script_suffix
-from swarmsim.trace.recorder import Trace
+from swarmsim.trace.recorder import Trace, to_json_value
 from swarmsim.world.cluster import Cluster
 from .comparison import compare_with_swarmkit
 from .gc_tuning import infrequent_gc
@@ -264,9 +264,6 @@ class Result:
 
     def to_dataframe(self) -> Any:
         """Return the trace as a pandas DataFrame with a row for each event. Needs the `pandas` extra."""
-        from swarmsim.errors import import_pandas
-        from swarmsim.trace.recorder import to_json_value
-
         rows = [
             {"seq": r.seq, "at": r.at / 1e6, "cause": r.cause, "event": type(r.event).__name__}
             | {name: to_json_value(value) for name, value in r.event._asdict().items()}

@@ -13,7 +13,7 @@ import copy
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from swarmsim.advice.impact.quorums import without_quorum
 from swarmsim.advice.impact.request_counts import ClientPath, RequestCount, count_requests
@@ -44,10 +44,8 @@ from swarmsim.scenario.steps.deploy import Deploy, StackClient, deploy_objects, 
 from swarmsim.scenario.steps.request import Request
 from swarmsim.scenario.workload.roles import MemberGroup
 from swarmsim.trace.events import StepAnswered, StepSent
+from swarmsim.world.cluster import Cluster
 from .client_exit import combined, exit_code_for
-
-if TYPE_CHECKING:
-    from swarmsim.world.cluster import Cluster
 
 _ENTRY = "plan"
 _ROLLBACK_STATES = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED)

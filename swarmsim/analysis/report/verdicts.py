@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from swarmsim.terminal import Line
 from swarmsim.text import wrap
+from ..checks.verdict import Verdict
 from .columns import STATE_WIDTH, WIDTH
 from .phrases import with_short_digests
-
-if TYPE_CHECKING:
-    from ..checks.verdict import Verdict
 
 MAX_NAME_WIDTH = 44  # after a longer name, the observation starts on the next line
 

@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from swarmsim.text import shell_path
+from swarmsim.text import shell_path, wrap
 from .docker_cli import DumpFiles, FromDocker, swarm_documents
 from .output import Force, Outputs, echo, is_file_name, output_option
 
@@ -25,7 +25,6 @@ def import_(
     from swarmsim.analysis.report.columns import WIDTH
     from swarmsim.scenario.docker_import.convert import import_swarm
     from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
-    from swarmsim.text import wrap
 
     documents = swarm_documents(files, from_docker, "import")
     outputs = Outputs({"scenario": output}, force)

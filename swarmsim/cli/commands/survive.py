@@ -15,7 +15,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
-from swarmsim.text import closest_name
+from swarmsim.text import closest_name, join_and
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option, safe_file_name
 from .parallelism import Dask, Jobs, runs_on
@@ -102,7 +102,6 @@ def survive(
     from swarmsim.scenario.files.shipped import resolve_file
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.scenario.survival.failure_cases import cases_by_name, check_starting_state
-    from swarmsim.text import join_and
 
     started = time.perf_counter()
     if quiet:

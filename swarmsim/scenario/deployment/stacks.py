@@ -11,6 +11,7 @@ from swarmsim.api.health import health_check
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.errors import ScenarioError
 from swarmsim.text import closest_name, describe_value, format_names
+from ..compose import load_inline, load_stack
 from ..compose.reader import KeyPath
 from ..language.problems import ProblemCollector, unknown_key
 from ..language.schema import COMPOSE_KEYS
@@ -21,8 +22,6 @@ _KEYS = ("file", "name", "stand_in", "with_registry_auth", "set", "content")
 
 def load_main_stack(data: Mapping[str, Any], file: str, env: Mapping[str, str], problems: ProblemCollector) -> Any:
     """Load the stack from `stack:` and the scenario's own Compose sections. Return None if it is invalid."""
-    from ..compose import load_inline, load_stack
-
     sections = {key: data[key] for key in COMPOSE_KEYS if key in data}
     try:
         if "stack" not in data:
@@ -100,8 +99,6 @@ def with_other_stacks(
 
 
 def _load_other_stack(item: Any, path: KeyPath, file: str, env: Mapping[str, str], problems: ProblemCollector) -> Any:
-    from ..compose import load_stack
-
     arguments = _stack_arguments(item, path, file, problems, extra_keys=("services",))
     if arguments is None:
         return None

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from enum import StrEnum
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from swarmsim.api.behaviour import NEVER
 from swarmsim.api.health import Health, first_verdict, health_check
@@ -17,10 +17,7 @@ from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_range, join_and
 from ..compose.measured import COUNT_KEYS, DISCARDED_KEYS, MEASURED, START_KEYS, TOO_LONG, measured_in_use
 from ..compose.origin import x_sim_settings
-
-if TYPE_CHECKING:
-    from ..loader import Scenario
-
+from ..loader import Scenario
 
 #: Without a health check, an engine reports a task as running well within this time.
 _MAX_PLAIN_START: Micros = 5_000_000

@@ -11,16 +11,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from swarmsim.analysis.invariants.monitors.elections import ElectionMonitor
 from swarmsim.analysis.invariants.monitors.roles import RoleMonitor
 from swarmsim.analysis.invariants.scope import swarm_components
+from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.manager.manager import Manager
 from swarmsim.swarm.raft.raft import RawNode
-
-if TYPE_CHECKING:
-    from swarmsim.scenario.loader import Scenario
 
 #: The summary lists at most this many situations that were not reached.
 MAX_LISTED = 5
