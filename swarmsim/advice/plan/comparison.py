@@ -279,5 +279,4 @@ def _data_sources(scenario: Scenario, name: str) -> set[str]:
 
 
 def published_ports(spec: ServiceSpec) -> set[tuple[int, str]]:
-    ports = spec.endpoint.ports if spec.endpoint else ()
-    return {(port.published_port, port.protocol) for port in ports if port.published_port}
+    return {(port.published_port, port.protocol) for port in spec.ports if port.published_port}

@@ -189,7 +189,7 @@ def _started(history: History) -> list[str]:
 
 def _needs(spec: ServiceSpec) -> set[int | str]:
     """Return what the service needs of its nodes: the numbers of ports, resources or labels."""
-    task, ports = spec.task, spec.endpoint.ports if spec.endpoint else ()
+    task, ports = spec.task, spec.ports
     needs: set[int | str] = {port.published_port for port in ports if port.publish_mode is PublishMode.HOST}
     if task.resources is not None and task.resources.reservations != NO_RESOURCES:
         needs.add("resources")

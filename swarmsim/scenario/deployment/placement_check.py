@@ -63,8 +63,7 @@ def eligible(hosts: Iterable[HostConfig], constraints: Sequence[Constraint]) -> 
 
 
 def has_host_port(spec: ServiceSpec) -> bool:
-    ports = spec.endpoint.ports if spec.endpoint is not None else ()
-    return any(port.publish_mode is PublishMode.HOST and port.published_port for port in ports)
+    return any(port.publish_mode is PublishMode.HOST and port.published_port for port in spec.ports)
 
 
 def tasks_per_node(spec: ServiceSpec) -> int:

@@ -203,7 +203,7 @@ class PresentService:
         return names[content]
 
     def gives_same_tasks(self, spec: ServiceSpec) -> bool:
-        return _content(spec) == self._content and _ports(spec) == _ports(self.spec)
+        return _content(spec) == self._content and spec.ports == self.spec.ports
 
     # -- slots --
     def _read_slots(self, records: Sequence[TaskRecord]) -> dict[int | str, list[RealTask]]:
@@ -423,7 +423,7 @@ class PresentService:
             return False
         started_at = parse_timestamp(self.data["UpdateStatus"].get("StartedAt")) or 0
         is_older = (task.record.created_at or started_at) < started_at
-        return is_older and _ports(self.previous) != _ports(self.spec)
+        return is_older and self.previous.ports != self.spec.ports
 
     # -- its data --
     @cached_property
@@ -547,10 +547,6 @@ def container_content(spec: ServiceSpec) -> str:
     """Return the container's settings and the counter of `--force` as text."""
     template = json.loads(_content(spec))
     return json.dumps([template.get("ContainerSpec"), template.get("ForceUpdate")])
-
-
-def _ports(spec: ServiceSpec) -> object:
-    return spec.endpoint.ports if spec.endpoint else ()
 
 
 def _takes_tasks(node: Node) -> bool:

@@ -124,8 +124,7 @@ class Request(Step):
 
     def published_port(self, spec: ServiceSpec) -> PortConfig | None:
         """Return the published port to send requests to: `port` if given, or else the first."""
-        ports = spec.endpoint.ports if spec.endpoint else ()
-        return next((port for port in ports if self.port in (None, port.published_port)), None)
+        return next((port for port in spec.ports if self.port in (None, port.published_port)), None)
 
     def execute(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Record the start of the client, and then wait for the duration `for`, if there is one."""

@@ -107,7 +107,7 @@ def _obstacles(scenario: Scenario, services: Sequence[ServiceSpec]) -> Iterator[
             yield f"{name} must run on a worker"
         if 0 < tasks_per_node(spec) < replicas:
             yield f"the replicas of {name} do not fit on one"
-        ports = spec.endpoint.ports if spec.endpoint and replicas else ()
+        ports = spec.ports if replicas else ()
         users.update({(p.published_port, p.protocol) for p in ports if p.publish_mode is PublishMode.HOST})
     if any(port and count > 1 for (port, _), count in users.items()):
         yield "two services publish the same host port"

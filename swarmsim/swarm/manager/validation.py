@@ -245,8 +245,7 @@ def check_endpoint(endpoint: EndpointSpec | None) -> None:
 
 
 def needs_ingress(spec: ServiceSpec) -> bool:
-    ports = spec.endpoint.ports if spec.endpoint else ()
-    return any(p.publish_mode is PublishMode.INGRESS for p in ports)
+    return any(p.publish_mode is PublishMode.INGRESS for p in spec.ports)
 
 
 def check_port_conflicts(spec: ServiceSpec, service_id: str, services: Iterable[Service]) -> None:
@@ -254,14 +253,13 @@ def check_port_conflicts(spec: ServiceSpec, service_id: str, services: Iterable[
 
     Two host-mode ports do not conflict here, because the scheduler keeps their tasks on different nodes.
     """
-    ports = spec.endpoint.ports if spec.endpoint else ()
-    requested = {(p.published_port, p.protocol): p.publish_mode for p in ports if p.published_port}
+    requested = {(p.published_port, p.protocol): p.publish_mode for p in spec.ports if p.published_port}
     if not requested:
         return
     for service in by_id(services):
         if service.id == service_id:
             continue
-        ports_in_use = [*(service.spec.endpoint.ports if service.spec.endpoint else ())]
+        ports_in_use = [*service.spec.ports]
         ports_in_use += service.endpoint.ports if service.endpoint else ()
         for port in ports_in_use:
             mode = requested.get((port.published_port, port.protocol))

@@ -193,7 +193,6 @@ class StoreRecorder:
         placement = spec.task.placement
         update = service.update_status
         run_times = spec.task.container.behaviour.run
-        ports = spec.endpoint.ports if spec.endpoint else ()
         return ServiceChanged(
             index,
             spec.name,
@@ -216,7 +215,7 @@ class StoreRecorder:
             ports=_ingress_ports(service),
             run_time=run_times[1] if run_times else 0,  # the longest
             max_per_node=placement.max_replicas if placement else 0,
-            has_host_port=PublishMode.HOST in [port.publish_mode for port in ports],
+            has_host_port=PublishMode.HOST in [port.publish_mode for port in spec.ports],
             rollback_pace=_rollback_pace(spec) if update and update.state is UpdateState.ROLLBACK_STARTED else (),
         )
 
