@@ -1,4 +1,4 @@
-"""Shared test setup: golden files, and Hypothesis examples that are the same in every run.
+"""Shared test setup: a way to run a command, golden files, and Hypothesis examples that are the same in every run.
 
 `pytest --rewrite` writes the current output into the golden files. Review the diff carefully afterwards.
 """
@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import gc
 import os
+import shlex
 from collections.abc import Callable, Generator
 from functools import cache
 from pathlib import Path
@@ -14,7 +15,9 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
+from swarmsim.cli import app
 from tests.support import cpu_times, skips
+from tests.support.command import Command, Ran
 from tests.support.repeatable import hide_literals
 
 settings.register_profile("repeatable", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow])
@@ -72,6 +75,18 @@ def uses_hypothesis(file: Path) -> bool:
 
 
 @pytest.fixture
+def command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Command:
+    """Provide `command("run a.yaml")`, which runs that `swarmsim` command. The test starts in an empty folder."""
+    monkeypatch.chdir(tmp_path)
+
+    def run(line: str) -> Ran:
+        code = app.main(shlex.split(line))
+        return Ran(code, *capfd.readouterr())
+
+    return run
+
+
+@pytest.fixture
 def golden(request: pytest.FixtureRequest) -> Callable[[str, str], None]:
     """Provide `golden("name.txt", text)`, which compares the text with that file in the test's `golden` folder."""
     folder = Path(str(request.path)).parent / "golden"
@@ -79,7 +94,7 @@ def golden(request: pytest.FixtureRequest) -> Callable[[str, str], None]:
     def compare(name: str, text: str) -> None:
         path = folder / name
         if request.config.getoption("--rewrite"):
-            folder.mkdir(exist_ok=True)
+            path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text, encoding="utf-8")
         assert path.exists(), f"{path} is missing; write it with pytest --rewrite"
         assert text == path.read_text(encoding="utf-8")

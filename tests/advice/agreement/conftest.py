@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from swarmsim.cli import app
-from tests.advice.plan.conftest import command, plan
+from tests.advice.plan.conftest import plan, plan_files
 from tests.advice.survive.conftest import in_process, survive, without_fixes
 
-__all__ = ["command", "in_process", "plan", "survive", "without_fixes"]
+__all__ = ["in_process", "plan", "plan_files", "survive", "without_fixes"]
 
 NODES = "--managers 1 --workers 2"
 VOLUMES = {

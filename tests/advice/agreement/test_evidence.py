@@ -117,7 +117,6 @@ def test_a_service_that_needs_a_pinned_one_only_warns_too(survive: Survive) -> N
     assert ("dependency", "web") in out.findings
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("workers", "code", "level"), [(0, 0, "note"), (1, 1, "warning")])
 def test_the_loss_of_the_only_node_is_one_note(survive: Survive, workers: int, code: int, level: str) -> None:
     out = survive({"web": ON_MANAGER}, f"--managers 1 --workers {workers} --all")
@@ -160,7 +159,6 @@ def test_a_service_is_pinned_only_for_data_that_matters(survive: Survive, target
     assert ("api is down forever instead of for" in out.text) == (target != "/root/.cache")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [2, 4, 7])
 def test_a_fix_is_never_shown_with_a_longer_outage(survive: Survive, seed: int) -> None:
     out = survive({"web": {"ports": ["80:80"], **ON_MANAGER}}, f"{NODES} --failure off:m1 --seeds {seed}")

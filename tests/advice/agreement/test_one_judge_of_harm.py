@@ -166,7 +166,6 @@ def test_the_fix_for_a_refused_deploy_says_what_the_deploy_then_costs() -> None:
     assert [cost["rule"] for cost in finding["fixes"][0]["costs"]] == ["empty-volume", "downtime"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("store", STORES)
 def test_plan_finds_no_harm_in_the_override_of_survive_and_each_other_fix_has_its_costs(store: str) -> None:
     write_stack("stack.yml", {"db": STORES[store] | {"ports": ["80:80"]}}, version="3.8")

@@ -213,7 +213,6 @@ def versions(draw: st.DrawFn) -> tuple[Keys, Keys]:
     return service(old), service(new)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("without_fixes")
 @settings(max_examples=60, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
 @given(versions())

@@ -111,12 +111,12 @@ def test_made_up_resources_are_stated_unless_they_are_given(survive: Survive, no
 @pytest.mark.parametrize(
     "value", ["a:$apr1$Marker$Marker2", "a:$$apr1$Marker$Marker2", "a:$2y$05$Marker", "a:$6$Marker$.", "pa$sMarker"]
 )
-def test_no_piece_of_a_password_is_printed(command: str, value: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_no_piece_of_a_password_is_printed(command: str, value: str, capfd: pytest.CaptureFixture[str]) -> None:
     Path("site.yml").write_text(f"services:\n  web:\n    image: web:1\n    labels:\n      - users={value}\n")
 
     app.main(command.split())
 
-    text = " ".join("".join(capsys.readouterr()).split())
+    text = " ".join("".join(capfd.readouterr()).split())
     assert "Marker" not in text and "site.yml:5" in text
     assert "in users for a variable, and deploys a broken value; write `$$`" in text or "escape any $" in text
 
@@ -197,7 +197,6 @@ VARIABLES = {"REGISTRY": "zq7.example", "TAG": "zq71", "TOKEN": "zq72", "DISK": 
 ENV_OPTIONS = " ".join(f"--env {name}={value}" for name, value in VARIABLES.items())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("given", [ENV_OPTIONS, "--env-file vars --set env.TAG=zq74"])
 @pytest.mark.parametrize("nodes", ["", ONE_NODE + " --label m1:disk=other"], ids=["comes up", "does not come up"])
 def test_no_output_of_survive_has_the_value_of_a_variable(survive: Survive, given: str, nodes: str) -> None:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.advice.plan.conftest import ONE_NODE, Command, PlanChange, Planned, Services
+from tests.advice.plan.conftest import ONE_NODE, PlanChange, PlanFiles, Planned, Services
 from tests.advice.survive.conftest import Survive
 from .conftest import call
 
@@ -33,7 +33,9 @@ def lost(planned: Planned) -> int:
 @pytest.mark.parametrize(
     ("proxy", "labels"), [("v3.5", {}), ("v3.5", NETWORK), ("v3.1", SWARM), ("v2.11", NETWORK), ("1.7", {})]
 )
-def test_the_advised_labels_lose_no_requests(command: Command, form: str, proxy: str, labels: dict[str, str]) -> None:
+def test_the_advised_labels_lose_no_requests(
+    plan_files: PlanFiles, form: str, proxy: str, labels: dict[str, str]
+) -> None:
     rule = {"traefik.frontend.rule": "Host:blog.test"} if proxy == "1.7" else RULE
     head = f"""services:
   edge: {{image: "traefik:{proxy}", ports: ["80:80"]}}
@@ -48,7 +50,7 @@ def test_the_advised_labels_lose_no_requests(command: Command, form: str, proxy:
     lines = ["  " + form.format(*label) for label in (rule | labels).items()]
     Path("site.yml").write_text(head + "\n".join(lines))
     options = f"site.yml --from site.yml --from-env TAG=1 --env TAG=2 {COUNTED}"
-    before = command(options)
+    before = plan_files(options)
     diff = before.data["findings"][0]["fixes"][0]["diff"]
 
     # A diff starts below `services:`, so its sign and the space after it stand for one level.
@@ -57,7 +59,7 @@ def test_the_advised_labels_lose_no_requests(command: Command, form: str, proxy:
         "  " + line[2:] for line in diff if line[0] == "+"
     ]
     Path("site.yml").write_text(head + "\n".join(lines))
-    after = command(options)
+    after = plan_files(options)
 
     assert (lost(before) > 0, lost(after), after.data["findings"]) == (True, 0, [])
     assert not ("traefik.swarm." in "".join(lines) and "traefik.docker." in "".join(lines))

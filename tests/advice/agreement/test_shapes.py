@@ -130,7 +130,6 @@ def test_a_limit_on_downtime_also_holds_on_several_nodes(plan: PlanChange) -> No
     assert (planned.code, planned.rules(), planned.data["findings"][0]["holds_on"]) == (1, ["downtime"], SEVERAL)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "code"), [("5m", 0), ("5s", 1)])
 def test_within_is_not_broken_by_the_loss_of_the_assumed_only_node(survive: Survive, limit: str, code: int) -> None:
     policy = {"update_config": {"failure_action": "rollback"}, "replicas": 3}

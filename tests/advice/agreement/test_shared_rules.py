@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.advice.plan.conftest import ONE_NODE, POSTGRES, Command, PlanChange, on, write
+from tests.advice.plan.conftest import ONE_NODE, POSTGRES, PlanChange, PlanFiles, on, write
 from tests.advice.survive.conftest import Survive
 from .test_shapes import DATABASE, HOST_PORT, RESTART, START_FIRST, UPDATE
 
@@ -255,13 +255,13 @@ def test_a_move_to_a_spare_node_is_an_error_only_if_that_node_is_real(plan: Plan
     assert levels(planned, "empty-volume") == [level] * bool(level)
 
 
-def test_a_database_that_gets_another_label_and_device_may_start_empty(command: Command) -> None:
+def test_a_database_that_gets_another_label_and_device_may_start_empty(plan_files: PlanFiles) -> None:
     db = {"image": "postgres:16", "volumes": ["data:/var/lib/postgresql/data"]}
     device = {"driver_opts": {"type": "none", "o": "bind", "device": "/mnt/disk/db"}}
     old = write("old.yml", {"db": db | on("node.labels.database == true")}, volumes={"data": {}})
     new = write("site.yml", {"db": db | on("node.labels.photos == true")}, volumes={"data": device})
 
-    assert "warning[empty-volume]: db may start without its data" in command(f"{new} --from {old}").text
+    assert "warning[empty-volume]: db may start without its data" in plan_files(f"{new} --from {old}").text
 
 
 @pytest.mark.parametrize(("folder", "level"), [("data", "note"), ("themes", "warning")])

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.cli import app
+from tests.support.command import Command
 
 ONE_NODE = "--managers 1 --workers 0"
 NFS = {"driver_opts": {"type": "nfs", "device": ":/export", "o": "addr=10.0.0.9"}}
@@ -49,32 +49,30 @@ def on(*constraints: str, **deploy: Any) -> dict[str, Any]:
     return {"deploy": {"placement": {"constraints": list(constraints)}, **deploy}}
 
 
-Command = Callable[[str], Planned]
+PlanFiles = Callable[[str], Planned]
 PlanChange = Callable[..., Planned]
 
 
 @pytest.fixture
-def command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Command:
-    """`command("new.yml --from old.yml")` plans in an empty folder, with one seed unless the options name others."""
-    monkeypatch.chdir(tmp_path)
+def plan_files(command: Command) -> PlanFiles:
+    """`plan_files("new.yml --from old.yml")` plans in an empty folder, with one seed unless the options name others."""
 
     def call(options: str) -> Planned:
         report = Path("plan.json")
         report.unlink(missing_ok=True)
-        seeds = [] if "--seeds" in options else ["--seeds", "1"]
-        code = app.main(["plan", *options.split(), *seeds, "--jobs", "1", "--json", str(report)])
-        text = " ".join("".join(capsys.readouterr()).split())
-        assert code in (0, 1, 2), text
-        return Planned(code, text, json.loads(report.read_text()) if code < 2 else {})
+        seeds = "" if "--seeds" in options else "--seeds 1"
+        ran = command(f"plan {options} {seeds} --jobs 1 --json {report}")
+        assert ran.code in (0, 1, 2), ran.text
+        return Planned(ran.code, ran.text, json.loads(report.read_text()) if ran.code < 2 else {})
 
     return call
 
 
 @pytest.fixture
-def plan(command: Command) -> PlanChange:
+def plan(plan_files: PlanFiles) -> PlanChange:
     """`plan(old services, new services, "options", **top-level keys of both files)`, for the stack `site`."""
 
     def call(old: Services, new: Services, options: str = ONE_NODE, **top: Any) -> Planned:
-        return command(f"{write('site.yml', new, **top)} --from {write('old.yml', old, **top)} {options}")
+        return plan_files(f"{write('site.yml', new, **top)} --from {write('old.yml', old, **top)} {options}")
 
     return call

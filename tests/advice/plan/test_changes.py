@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.scenario.options.settings import merged
 from swarmsim.trace.events import ContainerStarted
-from .conftest import ONE_NODE, Command, PlanChange, on, write
+from .conftest import ONE_NODE, PlanChange, PlanFiles, on, write
 
 #: A change, the key that the plan names, and the action.
 CHANGES: list[tuple[dict[str, Any], str, str]] = [
@@ -47,7 +47,6 @@ def test_a_key_decides_whether_the_containers_restart(plan: PlanChange, keys: An
     assert (planned.data["services"]["web"]["down"] > 0) == (action == "replaced")
 
 
-@pytest.mark.slow
 @settings(max_examples=40, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
 @given(st.lists(st.sampled_from(CHANGES), max_size=4), st.lists(st.sampled_from(CHANGES), max_size=2), st.booleans())
 def test_a_service_is_replaced_exactly_when_a_deploy_step_replaces_its_task(
@@ -66,10 +65,10 @@ def test_a_service_is_replaced_exactly_when_a_deploy_step_replaces_its_task(
     assert (planned.actions["web"] == "replaced") == (len(starts) > 1)
 
 
-def test_a_changed_key_has_its_line(command: Command) -> None:
+def test_a_changed_key_has_its_line(plan_files: PlanFiles) -> None:
     Path("old.yml").write_text("services:\n  web:\n    image: web:1\n")
     Path("site.yml").write_text("services:\n  web:\n    environment:\n      - A=1\n    image: web:2\n")
-    changes = command("site.yml --from old.yml").data["services"]["web"]["changes"]
+    changes = plan_files("site.yml --from old.yml").data["services"]["web"]["changes"]
     assert [(c["key"], c["file"], c["line"], c["old"], c["new"]) for c in changes] == [
         ("image", "site.yml", 5, "web:1", "web:2"),
         ("environment.A", "site.yml", 4, None, "…"),
@@ -100,11 +99,11 @@ def test_a_job_runs_again_at_every_deploy(plan: PlanChange) -> None:
     assert (planned.code, planned.actions["migrate"]) == (0, "replaced")
 
 
-def test_override_files_apply_only_to_the_new_version(command: Command) -> None:
+def test_override_files_apply_only_to_the_new_version(plan_files: PlanFiles) -> None:
     write("site.yml", {"web": {}})
     write("more.yml", {"web": {"image": "web:2"}})
-    assert command("-c site.yml -c more.yml --from site.yml").actions == {"web": "replaced"}
-    assert command("site.yml -c more.yml --from site.yml --from more.yml").actions == {"web": "unchanged"}
+    assert plan_files("-c site.yml -c more.yml --from site.yml").actions == {"web": "replaced"}
+    assert plan_files("site.yml -c more.yml --from site.yml --from more.yml").actions == {"web": "unchanged"}
 
 
 # ---- refusals -----------------------------------------------------------------------------------------------
@@ -119,18 +118,18 @@ def test_every_refused_service_is_listed_and_the_others_may_have_changed(plan: P
 
 
 @pytest.mark.parametrize("section", ["secrets", "configs"])
-def test_new_content_is_refused_after_the_prune_and_before_any_service(command: Command, section: str) -> None:
+def test_new_content_is_refused_after_the_prune_and_before_any_service(plan_files: PlanFiles, section: str) -> None:
     for file in ("one", "two"):
         Path(file).write_text(f"content {file}")
     write("old.yml", {"web": {section: ["c"]}, "gone": {}}, **{section: {"c": {"file": "one"}}})
     write("site.yml", {"web": {section: ["c"], "image": "web:2"}}, **{section: {"c": {"file": "two"}}})
-    planned = command("site.yml --from old.yml --prune")
+    planned = plan_files("site.yml --from old.yml --prune")
     assert (planned.code, planned.actions) == (1, {"web": "unchanged", "gone": "removed"})
     assert planned.data["refused"][0].endswith("only updates to Labels are allowed")
     assert planned.data["findings"][0]["fixes"][0]["diff"][-1] == "+     name: site_c_v2"
 
     write("site.yml", {"web": {section: ["c"]}}, **{section: {"c": {"file": "two", "name": "site_c_v2"}}})
-    planned = command("site.yml --from old.yml --prune")
+    planned = plan_files("site.yml --from old.yml --prune")
     assert (planned.code, planned.actions["web"]) == (0, "replaced")
 
 
@@ -165,13 +164,13 @@ def test_a_renamed_service_gets_its_port_only_with_prune(plan: PlanChange, optio
         ({"privileged": True}, {}, "unchanged"),
     ],
 )
-def test_a_change_that_docker_ignores_is_a_warning(command: Command, keys: Any, top: Any, action: str) -> None:
+def test_a_change_that_docker_ignores_is_a_warning(plan_files: PlanFiles, keys: Any, top: Any, action: str) -> None:
     web, networks = {"networks": ["back"], "volumes": ["rows:/data"], "container_name": "web"}, {"back": {}}
     write("old.yml", {"web": web}, networks=networks)
     write("site.yml", {"web": web | keys}, **{"networks": networks, **top})
-    planned = command(f"site.yml --from old.yml {ONE_NODE}")
+    planned = plan_files(f"site.yml --from old.yml {ONE_NODE}")
     assert (planned.code, planned.actions["web"], planned.rules("warning")) == (0, action, ["ignored"])
-    assert command(f"old.yml --from old.yml {ONE_NODE}").data["findings"] == []
+    assert plan_files(f"old.yml --from old.yml {ONE_NODE}").data["findings"] == []
 
 
 def test_a_stack_beside_it_provides_its_network_and_holds_its_port(plan: PlanChange) -> None:

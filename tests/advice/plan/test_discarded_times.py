@@ -14,7 +14,7 @@ from swarmsim.advice.plan.planner import Plan
 from swarmsim.advice.plan.times import discarded_times
 from swarmsim.cli import app
 from swarmsim.scenario.compose.measured import updated
-from .conftest import ONE_NODE, Command, Planned, write
+from .conftest import ONE_NODE, PlanFiles, Planned, write
 
 CHECK = {"test": ["CMD", "true"], "interval": "10s", "retries": 6}
 LIMIT = "--max-downtime 30s"
@@ -47,50 +47,52 @@ def write_dump(start: float, *, is_first: bool, has_check: bool = False) -> None
     Path("dump.json").write_text(json.dumps([node, service, *tasks]))
 
 
-def plan_from_dump(command: Command, **keys: Any) -> Planned:
-    return command(f"{write('site.yml', {'wiki': {'image': 'wiki:2', **keys}})} --from dump.json {LIMIT}")
+def plan_from_dump(plan_files: PlanFiles, **keys: Any) -> Planned:
+    return plan_files(f"{write('site.yml', {'wiki': {'image': 'wiki:2', **keys}})} --from dump.json {LIMIT}")
 
 
 @pytest.mark.parametrize("has_check", [False, True])
 @pytest.mark.parametrize("is_first", [False, True])
-def test_a_longer_start_never_gives_a_better_verdict(command: Command, is_first: bool, has_check: bool) -> None:
+def test_a_longer_start_never_gives_a_better_verdict(plan_files: PlanFiles, is_first: bool, has_check: bool) -> None:
     verdicts = []
     for start in (12, 24, 45, 119, 125, 190, 590, 610, 4000, 300_000):
         write_dump(start, is_first=is_first, has_check=has_check)
-        planned = plan_from_dump(command, **({"healthcheck": CHECK} if has_check else {}))
+        planned = plan_from_dump(plan_files, **({"healthcheck": CHECK} if has_check else {}))
         verdicts.append(2 if "downtime" in planned.rules() else int("downtime" in planned.rules("warning")))
 
     assert verdicts == sorted(verdicts)
     assert (verdicts[0], min(verdicts[2:])) == (0, 1 if is_first and not has_check else 2)
 
 
-def test_a_start_that_may_include_a_pull_is_a_warning_with_its_length(command: Command) -> None:
+def test_a_start_that_may_include_a_pull_is_a_warning_with_its_length(plan_files: PlanFiles) -> None:
     write_dump(75, is_first=True)
 
-    planned = plan_from_dump(command)
+    planned = plan_from_dump(plan_files)
 
     assert (planned.code, planned.rules("warning")) == (0, ["downtime"])
     assert "took 75.0 s, which may include a pull" in planned.text
 
 
 @pytest.mark.parametrize("keys", [{"x-sim": {"start": "2s"}}, {"deploy": {"update_config": {"order": "start-first"}}}])
-def test_a_discarded_start_that_is_replaced_or_causes_no_downtime_is_no_finding(command: Command, keys: Any) -> None:
+def test_a_discarded_start_that_is_replaced_or_causes_no_downtime_is_no_finding(
+    plan_files: PlanFiles, keys: Any
+) -> None:
     write_dump(75, is_first=True)
 
-    assert plan_from_dump(command, **keys).rules("warning") == []
+    assert plan_from_dump(plan_files, **keys).rules("warning") == []
 
 
 @pytest.mark.parametrize(
     ("start", "phrases"), [(3, []), (20, ["a start of wiki that took 20.0 s, which may include a pull"])]
 )
 def test_a_discarded_start_is_listed_if_it_is_longer_than_the_assumed_one(
-    command: Command, monkeypatch: pytest.MonkeyPatch, start: int, phrases: list[str]
+    plan_files: PlanFiles, monkeypatch: pytest.MonkeyPatch, start: int, phrases: list[str]
 ) -> None:
     plans: list[Plan] = []
     monkeypatch.setattr(plan_findings, "time_findings", lambda plan: plans.append(plan) or ())
     write_dump(start, is_first=True)
 
-    plan_from_dump(command)
+    plan_from_dump(plan_files)
 
     assert discarded_times(plans[0]) == phrases
 
@@ -98,19 +100,19 @@ def test_a_discarded_start_is_listed_if_it_is_longer_than_the_assumed_one(
 @pytest.mark.parametrize("is_first", [False, True])
 @pytest.mark.parametrize(("start", "advises"), [(1.5, True), (20, False)])
 def test_a_health_check_is_not_advised_if_the_image_seems_to_have_one(
-    command: Command, is_first: bool, start: float, advises: bool
+    plan_files: PlanFiles, is_first: bool, start: float, advises: bool
 ) -> None:
     write_dump(start, is_first=is_first)
 
-    assert ("add one" in command(f"{write('site.yml', {'wiki': {}})} --from dump.json --all").text) == advises
+    assert ("add one" in plan_files(f"{write('site.yml', {'wiki': {}})} --from dump.json --all").text) == advises
 
 
-def test_a_file_of_times_keeps_a_discarded_start(command: Command) -> None:
+def test_a_file_of_times_keeps_a_discarded_start(plan_files: PlanFiles) -> None:
     write_dump(75, is_first=True)
     assert app.main(["times", "dump.json", "-o", "times.yml"]) == 0
     old, new = write("old.yml", {"wiki": {}}), write("site.yml", {"wiki": {"image": "wiki:2"}})
 
-    assert command(f"{new} --from {old} -c times.yml {ONE_NODE} {LIMIT}").rules("warning") == ["downtime"]
+    assert plan_files(f"{new} --from {old} -c times.yml {ONE_NODE} {LIMIT}").rules("warning") == ["downtime"]
 
 
 def test_a_later_start_replaces_a_discarded_one() -> None:

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from swarmsim.scenario.options.settings import merged
-from .conftest import NFS, ONE_NODE, POSTGRES, Command, PlanChange, on, write
+from .conftest import NFS, ONE_NODE, POSTGRES, PlanChange, PlanFiles, on, write
 
 THREE_NODES = "--managers 1 --workers 2"
 RESTART = {"environment": {"VERSION": "2"}}
@@ -122,10 +122,12 @@ def test_a_second_database_must_not_meet_the_first_on_its_volume(plan: PlanChang
 
 
 @pytest.mark.parametrize(("keys", "errors"), [({}, ["empty-volume"]), (ON_W1, [])])
-def test_new_storage_under_the_same_name_applies_only_on_other_nodes(command: Command, keys: Any, errors: Any) -> None:
+def test_new_storage_under_the_same_name_applies_only_on_other_nodes(
+    plan_files: PlanFiles, keys: Any, errors: Any
+) -> None:
     write("old.yml", {"db": POSTGRES | ON_W1})
     write("site.yml", {"db": POSTGRES | keys}, volumes={"rows": NFS})
-    planned = command(f"site.yml --from old.yml {THREE_NODES}")
+    planned = plan_files(f"site.yml --from old.yml {THREE_NODES}")
     assert (planned.rules(), planned.rules("warning")) == (errors, ["ignored"])
 
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from swarmsim.advice.plan.old_containers import old_settings
-from .conftest import ONE_NODE, Command, PlanChange, Planned, write
+from .conftest import ONE_NODE, PlanChange, PlanFiles, Planned, write
 
 CHECK = {"test": ["CMD", "true"], "interval": "2s", "retries": 3}
 ROLLBACK = {"parallelism": 1, "monitor": "12s", "failure_action": "rollback"}
@@ -78,7 +78,6 @@ def test_with_start_first_the_old_containers_serve_throughout(plan: PlanChange) 
     assert "down already" not in planned.text
 
 
-@pytest.mark.slow
 def test_a_paused_update_fails_the_client(plan: PlanChange) -> None:
     planned = release(plan, NEVER_HEALTHY, failure_action="pause")
 
@@ -87,7 +86,6 @@ def test_a_paused_update_fails_the_client(plan: PlanChange) -> None:
     assert "does not notice" not in planned.text
 
 
-@pytest.mark.slow
 def test_an_update_that_continues_passes_the_client_while_the_service_is_down(plan: PlanChange) -> None:
     planned = release(plan, NEVER_HEALTHY, failure_action="continue")
 
@@ -97,7 +95,6 @@ def test_an_update_that_continues_passes_the_client_while_the_service_is_down(pl
     assert "two releases" not in planned.text
 
 
-@pytest.mark.slow
 def test_a_pause_in_one_service_fails_the_client_despite_the_rollback_of_another(plan: PlanChange) -> None:
     old = {"front": service("front:1", failure_action="pause"), "back": service("back:1")}
     new = {"front": service("front:2", NEVER_HEALTHY, failure_action="pause"), "back": service("back:2", NEVER_HEALTHY)}
@@ -162,19 +159,19 @@ def test_the_stop_of_the_old_containers_counts(plan: PlanChange, old: Any, new: 
     assert result["down"] == pytest.approx(2 + stop + 1, abs=0.5)
 
 
-def test_a_rollback_takes_the_measured_start_and_not_that_of_the_broken_version(command: Command) -> None:
+def test_a_rollback_takes_the_measured_start_and_not_that_of_the_broken_version(plan_files: PlanFiles) -> None:
     old = write("old.yml", {"back": service("back:1", replicas=1)}, version="3.8")
     new = write("site.yml", {"back": service("back:2", NEVER_HEALTHY, 1)}, version="3.8")
     downs = []
     for start in ("1s", "21s"):
         Path("times.yml").write_text(json.dumps({"x-sim-times": {"back": {"start": start, "starts": 1}}}))
-        downs.append(command(f"{new} --from {old} -c times.yml {ONE_NODE}").data["services"]["back"]["down"])
+        downs.append(plan_files(f"{new} --from {old} -c times.yml {ONE_NODE}").data["services"]["back"]["down"])
 
     assert downs[1] - downs[0] == pytest.approx(20, abs=0.5)
 
 
 @pytest.mark.parametrize(("labels", "start"), [({}, 0), ({"x-sim.start": "30s"}, 30)])
-def test_a_dump_describes_its_containers_in_labels(command: Command, labels: Any, start: int) -> None:
+def test_a_dump_describes_its_containers_in_labels(plan_files: PlanFiles, labels: Any, start: int) -> None:
     stack = {"com.docker.stack.namespace": "site"}
     container = {"Image": "back:1", "Labels": stack, "Healthcheck": {"Test": ["CMD", "true"], "Interval": 2 * 10**9}}
     spec = {"Name": "site_back", "Labels": stack | labels, "TaskTemplate": {"ContainerSpec": container}}
@@ -183,7 +180,7 @@ def test_a_dump_describes_its_containers_in_labels(command: Command, labels: Any
     Path("dump.json").write_text(json.dumps([running, node | {"Description": {"Hostname": "m1"}}]))
     new = write("site.yml", {"back": service("back:2", NEVER_HEALTHY, 1)})
 
-    planned = command(f"{new} --from dump.json --stack site")
+    planned = plan_files(f"{new} --from dump.json --stack site")
 
     assert planned.code == 1, planned.text
     back = planned.data["services"]["back"]

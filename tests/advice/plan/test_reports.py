@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from swarmsim.cli import app
-from .conftest import POSTGRES, Command, PlanChange, write
+from .conftest import POSTGRES, PlanChange, PlanFiles, write
 from .test_starting_points import dump, spec
 
 OLD = """\
@@ -33,19 +33,19 @@ OUTPUTS = "--markdown plan.md --sarif plan.sarif"
 
 
 def test_the_report_has_the_changes_the_findings_and_the_assumptions(
-    command: Command, capsys: pytest.CaptureFixture[str], golden: Callable[[str, str], None]
+    plan_files: PlanFiles, capfd: pytest.CaptureFixture[str], golden: Callable[[str, str], None]
 ) -> None:
     Path("old.yml").write_text(OLD)
     Path("shop.yml").write_text(NEW)
     assert app.main(f"plan shop.yml --from old.yml --stack shop --managers 1 --workers 0 {OUTPUTS}".split()) == 1
-    text = capsys.readouterr().out
+    text = capfd.readouterr().out
     golden("plan.txt", text)
     golden("plan.md", Path("plan.md").read_text().partition("<!-- swarmsim checksum")[0])
     results = json.loads(Path("plan.sarif").read_text())["runs"][0]["results"]
     located = [(r["ruleId"], r["level"], r["locations"][0]["physicalLocation"]["region"]["startLine"]) for r in results]
     assert located == [("empty-volume", "error", 9), ("orphaned", "warning", 1)]
     assert app.main(shlex.split(text.splitlines()[-2])[2:]) == 1
-    assert capsys.readouterr().out == text
+    assert capfd.readouterr().out == text
 
 
 def test_an_output_replaces_only_an_earlier_one_of_its_kind(plan: PlanChange) -> None:
@@ -57,7 +57,7 @@ def test_an_output_replaces_only_an_earlier_one_of_its_kind(plan: PlanChange) ->
 @pytest.mark.parametrize("source", ["--env", "--env-file", "shell"])
 @pytest.mark.parametrize("start", ["dump", "file"])
 def test_no_output_has_a_value_that_could_be_secret(
-    command: Command, monkeypatch: pytest.MonkeyPatch, source: str, start: str
+    plan_files: PlanFiles, monkeypatch: pytest.MonkeyPatch, source: str, start: str
 ) -> None:
     def db(text: str) -> dict[str, object]:
         return POSTGRES | {
@@ -78,7 +78,7 @@ def test_no_output_has_a_value_that_could_be_secret(
     running = {"Env": ["PASSWORD=marker-live"], "Args": ["marker-live"], "Healthcheck": {"Test": ["CMD", "marker"]}}
     origin = dump(spec("db", "postgres:16", running)) if start == "dump" else "--from old.yml"
     write("old.yml", {"db": db("marker-old")})
-    planned = command(f"{write('site.yml', {'db': db('marker-newer')})} {origin} {variable} {OUTPUTS} --all")
+    planned = plan_files(f"{write('site.yml', {'db': db('marker-newer')})} {origin} {variable} {OUTPUTS} --all")
     assert "environment.PASSWORD" in planned.keys("db")
     assert "${VALUE}" in planned.text
     for output in (planned.text, *(Path(f"plan.{kind}").read_text() for kind in ("json", "md", "sarif"))):
@@ -86,9 +86,9 @@ def test_no_output_has_a_value_that_could_be_secret(
 
 
 @pytest.mark.parametrize("environment", ["[PASSWORD: '${VALUE}']", "[PASSWORD: marker]", "{PASSWORD: 'marker$#1'}"])
-def test_a_mistake_in_a_password_line_does_not_print_it(command: Command, environment: str) -> None:
+def test_a_mistake_in_a_password_line_does_not_print_it(plan_files: PlanFiles, environment: str) -> None:
     Path("site.yml").write_text(f"services:\n  db:\n    image: db:1\n    environment: {environment}\n")
-    planned = command("site.yml --from site.yml --env VALUE=marker")
+    planned = plan_files("site.yml --from site.yml --env VALUE=marker")
     assert planned.code == 2
     assert "site.yml:4" in planned.text
     assert "marker" not in planned.text

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from .conftest import ONE_NODE, Command, PlanChange, Planned, write
+from .conftest import ONE_NODE, PlanChange, PlanFiles, Planned, write
 from .test_starting_points import commit, dump, spec
 
 
@@ -105,10 +105,10 @@ def test_a_route_that_another_service_takes_over_does_not_end(plan: PlanChange) 
     assert plan(old, {"api": {}}).rules("warning") == ["orphaned"]
 
 
-def test_a_route_on_a_real_swarm_can_end(command: Command) -> None:
+def test_a_route_on_a_real_swarm_can_end(plan_files: PlanFiles) -> None:
     start = dump(spec(Labels=LABELS))
-    assert "no-route" not in command(f"{write('site.yml', {'web': routed(LABELS)})} {start}").rules("warning")
-    assert command(f"{write('site.yml', {'web': {'labels': LABELS}})} {start}").rules("warning") == ["no-route"]
+    assert "no-route" not in plan_files(f"{write('site.yml', {'web': routed(LABELS)})} {start}").rules("warning")
+    assert plan_files(f"{write('site.yml', {'web': {'labels': LABELS}})} {start}").rules("warning") == ["no-route"]
 
 
 def test_a_route_that_ends_shows_no_value_of_a_variable(plan: PlanChange) -> None:
@@ -130,15 +130,15 @@ def mounting(folder: str, source: str, content: str, image: str = "web:1") -> st
 
 @pytest.mark.parametrize("source", ["./conf/web.conf", "./conf", "."])
 @pytest.mark.parametrize("start", ["--from old/site.yml", "--from-git HEAD"])
-def test_an_edited_file_behind_a_bind_mount_restarts_nothing(command: Command, source: str, start: str) -> None:
+def test_an_edited_file_behind_a_bind_mount_restarts_nothing(plan_files: PlanFiles, source: str, start: str) -> None:
     mounting("old", source, "one")
     options = f"{mounting('new', source, 'one')} {start} {ONE_NODE}"
     commit("new")
-    assert found(command(options)) == []
+    assert found(plan_files(options)) == []
     mounting("new", source, "three")
-    assert found(command(options)) == IGNORED
+    assert found(plan_files(options)) == IGNORED
     mounting("new", source, "three", image="web:2")
-    assert found(command(options)) == []
+    assert found(plan_files(options)) == []
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from swarmsim.scenario.options.settings import merged
-from .conftest import POSTGRES, Command, on, write
+from .conftest import POSTGRES, PlanFiles, on, write
 
 NAMESPACE = {"com.docker.stack.namespace": "site"}
 NETWORK_ID = "n" * 25
@@ -58,13 +58,13 @@ def dump(
 
 @pytest.mark.parametrize("start", ["live.json", "old.yml --nodes live.json"])
 @pytest.mark.parametrize("recording", RECORDINGS, ids=[path.parent.name for path in RECORDINGS])
-def test_the_plan_matches_a_recorded_deploy(command: Command, recording: Path, start: str) -> None:
+def test_the_plan_matches_a_recorded_deploy(plan_files: PlanFiles, recording: Path, start: str) -> None:
     real, is_dump = json.loads(recording.read_text()), start == "live.json"
     if real["before"] and not is_dump:
         pytest.skip("a manual change is only in the dump")
     for file in recording.parent.iterdir():
         shutil.copyfile(file, file.name)
-    planned = command(
+    planned = plan_files(
         f"new.yml --from {start} --stack {real['stack']} --resolve-image never" + " --prune" * real["prune"]
     )
     for name, service in real["services"].items():
@@ -77,22 +77,24 @@ def test_the_plan_matches_a_recorded_deploy(command: Command, recording: Path, s
 
 
 @pytest.mark.parametrize(("keys", "action"), [({}, "unchanged"), ({"stop_grace_period": "10s"}, "replaced")])
-def test_the_defaults_that_inspect_adds_are_not_part_of_the_spec(command: Command, keys: Any, action: str) -> None:
-    assert command(f"{write('site.yml', {'web': keys})} {dump(spec())}").actions == {"web": action}
+def test_the_defaults_that_inspect_adds_are_not_part_of_the_spec(plan_files: PlanFiles, keys: Any, action: str) -> None:
+    assert plan_files(f"{write('site.yml', {'web': keys})} {dump(spec())}").actions == {"web": action}
 
 
 @pytest.mark.parametrize(
     ("container", "key"), [({"Env": ["HOTFIX=1"]}, "environment.HOTFIX"), ({"Groups": ["docker"]}, "Groups")]
 )
-def test_a_manual_change_is_undone_even_if_no_file_can_express_it(command: Command, container: Any, key: str) -> None:
-    planned = command(f"{write('site.yml', {'web': {}})} {dump(spec(container=container), previous=spec())}")
+def test_a_manual_change_is_undone_even_if_no_file_can_express_it(
+    plan_files: PlanFiles, container: Any, key: str
+) -> None:
+    planned = plan_files(f"{write('site.yml', {'web': {}})} {dump(spec(container=container), previous=spec())}")
     assert (planned.actions["web"], planned.keys("web")) == ("replaced", [key])
     assert (planned.code, planned.rules("warning")) == (0, ["manual-change"])
 
 
-def test_a_setting_from_the_last_deploy_is_not_a_manual_change(command: Command) -> None:
+def test_a_setting_from_the_last_deploy_is_not_a_manual_change(plan_files: PlanFiles) -> None:
     start = dump(spec(container={"Env": ["A=1"]}), previous=spec(image="web:0"))
-    assert command(f"{write('site.yml', {'web': {}})} {start}").data["findings"] == []
+    assert plan_files(f"{write('site.yml', {'web': {}})} {start}").data["findings"] == []
 
 
 @pytest.mark.parametrize(
@@ -100,38 +102,38 @@ def test_a_setting_from_the_last_deploy_is_not_a_manual_change(command: Command)
     [("always", "replaced", "manual-change"), ("changed", "unchanged", "ignored"), ("never", "unchanged", "ignored")],
 )
 def test_an_image_that_was_set_by_hand_is_kept_unless_it_is_resolved(
-    command: Command, mode: str, action: str, rule: str
+    plan_files: PlanFiles, mode: str, action: str, rule: str
 ) -> None:
     start = dump(spec(container={"Image": "web:hotfix"}))
-    planned = command(f"{write('site.yml', {'web': {}})} {start} --resolve-image {mode}")
+    planned = plan_files(f"{write('site.yml', {'web': {}})} {start} --resolve-image {mode}")
     assert (planned.actions["web"], planned.rules("warning")) == (action, [rule])
 
 
 @pytest.mark.parametrize("mode", ["always", "never"])
-def test_a_tag_is_assumed_not_to_have_moved(command: Command, mode: str) -> None:
+def test_a_tag_is_assumed_not_to_have_moved(plan_files: PlanFiles, mode: str) -> None:
     platforms = {"Placement": {"Platforms": [{"OS": "linux", "Architecture": "amd64"}]}, "ForceUpdate": 3}
     start = dump(spec(image=f"web:1@sha256:{'a' * 64}", TaskTemplate=platforms))
-    planned = command(f"{write('site.yml', {'web': {}})} {start} --resolve-image {mode}")
+    planned = plan_files(f"{write('site.yml', {'web': {}})} {start} --resolve-image {mode}")
     assert (planned.actions["web"], planned.assumes("No image tag has moved")) == ("unchanged", mode == "always")
 
 
-def test_new_ports_restart_a_service_whose_image_was_resolved(command: Command) -> None:
+def test_new_ports_restart_a_service_whose_image_was_resolved(plan_files: PlanFiles) -> None:
     start = dump(spec(TaskTemplate={"Placement": {"Platforms": [{"OS": "linux", "Architecture": "amd64"}]}}))
-    planned = command(f"{write('site.yml', {'web': {'ports': ['80:80']}})} {start}")
+    planned = plan_files(f"{write('site.yml', {'web': {'ports': ['80:80']}})} {start}")
     assert (planned.actions["web"], planned.data["services"]["web"]["down"] > 0) == ("replaced", True)
 
 
-def test_a_service_that_is_failing_now_is_a_warning(command: Command) -> None:
+def test_a_service_that_is_failing_now_is_a_warning(plan_files: PlanFiles) -> None:
     task = {"ServiceID": "s1", "Slot": 1, "NodeID": "idm1"}
     waiting = task | {"ID": "t1", "DesiredState": "ready", "Status": {"State": "ready"}}
     failed = task | {"ID": "t0", "DesiredState": "shutdown", "Status": {"State": "failed"}}
     file = write("site.yml", {"web": {}})
-    assert command(f"{file} {dump(spec(), more=[failed, waiting])}").rules("warning") == ["no-start"]
-    assert command(f"{file} {dump(spec(), more=[failed])}").rules("warning") == []
+    assert plan_files(f"{file} {dump(spec(), more=[failed, waiting])}").rules("warning") == ["no-start"]
+    assert plan_files(f"{file} {dump(spec(), more=[failed])}").rules("warning") == []
 
 
-def test_an_unfinished_update_goes_on_although_the_file_is_the_same(command: Command) -> None:
-    planned = command(f"{write('site.yml', {'web': {}})} {dump(spec(), task=spec(image='web:0'))}")
+def test_an_unfinished_update_goes_on_although_the_file_is_the_same(plan_files: PlanFiles) -> None:
+    planned = plan_files(f"{write('site.yml', {'web': {}})} {dump(spec(), task=spec(image='web:0'))}")
     assert (planned.actions["web"], planned.data["services"]["web"]["down"] > 0) == ("replaced", True)
 
 
@@ -147,27 +149,27 @@ def test_an_unfinished_update_goes_on_although_the_file_is_the_same(command: Com
     ],
 )
 def test_the_real_placement_decides_where_the_data_is(
-    command: Command, node: str, keys: Any, down: str, action: str, errors: list[str]
+    plan_files: PlanFiles, node: str, keys: Any, down: str, action: str, errors: list[str]
 ) -> None:
     mount = {"Type": "volume", "Source": "site_rows", "Target": "/var/lib/postgresql/data"}
     db = spec("db", "postgres:16", {"Mounts": [mount | {"VolumeOptions": {"Labels": NAMESPACE}}]})
-    planned = command(f"{write('site.yml', {'db': POSTGRES | keys})} {dump(db, node, down=down)}")
+    planned = plan_files(f"{write('site.yml', {'db': POSTGRES | keys})} {dump(db, node, down=down)}")
     assert (planned.actions["db"], planned.rules()) == (action, errors)
 
 
-def test_another_stack_holds_its_port(command: Command) -> None:
+def test_another_stack_holds_its_port(plan_files: PlanFiles) -> None:
     other = {"Name": "proxy", "TaskTemplate": {"ContainerSpec": {"Image": "proxy:1"}}}
     other["EndpointSpec"] = {"Ports": [{"TargetPort": 80, "PublishedPort": 80}]}
     start = dump(spec(), more=[{"ID": "s2", "Spec": other}])
-    planned = command(f"{write('site.yml', {'web': {'ports': ['80:80']}})} {start} --prune")
+    planned = plan_files(f"{write('site.yml', {'web': {'ports': ['80:80']}})} {start} --prune")
     assert (planned.rules(), list(planned.actions)) == (["refused"], ["web"])
 
 
 @pytest.mark.parametrize(("content", "refused"), [("one", 0), ("two", 1)])
-def test_the_content_of_a_saved_config_is_compared(command: Command, content: str, refused: int) -> None:
+def test_the_content_of_a_saved_config_is_compared(plan_files: PlanFiles, content: str, refused: int) -> None:
     Path("app.conf").write_text(content)
     config = {"ID": "c1", "Spec": {"Name": "site_c", "Labels": NAMESPACE, "Data": "b25l"}}
-    planned = command(
+    planned = plan_files(
         f"{write('site.yml', {'web': {}}, configs={'c': {'file': 'app.conf'}})} {dump(spec(), more=[config])}"
     )
     assert (len(planned.data["refused"]), planned.assumes("same content")) == (refused, False)
@@ -175,20 +177,20 @@ def test_the_content_of_a_saved_config_is_compared(command: Command, content: st
 
 @pytest.mark.parametrize(("saved", "refused", "is_assumed"), [((), 0, True), (["key"], 0, False), (["x"], 1, False)])
 def test_an_external_secret_is_missing_only_if_secrets_were_saved(
-    command: Command, saved: list[str], refused: int, is_assumed: bool
+    plan_files: PlanFiles, saved: list[str], refused: int, is_assumed: bool
 ) -> None:
     start = dump(spec(), more=[{"ID": name, "Spec": {"Name": name}} for name in saved])
-    planned = command(
+    planned = plan_files(
         f"{write('site.yml', {'web': {'secrets': ['key']}}, secrets={'key': {'external': True}})} {start}"
     )
     assert (len(planned.data["refused"]), planned.assumes("secret key")) == (refused, is_assumed)
 
 
-def test_the_wrong_stack_name_is_not_taken_for_a_new_stack(command: Command) -> None:
-    planned = command(f"{write('docker-compose.yml', {'web': {}})} {dump(spec())}")
+def test_the_wrong_stack_name_is_not_taken_for_a_new_stack(plan_files: PlanFiles) -> None:
+    planned = plan_files(f"{write('docker-compose.yml', {'web': {}})} {dump(spec())}")
     assert planned.code == 2
     assert "its stacks are site; name one with --stack" in planned.text
-    assert command("docker-compose.yml --from dump.json --stack new").actions == {"web": "created"}
+    assert plan_files("docker-compose.yml --from dump.json --stack new").actions == {"web": "created"}
 
 
 FAKE_DOCKER = """
@@ -203,7 +205,7 @@ elif sys.argv[1] == "node":
 
 @pytest.mark.skipif(os.name != "posix", reason="the fake docker is a script")
 def test_a_live_swarm_is_only_read_and_its_paths_start_from_this_folder(
-    command: Command, monkeypatch: pytest.MonkeyPatch
+    plan_files: PlanFiles, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     Path("docker").write_text(f"#!{sys.executable}\n{FAKE_DOCKER}")
     Path("docker").chmod(0o755)
@@ -211,9 +213,9 @@ def test_a_live_swarm_is_only_read_and_its_paths_start_from_this_folder(
     write("site.yml", {"web": {"volumes": ["./files:/data"]}})
     for folder, action in ((os.getcwd(), "unchanged"), ("/srv/site", "replaced")):
         dump(spec(container={"Mounts": [{"Type": "bind", "Source": f"{folder}/files", "Target": "/data"}]}))
-        assert command("site.yml --from-docker").actions["web"] == action
+        assert plan_files("site.yml --from-docker").actions["web"] == action
     assert {call.split()[1] for call in Path("calls").read_text().splitlines()} == {"ls", "inspect", "--format"}
-    saved = command("site.yml --from dump.json")
+    saved = plan_files("site.yml --from dump.json")
     assert (saved.actions["web"], saved.assumes("./files is /srv/site/files")) == ("unchanged", True)
 
 
@@ -226,7 +228,7 @@ def commit(*files: str) -> None:
         subprocess.run(["git", *arguments], check=True)
 
 
-def test_a_revision_brings_the_files_that_it_refers_to(command: Command) -> None:
+def test_a_revision_brings_the_files_that_it_refers_to(plan_files: PlanFiles) -> None:
     Path("deploy").mkdir()
     files = {"web.env": "A=1", "deploy/app.conf": "one", ".env": "TAG=1", "deploy/key": "untracked"}
     for name, text in files.items():
@@ -235,40 +237,42 @@ def test_a_revision_brings_the_files_that_it_refers_to(command: Command) -> None
     write("deploy/site.yml", services, configs={"c": {"file": "app.conf"}}, secrets={"key": {"file": "key"}})
     commit("web.env", "deploy/app.conf", ".env", "deploy/site.yml")
     options = "deploy/site.yml --from-git HEAD --env-file .env"
-    planned = command(options)
+    planned = plan_files(options)
     assert set(planned.actions.values()) == {"unchanged"}
     assert planned.assumes("since the last deploy: deploy/key.")
 
     Path("web.env").write_text("A=2")
     Path(".env").write_text("TAG=2")
-    planned = command(options)
+    planned = plan_files(options)
     assert (planned.keys("web"), planned.keys("api")) == (["environment.A"], ["image"])
     Path("deploy/app.conf").write_text("two")
-    assert command(options).rules() == ["refused"]
+    assert plan_files(options).rules() == ["refused"]
 
 
-def test_a_file_that_the_revision_lacks_is_a_new_stack_unless_it_may_be_renamed(command: Command) -> None:
+def test_a_file_that_the_revision_lacks_is_a_new_stack_unless_it_may_be_renamed(plan_files: PlanFiles) -> None:
     subprocess.run(["git", "init", "-q"], check=True)
     subprocess.run(["git", "add", write("first.yml", {"web": {}})], check=True)
-    assert command("first.yml --from-git HEAD").actions == {"web": "created"}
+    assert plan_files("first.yml --from-git HEAD").actions == {"web": "created"}
     commit("first.yml")
-    assert "git does not track site.yml" in command(f"{write('site.yml', {'web': {}})} --from-git HEAD").text
+    assert "git does not track site.yml" in plan_files(f"{write('site.yml', {'web': {}})} --from-git HEAD").text
     subprocess.run(["git", "add", "site.yml"], check=True)
-    assert command("site.yml --from-git HEAD").assumes("The stack is new")
+    assert plan_files("site.yml --from-git HEAD").assumes("The stack is new")
     Path("first.yml").unlink()
-    assert "if it was renamed from first.yml" in command("site.yml --from-git HEAD").text
+    assert "if it was renamed from first.yml" in plan_files("site.yml --from-git HEAD").text
 
 
-def test_a_revision_is_found_from_within_a_git_hook(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_revision_is_found_from_within_a_git_hook(plan_files: PlanFiles, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("deploy").mkdir()
     commit(write("deploy/site.yml", {"web": {}}))
     monkeypatch.setenv("GIT_DIR", os.path.abspath(".git"))
-    assert command("deploy/site.yml --from-git HEAD").actions == {"web": "unchanged"}
+    assert plan_files("deploy/site.yml --from-git HEAD").actions == {"web": "unchanged"}
 
 
-def test_an_override_that_the_revision_lacks_is_new(command: Command) -> None:
+def test_an_override_that_the_revision_lacks_is_new(plan_files: PlanFiles) -> None:
     commit(write("site.yml", {"web": {}}))
-    assert command(f"site.yml -c {write('fix.yml', {'web': {'user': 'app'}})} --from-git HEAD").keys("web") == ["user"]
+    assert plan_files(f"site.yml -c {write('fix.yml', {'web': {'user': 'app'}})} --from-git HEAD").keys("web") == [
+        "user"
+    ]
 
 
 @pytest.mark.parametrize(
@@ -285,11 +289,11 @@ def test_an_override_that_the_revision_lacks_is_new(command: Command) -> None:
         ("site.yml --from site.yml --resolve-image later", "write always, changed, never"),
     ],
 )
-def test_a_wrong_starting_point_is_a_user_error(command: Command, options: str, message: str) -> None:
+def test_a_wrong_starting_point_is_a_user_error(plan_files: PlanFiles, options: str, message: str) -> None:
     Path("site.yml").write_text("services: {web: {imag: x}}")
     commit("site.yml")
     write("site.yml", {"web": {}})
     dump(spec())
-    planned = command(options)
+    planned = plan_files(options)
     assert planned.code == 2
     assert message in planned.text

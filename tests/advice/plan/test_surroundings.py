@@ -13,21 +13,21 @@ import pytest
 
 from swarmsim.tools.scripts.testing import ServedSwarm
 from tests.tools.serve.clients import needs_cli
-from .conftest import ONE_NODE, Command, write
+from .conftest import ONE_NODE, PlanFiles, write
 from .test_starting_points import commit, dump, spec
 
 
 @pytest.mark.parametrize("kind", ["LITERAL", "GLOB", "NOGLOB", "ICASE"])
 def test_git_finds_files_whatever_its_pathspec_setting(
-    command: Command, monkeypatch: pytest.MonkeyPatch, kind: str
+    plan_files: PlanFiles, monkeypatch: pytest.MonkeyPatch, kind: str
 ) -> None:
     Path("stacks").mkdir()
     commit(write("site.yml", {"web": {}}), write("stacks/former.yml", {"web": {}}))
     subprocess.run(["git", "mv", "stacks/former.yml", "stacks/renamed.yml"], check=True)
     monkeypatch.setenv(f"GIT_{kind}_PATHSPECS", "1")
 
-    assert command(f"site.yml --from-git HEAD {ONE_NODE}").actions == {"web": "unchanged"}
-    assert "if it was renamed from" in command(f"stacks/renamed.yml --from-git HEAD {ONE_NODE}").text
+    assert plan_files(f"site.yml --from-git HEAD {ONE_NODE}").actions == {"web": "unchanged"}
+    assert "if it was renamed from" in plan_files(f"stacks/renamed.yml --from-git HEAD {ONE_NODE}").text
 
 
 @pytest.mark.parametrize(
@@ -35,7 +35,7 @@ def test_git_finds_files_whatever_its_pathspec_setting(
     [([], "", True, True), (["web"], "", True, False), ([], "10.0.1.2/24", True, False), ([], "", False, False)],
 )
 def test_a_network_that_docker_never_lists_is_the_host_network(
-    command: Command, aliases: list[str], address: str, has_all_networks: bool, is_host: bool
+    plan_files: PlanFiles, aliases: list[str], address: str, has_all_networks: bool, is_host: bool
 ) -> None:
     unlisted = "u" * 25
     stopped = spec(Mode={"Replicated": {"Replicas": 0}})
@@ -48,7 +48,7 @@ def test_a_network_that_docker_never_lists_is_the_host_network(
     Path("dump.json").write_text(json.dumps(objects))
     write("site.yml", {"web": {"networks": ["host"], "deploy": {"replicas": 0}}}, networks={"host": {"external": True}})
 
-    planned = command("site.yml --from dump.json --resolve-image never")
+    planned = plan_files("site.yml --from dump.json --resolve-image never")
 
     if is_host:
         assert (planned.actions, planned.assumes("predefined network host")) == ({"web": "unchanged"}, True)
@@ -70,7 +70,7 @@ case "$1 $2" in "service ps" | "service ls") echo gone0gone0gone0gone0gone0 ;; e
 @pytest.mark.slow
 @pytest.mark.skipif(os.name != "posix", reason="the wrapper is a script")
 def test_the_formats_and_warnings_of_the_docker_client_are_ignored(
-    command: Command, monkeypatch: pytest.MonkeyPatch
+    plan_files: PlanFiles, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     settings = {f"{kind}Format": "table {{.ID}} !" for kind in FORMATS} | {"serviceInspectFormat": "pretty"}
     Path("config.json").write_text(json.dumps(settings))
@@ -87,7 +87,7 @@ def test_the_formats_and_warnings_of_the_docker_client_are_ignored(
         monkeypatch.setenv("DOCKER_CONFIG", os.getcwd())
         subprocess.run(["docker", "stack", "deploy", "--resolve-image", "never", "-c", "site.yml", "site"], check=True)
         monkeypatch.setenv("PATH", os.getcwd(), prepend=os.pathsep)
-        planned = command("site.yml --from-docker --resolve-image never")
+        planned = plan_files("site.yml --from-docker --resolve-image never")
 
     assert planned.code == 0, planned.text
     assert planned.actions == {"web": "unchanged", "api": "unchanged"}

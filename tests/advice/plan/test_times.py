@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from swarmsim.cli import app
-from .conftest import ONE_NODE, Command, PlanChange, write
+from .conftest import ONE_NODE, PlanChange, PlanFiles, write
 
 #: A real deploy of slow containers. It is not part of the repository.
 RECORDING = Path(__file__).parents[4] / "shared/real/times"
@@ -23,10 +23,10 @@ def new_image(plan: PlanChange, keys: dict[str, Any], options: str = "", **new: 
 
 
 @pytest.mark.skipif(not RECORDING.exists(), reason="the recording is not there")
-def test_a_plan_from_a_dump_has_the_times_of_the_real_deploy(command: Command) -> None:
+def test_a_plan_from_a_dump_has_the_times_of_the_real_deploy(plan_files: PlanFiles) -> None:
     shutil.copytree(RECORDING, "real")
 
-    planned = command("real/new.yml --from real/live.json --stack shop --max-downtime 10s --seeds 1..3")
+    planned = plan_files("real/new.yml --from real/live.json --stack shop --max-downtime 10s --seeds 1..3")
 
     services = planned.data["services"]
     predicted = [services["api"]["down"], services["worker"]["degraded"], services["search"]["down"]]
@@ -48,31 +48,31 @@ def test_a_measured_time_is_used_and_its_source_is_named(plan: PlanChange) -> No
     ("given", "down", "sources"),
     [({"stop": "1s"}, 24, ["measured", "given"]), ({"listen": "4s", "start": "1s"}, 11, ["given", "measured"])],
 )
-def test_a_given_time_wins_over_a_file_of_times(command: Command, given: Any, down: int, sources: Any) -> None:
+def test_a_given_time_wins_over_a_file_of_times(plan_files: PlanFiles, given: Any, down: int, sources: Any) -> None:
     Path("times.yml").write_text(json.dumps({"x-sim-times": {"api": MEASURED, "gone": MEASURED}}))
     old = write("old.yml", {"api": {"healthcheck": CHECK}}, version="3.8")
     new = write("site.yml", {"api": {"image": "api:2", "healthcheck": CHECK, "x-sim": given}}, version="3.8")
 
-    services = command(f"{new} --from {old} -c times.yml {ONE_NODE}").data["services"]
+    services = plan_files(f"{new} --from {old} -c times.yml {ONE_NODE}").data["services"]
 
     assert list(services) == ["api"]
     assert services["api"]["down"] == pytest.approx(down, abs=0.5)
     assert [services["api"]["times"][key]["source"] for key in ("start", "stop")] == sources
 
 
-def test_a_file_of_times_for_another_stack_gets_a_warning(command: Command) -> None:
+def test_a_file_of_times_for_another_stack_gets_a_warning(plan_files: PlanFiles) -> None:
     Path("times.yml").write_text(json.dumps({"x-sim-times": {"other": MEASURED}}))
     file = write("site.yml", {"api": {}})
 
-    assert "times.yml has no times for any service" in command(f"{file} --from {file} -c times.yml").text
+    assert "times.yml has no times for any service" in plan_files(f"{file} --from {file} -c times.yml").text
 
 
 @pytest.mark.parametrize("times", [{"stop": "4s"}, {"stop": "-1s", "stops": 1}, {"stops": 0}, {"run": "1s"}, [1]])
-def test_a_wrong_file_of_times_is_refused_with_its_line(command: Command, times: Any) -> None:
+def test_a_wrong_file_of_times_is_refused_with_its_line(plan_files: PlanFiles, times: Any) -> None:
     Path("times.yml").write_text(f"x-sim-times:\n  api: {json.dumps(times)}\n")
     file = write("site.yml", {"api": {}})
 
-    planned = command(f"{file} --from {file} -c times.yml")
+    planned = plan_files(f"{file} --from {file} -c times.yml")
 
     assert planned.code == 2
     assert "times.yml:2" in planned.text
@@ -128,7 +128,6 @@ def test_the_longest_measured_time_decides_a_limit_and_the_seeds_give_a_range(pl
     assert f"down for {min(times):.1f}–{max(times):.1f} s" in planned.text
 
 
-@pytest.mark.slow
 def test_times_that_differ_by_less_than_a_tenth_are_printed_as_one(plan: PlanChange) -> None:
     planned = new_image(plan, {"x-sim": {"start": "20s..21s", "stop": "1s"}}, "--seeds 1..4")
 
@@ -176,28 +175,28 @@ def test_a_given_start_that_replaces_a_measured_one_is_mentioned(plan: PlanChang
     assert "replaces the whole measured time until api can answer" in planned.text
 
 
-def test_times_under_a_wrong_name_get_a_warning(command: Command) -> None:
+def test_times_under_a_wrong_name_get_a_warning(plan_files: PlanFiles) -> None:
     Path("times.yml").write_text(json.dumps({"x-sim-times": {"apii": MEASURED, "web": MEASURED}}))
     file = write("site.yml", {"api": {}, "web": {}})
 
-    assert "has times for apii, which this stack lacks" in command(f"{file} --from {file} -c times.yml").text
+    assert "has times for apii, which this stack lacks" in plan_files(f"{file} --from {file} -c times.yml").text
 
 
-def test_a_later_measurement_without_a_start_keeps_the_earlier_start(command: Command) -> None:
+def test_a_later_measurement_without_a_start_keeps_the_earlier_start(plan_files: PlanFiles) -> None:
     Path("times.yml").write_text(json.dumps({"x-sim-times": {"api": {"stop": "1s", "stops": 3}}}))
     file = write("site.yml", {"api": {"healthcheck": CHECK, "x-sim": {"measured": MEASURED}}})
 
-    times = command(f"{file} --from {file} -c times.yml").data["services"]["api"]["times"]
+    times = plan_files(f"{file} --from {file} -c times.yml").data["services"]["api"]["times"]
 
     assert (times["start"]["tasks"], times["stop"]["tasks"]) == (2, 3)
 
 
 @pytest.mark.parametrize("name", ["run", "survive", "test", "validate"])
-def test_a_scenario_refuses_a_file_of_times(name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_scenario_refuses_a_file_of_times(name: str, tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "swarm.yaml").write_text("cluster: {managers: 1}\nservices: {web: {image: web}}\n")
     (tmp_path / "times.yml").write_text("x-sim-times: {web: {stop: 5s, stops: 1}}\n")
 
     code = app.main([name, str(tmp_path / "swarm.yaml"), "-c", str(tmp_path / "times.yml")])
 
     assert code == 2
-    assert "an imported swarm takes no times file" in capsys.readouterr().err
+    assert "an imported swarm takes no times file" in capfd.readouterr().err

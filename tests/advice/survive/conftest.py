@@ -7,12 +7,13 @@ import pickle
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from shlex import quote
 from typing import Any
 
 import pytest
 
 from swarmsim.advice.survive import deployment, examination, runs, sensitivity
-from swarmsim.cli import app
+from tests.support.command import Command
 
 NFS = {"driver_opts": {"type": "nfs", "device": ":/export", "o": "addr=10.0.0.9"}}
 STATELESS = {"x-sim": {"role": "stateless"}}
@@ -98,16 +99,12 @@ Survive = Callable[..., SurveyOutput]
 
 
 @pytest.fixture
-def survive(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], in_process: None
-) -> Survive:
+def survive(command: Command, in_process: None) -> Survive:
     """`survive(services or a file, "options", **top-level keys)`, with one seed unless the options name others."""
-    monkeypatch.chdir(tmp_path)
 
     def call(stack: dict[str, Any] | str | Path, options: str = "", **top: Any) -> SurveyOutput:
         file = write_stack(stack, **top) if isinstance(stack, dict) else str(stack)
-        code = app.main(["survive", file, "--seeds", "1", "--jobs", "1", "--json", "out.json", *options.split()])
-        out, err = capsys.readouterr()
+        code, out, err = command(f"survive {quote(file)} --seeds 1 --jobs 1 --json out.json {options}")
         assert code in (0, 1), out + err
         return SurveyOutput(code, out.splitlines(), json.loads(Path("out.json").read_text()))
 
@@ -115,14 +112,11 @@ def survive(
 
 
 @pytest.fixture
-def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Callable[..., str]:
+def run(command: Command) -> Callable[..., str]:
     """Provide a function that returns the report of `swarmsim run`, without line breaks."""
-    monkeypatch.chdir(tmp_path)
 
     def call(stack: dict[str, Any] | str, options: str = "", **top: Any) -> str:
-        app.main(
-            ["run", write_stack(stack, **top) if isinstance(stack, dict) else stack, "--out", "", *options.split()]
-        )
-        return " ".join("".join(capsys.readouterr()).split())
+        file = write_stack(stack, **top) if isinstance(stack, dict) else stack
+        return command(f"run {quote(file)} --out '' {options}").text
 
     return call

@@ -146,7 +146,6 @@ def write_old_baseline(survive: Survive, services: dict[str, Any], options: str 
     Path("known.json").write_text(json.dumps(data))
 
 
-@pytest.mark.slow
 def test_an_older_baseline_does_not_fail_for_the_case_until_it_is_updated(survive: Survive) -> None:
     write_old_baseline(survive, mail(max_attempts=3))
 

@@ -118,7 +118,6 @@ def test_a_variable_is_compared_but_its_value_is_not_recorded() -> None:
     assert moves(before, after) == ["the variable in ${DIR}/db has another value than before"]
 
 
-@pytest.mark.slow
 def test_moved_data_fails_until_the_baseline_is_updated(survive: Survive) -> None:
     survive({"db": db("store:/db")}, OPTIONS)
 
@@ -142,11 +141,11 @@ def test_a_baseline_without_places_is_used_with_a_warning(survive: Survive) -> N
 
 
 @pytest.mark.parametrize("places", [None, {}, {"stack": "a", "is_name_assumed": True, "services": {"db": []}}])
-def test_a_damaged_record_is_refused(places: Any, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_damaged_record_is_refused(places: Any, capfd: pytest.CaptureFixture[str]) -> None:
     Path("known.json").write_text(json.dumps({"failures": [], "findings": [], "data_places": places}))
 
     assert app.main(["survive", write_stack({"db": {}}), *OPTIONS.split()]) == 2
-    assert "is not a baseline of survive" in capsys.readouterr().err
+    assert "is not a baseline of survive" in capfd.readouterr().err
 
 
 def test_another_major_version_of_postgres_is_no_problem_without_old_data_or_replicas() -> None:

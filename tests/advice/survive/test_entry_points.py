@@ -120,7 +120,6 @@ def test_an_assumed_dependency_is_shown_and_fails_nothing(survive: Survive) -> N
         assert result.data["entry_points"][0]["down"] == {"gone:w1": None}
 
 
-@pytest.mark.slow
 def test_an_entry_point_is_down_with_its_proxy(survive: Survive) -> None:
     proxy = {"image": "traefik:v3", "ports": ["80:80"], **on("node.hostname == w1")}
     app = on("node.role == manager", labels={"traefik.http.routers.a.rule": "Host(`a.example`)"})
@@ -179,7 +178,6 @@ def test_unreferenced_database_is_pointed_out() -> None:
     assert assumptions(paths({"app": {"x-sim": {"needs": []}}, "db": DB}), 3) == []
 
 
-@pytest.mark.slow
 def test_peers_with_health_checks_warn_and_fail_only_if_declared(survive: Survive) -> None:
     pair = {"a": env(PEER_HOST="b"), "b": env(PEER_HOST="a")}
     checked = {name: keys | CHECK for name, keys in pair.items()}
@@ -192,7 +190,6 @@ def test_peers_with_health_checks_warn_and_fail_only_if_declared(survive: Surviv
     assert out.code == 1 and set(out.findings) == {("peers", "a"), ("peers", "b")}
 
 
-@pytest.mark.slow
 def test_peers_without_health_checks_are_surveyed(survive: Survive) -> None:
     services = {
         a: {"x-sim": {"needs": {b: "fail"}}, **on(f"node.hostname == w{i}")} for i, (a, b) in enumerate(("ab", "ba"), 1)
@@ -206,7 +203,6 @@ def test_peers_without_health_checks_are_surveyed(survive: Survive) -> None:
 @pytest.mark.parametrize(
     ("mode", "deploy", "moves"), [("host", {}, True), ("ingress", {}, False), ("host", {"mode": "global"}, False)]
 )
-@pytest.mark.slow
 def test_a_host_port_that_moves_is_a_warning(mode: str, deploy: dict[str, str], moves: bool, survive: Survive) -> None:
     edge = {"ports": [{"target": 443, "published": 443, "mode": mode}], **on("node.role == worker", **deploy)}
 
@@ -217,7 +213,6 @@ def test_a_host_port_that_moves_is_a_warning(mode: str, deploy: dict[str, str], 
 
 
 @pytest.mark.parametrize(("keys", "is_written"), [(CHECK, True), ({}, False)])
-@pytest.mark.slow
 def test_a_clean_exit_is_tried_under_on_failure(keys: dict[str, Any], is_written: bool, survive: Survive) -> None:
     """A program that may be meant to finish must not be restarted forever."""
     deploy = {"replicas": 2, "restart_policy": {"condition": "on-failure"}}
@@ -229,7 +224,6 @@ def test_a_clean_exit_is_tried_under_on_failure(keys: dict[str, Any], is_written
     assert (fix["changes"][0]["change"], fix["written"], fix["removes"]) == ("condition: any", is_written, True)
 
 
-@pytest.mark.slow
 def test_unavailable_shared_storage_takes_all_replicas_down(survive: Survive) -> None:
     files = {"volumes": ["nfs:/data:ro"], "deploy": {"replicas": 2}}
     gives_up = CHECK | {"volumes": ["nfs:/data"], "deploy": {"restart_policy": {"max_attempts": 3}}}
@@ -244,7 +238,6 @@ def test_unavailable_shared_storage_takes_all_replicas_down(survive: Survive) ->
     assert out.code == 1
 
 
-@pytest.mark.slow
 def test_a_host_path_on_one_node_must_be_copied_before_the_service_may_move(survive: Survive) -> None:
     site = {"volumes": ["./public:/www:ro"], "x-sim": {"paths": {"w1": "./public"}}}
 

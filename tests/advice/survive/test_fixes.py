@@ -24,7 +24,6 @@ STACKS = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("service", "failure", "cause", "change"),
     [
@@ -79,7 +78,6 @@ def test_a_fix_that_does_harm_is_withdrawn(survive: Survive) -> None:
     assert [finding["status"] for finding in findings_of(out.data["fixed"]).values()] == ["remains"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("volume", ["store:/data", "/srv/app:/data", "nfs:/data"])
 def test_a_service_that_writes_data_gets_no_second_container(volume: str, survive: Survive) -> None:
     out = survive({"db": {"volumes": [volume]}}, "--fix fix.yml --all")
@@ -89,7 +87,6 @@ def test_a_service_that_writes_data_gets_no_second_container(volume: str, surviv
         assert "start-first" not in text
 
 
-@pytest.mark.slow
 def test_the_override_keeps_a_name_that_yaml_would_read_as_a_boolean(survive: Survive) -> None:
     out = survive({"on": STATELESS}, "--failure update --fix fix.yml")
 
@@ -97,7 +94,6 @@ def test_the_override_keeps_a_name_that_yaml_would_read_as_a_boolean(survive: Su
     assert "'on':" in Path("fix.yml").read_text()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("stack", nightly.size(STACKS[1:4:2], STACKS), ids=lambda path: path.stem)
 def test_the_override_does_what_it_claims_and_docker_accepts_it(
     stack: Path, survive: Survive, monkeypatch: pytest.MonkeyPatch
@@ -137,7 +133,6 @@ def test_a_disabled_health_check_gets_advice_because_an_override_cannot_enable_i
     assert "--> site.yml:5" in out.text and "advice: Enable the healthcheck" in out.text
 
 
-@pytest.mark.slow
 def test_a_stack_that_does_not_come_up_is_fixed_and_then_surveyed(survive: Survive) -> None:
     app = {"x-sim": {"needs": "db", "role": "stateless"}, "deploy": {"restart_policy": {"max_attempts": 2}}}
 
@@ -155,7 +150,6 @@ def test_one_reason_for_not_starting_does_not_hide_the_next(survive: Survive) ->
     assert all(text in out.text for text in ("/22}]", "+ start_period: 30s", "Then it starts."))
 
 
-@pytest.mark.slow
 def test_fix_is_kept_even_if_it_reveals_another_finding(survive: Survive) -> None:
     """Once the proxy's updates complete, a late crash can affect it."""
     deploy = {"mode": "global", "update_config": {"order": "start-first"}}
@@ -176,7 +170,6 @@ def test_a_dependency_gets_the_fix_of_the_service_that_is_needed(survive: Surviv
     assert (fix["changes"][0]["change"], fix["removes"]) == ("update_config.order: start-first for auth", True)
 
 
-@pytest.mark.slow
 def test_a_dependency_on_a_pinned_service_gets_its_manual_fix(survive: Survive) -> None:
     out = survive({"db": on("node.hostname == w1"), "web": {"x-sim": {"needs": "db"}}}, "--failure gone:w1")
 
@@ -209,14 +202,12 @@ def test_the_loss_of_the_only_manager_does_not_hide_the_effect_of_a_fix(survive:
     assert fix["after"].endswith(" s")
 
 
-@pytest.mark.slow
 def test_a_service_that_needs_a_manager_keeps_its_constraint_and_gets_three_managers(survive: Survive) -> None:
     out = survive({"proxy": on("node.role == manager")}, "--managers 1 --failure drain:m1")
 
     assert "run 3 managers instead of 1" in out.findings["one-node", "proxy"]["fixes"][0]["changes"][0]["change"]
 
 
-@pytest.mark.slow
 def test_a_failure_ratio_that_prevents_the_rollback_gets_a_tested_fix(survive: Survive) -> None:
     app = {"deploy": {"replicas": 2, "update_config": {"failure_action": "rollback", "max_failure_ratio": 1}}}
 
@@ -225,7 +216,6 @@ def test_a_failure_ratio_that_prevents_the_rollback_gets_a_tested_fix(survive: S
     assert (fix["changes"][0]["change"], fix["removes"]) == ("remove max_failure_ratio", True)
 
 
-@pytest.mark.slow
 def test_a_late_crash_during_a_slow_update_is_blamed_on_monitor(survive: Survive) -> None:
     app = {"deploy": {"replicas": 3, "update_config": {"failure_action": "rollback", "delay": "10m"}}}
 
@@ -251,7 +241,6 @@ def test_service_that_fits_on_no_node_gets_advice(
     assert fix["after"] == after
 
 
-@pytest.mark.slow
 def test_a_long_wait_for_the_first_probe_is_fixed_whatever_the_failure(survive: Survive) -> None:
     app = {"healthcheck": {"test": "check", "interval": "90s"}, "deploy": {"replicas": 3}}
 
@@ -260,7 +249,6 @@ def test_a_long_wait_for_the_first_probe_is_fixed_whatever_the_failure(survive: 
     assert (fix["changes"][0]["change"], fix["removes"]) == ("start_period: 30s", True)
 
 
-@pytest.mark.slow
 def test_paused_rollback_is_fixed_with_failure_action_continue(survive: Survive) -> None:
     """The old version exits within `monitor`, which the rollback counts as a failure."""
     deploy = {"update_config": {"failure_action": "rollback"}, "restart_policy": {"condition": "on-failure"}}

@@ -28,7 +28,6 @@ def test_the_short_outage_of_a_scheduler_is_a_finding_only_if_it_fails(
     assert out.impact("update", "beat")["down"] > 1
 
 
-@pytest.mark.slow
 def test_a_short_monitor_warns_only_with_a_rollback_and_is_fixed_with_it(survive: Survive) -> None:
     stack = {"plain": {}, "careful": {"deploy": {"update_config": {"failure_action": "rollback"}}}}
 
@@ -47,7 +46,6 @@ def test_database_that_locks_its_files_has_no_stale_writer_on_its_node(survive: 
     assert [name for cause, name in out.findings if cause == "stale-writer"] == ["b"]
 
 
-@pytest.mark.slow
 def test_an_application_with_its_own_database_warns_without_a_volume(survive: Survive) -> None:
     charts = {"image": "grafana/grafana", "volumes": ["store:/var/lib/grafana/plugins"]}
 
@@ -100,7 +98,6 @@ def test_one_line_finding_counts_its_manual_fixes(survive: Survive) -> None:
     ]
 
 
-@pytest.mark.slow
 def test_a_fix_is_not_blamed_for_another_kind_of_failure(survive: Survive) -> None:
     volumes = {"part": {"driver": "san", "name": "part{{.Task.Slot}}"}}
     ledger = {"x-sim": {"role": "member"}, "volumes": ["part:/data"], **on("node.role == worker", replicas=3)}
@@ -112,7 +109,6 @@ def test_a_fix_is_not_blamed_for_another_kind_of_failure(survive: Survive) -> No
     assert (fix["after"], fix["removes"]) == ("the quorum holds, except in storage", False)
 
 
-@pytest.mark.slow
 def test_a_change_that_only_another_change_needs_is_explained(survive: Survive) -> None:
     # With a longer `monitor`, `failure_action: rollback` would also undo every good update.
     deploy = {"restart_policy": {"condition": "on-failure"}, "update_config": {"monitor": "2s"}}

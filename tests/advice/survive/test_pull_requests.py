@@ -15,7 +15,6 @@ OPTIONS = "--managers 1 --workers 2 --failure gone:w1 --fail-on outage --baselin
 TIED = on("node.hostname == w1")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("later", "code", "states"),
     [
@@ -38,7 +37,6 @@ def test_with_a_baseline_only_new_findings_fail(
     assert Path("known.json").read_text() == recorded
 
 
-@pytest.mark.slow
 def test_a_finding_that_got_worse_fails_until_the_baseline_is_updated(survive: Survive) -> None:
     options = "--managers 1 --workers 1 --failure missing-image --fail-on release --baseline known.json"
     survive({"app": {"deploy": {"replicas": 2}}}, options)
@@ -86,12 +84,12 @@ def test_a_baseline_does_not_excuse_a_stack_that_does_not_come_up(survive: Survi
 
 @pytest.mark.parametrize("text", ["services: {}", "[1]", '{"seconds short": {}}', '{"failures": [], "findings": [3]}'])
 def test_other_file_is_not_mistaken_for_a_baseline(
-    text: str, survive: Survive, capsys: pytest.CaptureFixture[str]
+    text: str, survive: Survive, capfd: pytest.CaptureFixture[str]
 ) -> None:
     Path("mine").write_text(text)
 
     assert app.main(["survive", write_stack({"app": {}}), "--baseline", "mine", "--update-baseline"]) == 2
-    assert "name a file that `survive --baseline`" in capsys.readouterr().err
+    assert "name a file that `survive --baseline`" in capfd.readouterr().err
     assert Path("mine").read_text() == text
 
 
@@ -109,7 +107,6 @@ def test_sarif_puts_a_finding_on_the_line_to_change(survive: Survive) -> None:
     assert result["locations"] == [{"physicalLocation": where}]
 
 
-@pytest.mark.slow
 def test_services_with_the_same_finding_share_one_block(survive: Survive) -> None:
     kinds = [{}, {"deploy": {"replicas": 2}}, {"image": "postgres", "volumes": ["/data"]}, {"command": "cron"}]
     stack = {f"service-{i}": kinds[i % 4] for i in range(16)}

@@ -55,7 +55,6 @@ def surveyed(stack: dict[str, Any], seed: int) -> Survey:
     return Surveyor([seed], Policy(), default_cases, jobs=1).survey(RunSpec(write_stack(stack)).load)
 
 
-@pytest.mark.slow
 @settings(derandomize=True, max_examples=nightly.size(3, 6), deadline=None)
 @given(SERVICES, SERVICES, st.integers(1, 99))
 def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str, Any], seed: int) -> None:
@@ -79,7 +78,6 @@ def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str,
                 assert row[3:5] == ["-", "-"]
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("in_process")
 @settings(
     max_examples=nightly.size(3, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
@@ -93,7 +91,6 @@ def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[
     assert set(alone.symptoms) <= set(together.symptoms)
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("forking")
 def test_the_report_shows_every_error_and_names_the_findings_that_it_omits(survive: Survive) -> None:
     out = survive(Path(__file__).with_name("ten.yml"), "--workers 3")
@@ -105,7 +102,6 @@ def test_the_report_shows_every_error_and_names_the_findings_that_it_omits(survi
         assert f"[{finding['cause']}]" in out.text or finding["cause"] in omitted
 
 
-@pytest.mark.slow
 def test_the_well_built_stack_has_no_findings(survive: Survive) -> None:
     out = survive(ROOT / "scenarios/well-built.yml", "--seeds 1..3 --fail-on all")
 

@@ -138,12 +138,11 @@ def test_a_service_that_only_sets_up_a_store_is_a_job(keys: dict[str, Any], othe
 
 
 @pytest.mark.parametrize(("role", "error"), [("web=stateless", "the services are app"), ("app=web", "is not a role")])
-def test_a_wrong_role_option_is_refused(role: str, error: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_wrong_role_option_is_refused(role: str, error: str, capfd: pytest.CaptureFixture[str]) -> None:
     assert app.main(["survive", write_stack({"app": {}}), "--role", role]) == 2
-    assert error in capsys.readouterr().err
+    assert error in capfd.readouterr().err
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("services", "options", "is_written"),
     [
@@ -195,7 +194,6 @@ def most_at_once(spec: RunSpec, failure: str) -> int:
     return peak
 
 
-@pytest.mark.slow
 @settings(derandomize=True, max_examples=6, deadline=None)
 @given(CANDIDATES)
 @example({"deploy": {"rollback_config": {"order": "start-first"}}, "x-sim": {"role": "singleton", "stop": "8s"}})
@@ -235,7 +233,6 @@ def test_a_database_without_a_volume_fails_and_a_cache_does_not(image: str, code
     assert "start-first" not in out.text
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("source", "code"), [("/mnt/gluster/wiki", 0), ("/srv/wiki", 1), ("outside", 1)])
 def test_possibly_shared_storage_is_not_pinned_automatically(source: str, code: int, survive: Survive) -> None:
     wiki, volumes = {"volumes": [f"{source}:/data"]}, {"outside": {"external": True}}
@@ -247,7 +244,6 @@ def test_possibly_shared_storage_is_not_pinned_automatically(source: str, code: 
     assert "local disk" in out.text
 
 
-@pytest.mark.slow
 def test_the_label_goes_to_the_node_of_the_service_that_owns_the_volume(survive: Survive) -> None:
     stack = {
         "admin": {"volumes": ["./keys:/keys"]},
@@ -260,7 +256,6 @@ def test_the_label_goes_to_the_node_of_the_service_that_owns_the_volume(survive:
     assert list(override()) == ["books"]
 
 
-@pytest.mark.slow
 def test_data_that_stays_with_its_task_by_luck_still_fails(survive: Survive) -> None:
     stack = {"other": on("node.hostname == w1", replicas=3), "db": DATABASE}
 
@@ -269,7 +264,6 @@ def test_data_that_stays_with_its_task_by_luck_still_fails(survive: Survive) -> 
     assert (out.code, out.findings["empty-volume", "db"]["effect"]) == (1, "can leave its data behind")
 
 
-@pytest.mark.slow
 def test_a_job_that_prepares_a_volume_does_not_own_it(survive: Survive) -> None:
     stack: dict[str, Any] = {name: {"volumes": ["store:/data"]} for name in ("init", "mail", "web")}
     stack["init"] |= {"restart": "on-failure"}
@@ -279,7 +273,6 @@ def test_a_job_that_prepares_a_volume_does_not_own_it(survive: Survive) -> None:
     assert "NODE  # mail and web; if they run on different nodes, merge" in Path("fix.yml").read_text()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("options", "name"), [("", "STACK"), ("--stack shop", "shop")])
 def test_the_stack_name_is_not_guessed_and_no_database_is_rolled_back(
     options: str, name: str, survive: Survive
@@ -293,7 +286,6 @@ def test_the_stack_name_is_not_guessed_and_no_database_is_rolled_back(
     assert override() == {}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("version", ["3.3", "3.8"])
 def test_lost_data_fails_and_the_override_that_keeps_it_passes(version: str, survive: Survive) -> None:
     stack = {"db": DATABASE}
@@ -358,11 +350,11 @@ def test_an_update_is_also_measured_with_a_slow_stop_and_a_slow_start(survive: S
     [({"volumes": ["/data"]}, "update"), ({"image": "postgres"}, "update"), (STATELESS, "update")],
 )
 def test_run_fails_for_a_failure_case_if_survive_does(
-    service: dict[str, Any], failure: str, survive: Survive, capsys: pytest.CaptureFixture[str]
+    service: dict[str, Any], failure: str, survive: Survive, capfd: pytest.CaptureFixture[str]
 ) -> None:
     out = survive({"app": service}, f"{SMALL} --failure {failure}")
 
     code = app.main([*out.repeat_command.split()[1:], "--out", ""])
 
     assert code == out.code == (service is not STATELESS)
-    assert (f"survives {failure}" in capsys.readouterr().out) == bool(code)
+    assert (f"survives {failure}" in capfd.readouterr().out) == bool(code)

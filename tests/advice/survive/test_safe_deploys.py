@@ -46,7 +46,6 @@ def test_a_fix_whose_restart_does_harm_is_manual(survive: Survive, services: dic
     assert "condition" not in Path("fix.yml").read_text()
 
 
-@pytest.mark.slow
 def test_a_fix_whose_restart_is_safe_is_written_with_its_downtime(survive: Survive) -> None:
     db = merged(POSTGRES | {"volumes": ["store:/var/lib/postgresql/data"]} | on("node.hostname == w1"), ON_FAILURE)
     output = survive({"db": db | {"x-sim": {"start": "500ms", "stop": "500ms"}}}, "--failure clean-exit --fix fix.yml")
@@ -55,7 +54,6 @@ def test_a_fix_whose_restart_is_safe_is_written_with_its_downtime(survive: Survi
         assert "Deploying it restarts db (down for 3." in text
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "harm"),
     [
@@ -70,14 +68,12 @@ def test_a_service_that_any_override_would_harm_is_not_named(survive: Survive, k
     assert plan_of_the_override()["services"]["app"]["action"] == "unchanged"
 
 
-@pytest.mark.slow
 def test_a_change_for_a_note_is_explained_although_the_note_is_hidden(survive: Survive) -> None:
     output = survive({"web": {"ports": ["80:80"]} | ON_FAILURE}, "--managers 1 --workers 1 --fix fix.yml")
     assert "[clean-exit]:" not in output.text
     assert "also written: condition: any for web" in output.text
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("replicas", [1, 3])
 def test_shared_storage_for_several_writers_must_be_confirmed(survive: Survive, replicas: int) -> None:
     output = survive(
@@ -115,7 +111,6 @@ SETTINGS = [
 SERVICES = st.tuples(st.sampled_from(KINDS), st.lists(st.sampled_from(SETTINGS), min_size=1, max_size=3))
 
 
-@pytest.mark.slow
 @settings(
     max_examples=nightly.size(4, 15), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
 )

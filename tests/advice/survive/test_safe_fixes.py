@@ -72,7 +72,6 @@ def test_the_nodes_are_counted_for_all_fixes_together() -> None:
     assert "app needs 3 nodes" in list(describe_nodes_needed(RunSpec("site.yml").load(), fixes))[-1]
 
 
-@pytest.mark.slow
 def test_the_override_says_how_many_nodes_it_needs(survive: Survive) -> None:
     service = HOST_PORT | on("node.role == worker", **START_FIRST)
 

@@ -34,7 +34,6 @@ def test_a_singleton_that_outlasts_the_wait_runs_twice(role: dict[str, str], cod
     assert (out.code, out.findings["two-instances", "cron"]["effect"]) == (code, "runs twice in an update")
 
 
-@pytest.mark.slow
 def test_a_long_grace_period_warns_if_two_containers_would_do_harm(survive: Survive) -> None:
     long = {"stop_grace_period": "2m"}
     stack = {

@@ -72,7 +72,6 @@ def test_service_that_reads_pinned_data_is_pinned_to_the_same_node(survive: Surv
     assert ("empty-volume", "web") not in findings_of(out.data["fixed"])
 
 
-@pytest.mark.slow
 def test_services_that_share_a_volume_are_pinned_with_one_label(survive: Survive) -> None:
     stack = {"app": {"volumes": ["store:/data", "/srv/www:/www"]}, "cron": {"volumes": ["store:/data"]}}
 
@@ -100,7 +99,6 @@ def test_earlier_probes_only_shorten_the_outage_of_a_single_writer_and_are_advic
     assert before - after == pytest.approx(55, abs=1)
 
 
-@pytest.mark.slow
 def test_replicas_with_local_data_get_a_warning_that_a_rollback_can_overlap(survive: Survive) -> None:
     queue = {"volumes": ["store:/data"], "deploy": {"replicas": 3, "placement": {"max_replicas_per_node": 1}}}
 

@@ -41,7 +41,6 @@ def test_start_first_is_never_offered_for_a_host_port(survive: Survive) -> None:
     assert "start-first" not in out.text + Path("fix.yml").read_text()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "is_offered"), [("", False), ("--managers 3 --workers 3", True)])
 def test_a_fix_that_does_harm_on_one_node_is_not_offered_if_the_user_may_have_one(
     survive: Survive, nodes: str, is_offered: bool
@@ -65,7 +64,6 @@ def test_a_fix_whose_deploy_can_lose_data_on_either_shape_has_no_diff(
     )
 
 
-@pytest.mark.slow
 def test_the_fixes_of_a_large_stack_share_their_runs(survive: Survive, monkeypatch: pytest.MonkeyPatch) -> None:
     surveys, survey = [], Bench.survey
     monkeypatch.setattr(Bench, "survey", lambda *arguments: surveys.append(1) or survey(*arguments))
@@ -122,7 +120,6 @@ def longest_time_down(command: list[str], failures: list[str], service: str) -> 
     return max(times)
 
 
-@pytest.mark.slow
 @settings(
     max_examples=nightly.size(3, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
 )

@@ -130,7 +130,6 @@ def test_outages_separated_by_a_brief_recovery_are_merged() -> None:
     assert not merge_close_outages(outages, 31 * s + 10)[-1].is_over
 
 
-@pytest.mark.slow
 def test_report_names_outages_and_repeats_the_worst_run(file: str, capsys: pytest.CaptureFixture[str]) -> None:
     options = [
         "--label",
@@ -162,7 +161,6 @@ def test_report_names_outages_and_repeats_the_worst_run(file: str, capsys: pytes
 
 
 @pytest.mark.parametrize(("within", "code"), [("60s", 0), ("1s", 1)])
-@pytest.mark.slow
 def test_the_threshold_decides_the_exit_code(
     within: str, code: int, file: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -218,7 +216,6 @@ def test_rows_report_data_left_behind_and_lost_requests(tmp_path: Path, capsys: 
     assert row["requests"]["lost"] > max(other["requests"]["lost"] for other in rows.values() if other is not row)
 
 
-@pytest.mark.slow
 def test_killed_worker_process_does_not_change_the_results(file: str) -> None:
     load = partial(load_stack_file, file)
     failures = cases_by_name(load(), ["off"])

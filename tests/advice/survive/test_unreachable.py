@@ -35,7 +35,6 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("others", ["", "--failure gone:w1"], ids=["from the start", "forked"])
-@pytest.mark.slow
 @pytest.mark.usefixtures("forking")
 def test_the_time_unreachable_is_that_of_run(survive: Survive, run: Callable[..., str], others: str) -> None:
     web = survive({"web": MESH_PORT | M1}, f"{others} {RESTART}").impact("off:m1", "web")
@@ -74,7 +73,6 @@ def test_a_host_port_needs_routes_only_to_services_on_other_nodes(api: dict[str,
     assert bool(paths.routed) is needs_routes
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("needs", "mark"), [(CALLS_API, "*"), ({"x-sim": {"needs": "api"}}, "")])
 def test_an_unreachable_dependency_counts_for_its_callers(survive: Survive, needs: dict[str, Any], mark: str) -> None:
     out = survive({"web": MESH_PORT | W1 | needs, "api": M1}, RESTART)
@@ -114,7 +112,6 @@ def test_a_shorter_restart_delay_does_not_promise_an_earlier_route(survive: Surv
     assert ("web can still be unreachable for" in out.text) is warns
 
 
-@pytest.mark.slow
 def test_the_time_unreachable_decides_nothing(survive: Survive, monkeypatch: pytest.MonkeyPatch) -> None:
     stack, options = {"web": MESH_PORT | M1}, f"{RESTART} --fail-on all --baseline known.json --fix fixes.yml"
     with monkeypatch.context() as patch:

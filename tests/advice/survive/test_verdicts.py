@@ -80,7 +80,6 @@ def test_a_manager_that_is_listed_as_down_does_not_help_the_quorum(survive: Surv
 
 
 @pytest.mark.parametrize(("options", "code"), [("", 1), ("--fail-on data", 1), ("--fail-on quorum,release", 0)])
-@pytest.mark.slow
 def test_an_empty_volume_is_counted_in_the_last_line_and_can_fail_ci(options: str, code: int, survive: Survive) -> None:
     out = survive({"db": DATA}, f"--workers 3 --failure update {options}")
 
@@ -98,7 +97,6 @@ def test_an_accepted_finding_is_listed_and_fails_nothing(accept: Any, survive: S
     assert "accepted in x-sim: empty-volume (cache)" in out.text
 
 
-@pytest.mark.slow
 def test_accepting_a_finding_does_not_accept_it_for_another_service(survive: Survive) -> None:
     services = {"cache": {**DATA, "x-sim": {"accept": "data"}}, "db": {"volumes": ["/srv/db:/data"]}}
 
@@ -112,7 +110,6 @@ def test_an_unknown_finding_cannot_be_accepted(run: Run) -> None:
 
 
 @pytest.mark.parametrize("others", [{}, {"admin": on("node.labels.db == yes")}])
-@pytest.mark.slow
 def test_a_label_that_pins_data_is_assumed_on_one_node(others: dict[str, Any], survive: Survive) -> None:
     out = survive({**others, "db": {**DATA, **on("node.labels.db == yes")}}, "--failure gone:w1 --failure off:w1")
 
@@ -122,7 +119,6 @@ def test_a_label_that_pins_data_is_assumed_on_one_node(others: dict[str, Any], s
 
 
 @pytest.mark.parametrize("managers", [1, 2])
-@pytest.mark.slow
 def test_a_lost_quorum_is_a_finding_although_the_containers_serve(managers: int, survive: Survive) -> None:
     out = survive({"web": WORKERS}, f"--managers {managers} --failure gone:m{managers} --fail-on quorum")
 
@@ -131,7 +127,6 @@ def test_a_lost_quorum_is_a_finding_although_the_containers_serve(managers: int,
     assert (fix["changes"][0]["change"], fix["removes"]) == (f"run 3 managers instead of {managers}", True)
 
 
-@pytest.mark.slow
 def test_a_majority_of_managers_in_one_zone_is_a_finding(survive: Survive) -> None:
     zones = "--label m1..m2:zone=a --label m3:zone=b --label w1:zone=a --label w2:zone=b --label w3:zone=c"
 
@@ -145,7 +140,6 @@ def test_a_majority_of_managers_in_one_zone_is_a_finding(survive: Survive) -> No
 
 
 @pytest.mark.parametrize("volume", ["store:/data", "nfs:/data", "/srv/db:/data"])
-@pytest.mark.slow
 def test_two_containers_of_one_slot_on_a_volume_are_a_finding(volume: str, survive: Survive) -> None:
     db = {"volumes": [volume], **on("node.hostname == w3", update_config=START_FIRST)}
 
@@ -161,7 +155,6 @@ def test_a_partitioned_node_keeps_writing_to_shared_storage(survive: Survive) ->
 
 
 @pytest.mark.parametrize("check", [{}, {"healthcheck": {**CHECK, "start_period": "1m"}}])
-@pytest.mark.slow
 def test_leaving_out_the_health_check_does_not_improve_the_result(check: dict[str, Any], survive: Survive) -> None:
     out = survive({"db": {"x-sim": {"listen": "25s"}, **check}}, "--failure update --within 10s")
 
@@ -176,7 +169,6 @@ def test_a_paused_update_is_reported_while_the_old_tasks_serve(survive: Survive)
     assert "old tasks keep serving, update paused until somebody acts" in out.text
 
 
-@pytest.mark.slow
 def test_bad_release_is_distinguished_from_a_lost_node(survive: Survive) -> None:
     options = "--failure broken-image --failure gone:m2 --fail-on outage,data,quorum"
 
@@ -185,7 +177,6 @@ def test_bad_release_is_distinguished_from_a_lost_node(survive: Survive) -> None
     assert (out.code, out.data["counts"]) == (0, {"outage": 0, "data": 0, "quorum": 0, "release": 1})
 
 
-@pytest.mark.slow
 def test_every_service_that_does_not_come_back_is_named(survive: Survive) -> None:
     once = on("node.hostname == w2", restart_policy={"condition": "none"})
 
@@ -262,7 +253,6 @@ def test_a_subnet_that_has_no_address_for_a_node_is_explained_and_replaced(survi
     assert "none is left for the node's load balancer; give the network a larger subnet" in run("site.yml", "--quiet")
 
 
-@pytest.mark.slow
 def test_a_service_goes_down_with_one_that_it_needs(survive: Survive) -> None:
     app = {**on("node.role == manager", replicas=2), "x-sim": {"needs": {"db": "fail"}}}
 
@@ -272,7 +262,6 @@ def test_a_service_goes_down_with_one_that_it_needs(survive: Survive) -> None:
 
 
 @pytest.mark.parametrize(("monitor", "findings"), [("5s", ["short-monitor"]), ("2m", [])])
-@pytest.mark.slow
 def test_a_late_crash_is_rolled_back_only_within_monitor(monitor: str, findings: list[str], survive: Survive) -> None:
     update = {"failure_action": "rollback", "monitor": monitor, "delay": "15s"}
 
@@ -281,7 +270,6 @@ def test_a_late_crash_is_rolled_back_only_within_monitor(monitor: str, findings:
     assert [cause for cause, _ in out.findings] == findings
 
 
-@pytest.mark.slow
 def test_the_newer_failures_only_warn_by_default(survive: Survive) -> None:
     app = {"deploy": {"replicas": 3, "update_config": {"failure_action": "rollback"}}}
 

@@ -46,7 +46,6 @@ def test_a_finding_about_data_quotes_the_volume_that_has_it(survive: Survive) ->
     assert "| - store:/data" in out.text and "localtime" not in out.text
 
 
-@pytest.mark.slow
 def test_a_docker_default_is_a_note(survive: Survive) -> None:
     stack = {"web": {"ports": ["80:80"]}, "worker": {}}
 
@@ -70,7 +69,6 @@ def test_a_job_is_not_judged_in_any_format(keys: dict[str, object], is_judged: b
     assert (out.data["failures"][0]["worst"] is None) == is_judged
 
 
-@pytest.mark.slow
 def test_every_finding_of_the_example_has_a_line_and_a_fix(survive: Survive) -> None:
     blocks = "\n".join(survive("shop", "--all").lines).split("\n\n")
     findings = [" ".join(block.split()) for block in blocks if block.startswith(("warning[", "note["))]

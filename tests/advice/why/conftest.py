@@ -1,20 +1,19 @@
-"""Runs a command in an empty folder."""
+"""Runs a command on a dump, and reads its JSON report."""
 
 from __future__ import annotations
 
 import json
-import shlex
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
 
-from swarmsim.cli import app
+from tests.support.command import Command
 from tests.tools.serve.conftest import isolated  # noqa: F401
 
 
-class Ran(NamedTuple):
+class Answer(NamedTuple):
     code: int
     text: str  # the output, without line breaks
     data: Any  # the JSON report, or None
@@ -32,20 +31,18 @@ class Ran(NamedTuple):
         return [finding["rule"] for finding in self.data["findings"] if finding["level"] == level]
 
 
-Command = Callable[[str], Ran]
+Ask = Callable[[str], Answer]
 
 
 @pytest.fixture
-def command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Command:
-    """`command("why dump.json web --json")` also returns the JSON report."""
-    monkeypatch.chdir(tmp_path)
+def ask(command: Command) -> Ask:
+    """`ask("why dump.json web --json")` also returns the JSON report."""
 
-    def call(line: str) -> Ran:
+    def call(line: str) -> Answer:
         report = Path("report.json")
         report.unlink(missing_ok=True)
-        code = app.main([*shlex.split(line), *([report.name] if line.endswith("--json") else [])])
-        text = " ".join("".join(capsys.readouterr()).split())
-        assert code in (0, 1, 2), text
-        return Ran(code, text, json.loads(report.read_text()) if report.exists() else None)
+        ran = command(f"{line} {report}" if line.endswith("--json") else line)
+        assert ran.code in (0, 1, 2), ran.text
+        return Answer(ran.code, ran.text, json.loads(report.read_text()) if report.exists() else None)
 
     return call

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from .conftest import Command
+from .conftest import Ask
 from .dumps import (
     BAD,
     CRASHES,
@@ -26,10 +26,10 @@ from .dumps import (
 NEVER_HEALTHY = {"healthcheck": {"test": "true", "interval": "3s"}}
 
 
-def test_a_paused_update_is_rolled_back_and_never_forced(command: Command) -> None:
+def test_a_paused_update_is_rolled_back_and_never_forced(ask: Ask) -> None:
     save_dump(GOOD, BAD)
 
-    ran = command("why dump.json app --json")
+    ran = ask("why dump.json app --json")
 
     assert ran.code == 0
     assert ran.text.startswith("Now: shop_app 1/2, update paused.")
@@ -41,20 +41,20 @@ def test_a_paused_update_is_rolled_back_and_never_forced(command: Command) -> No
     assert "do not use --force" in ran.problem["caution"]
 
 
-def test_no_rollback_is_offered_if_the_previous_spec_fails_too(command: Command) -> None:
+def test_no_rollback_is_offered_if_the_previous_spec_fails_too(ask: Ask) -> None:
     save_dump(GOOD, BAD, timeline=[{"at": "50s", "update": "app", "force": True}])
 
-    ran = command("why dump.json app --json")
+    ran = ask("why dump.json app --json")
 
     assert ran.commands == ["docker service logs --tail 50 shop_app"]
     assert "A rollback does not help" in ran.text
 
 
-def test_a_rolled_back_update_is_a_problem_although_all_replicas_run(command: Command) -> None:
+def test_a_rolled_back_update_is_a_problem_although_all_replicas_run(ask: Ask) -> None:
     deploy = {"update_config": {"failure_action": "rollback"}}
     save_dump({"api": {"deploy": deploy}}, {"api": {"image": "api:2", "deploy": deploy, "x-sim": CRASHES}})
 
-    ran = command("why dump.json api --json")
+    ran = ask("why dump.json api --json")
 
     assert (ran.problem["code"], ran.problem["cause"]) == (
         "rolled-back",
@@ -62,10 +62,10 @@ def test_a_rolled_back_update_is_a_problem_although_all_replicas_run(command: Co
     )
 
 
-def test_without_a_quorum_docker_info_is_enough(command: Command) -> None:
+def test_without_a_quorum_docker_info_is_enough(ask: Ask) -> None:
     save_dump({"web": {}}, cluster={"managers": 2}, timeline=[{"at": "10s", "crash": "m2"}], after="1m")
 
-    ran = command("why dump.json web --json")
+    ran = ask("why dump.json web --json")
 
     assert (ran.code, ran.data["swarm"]["code"]) == (0, "no-quorum")
     assert "both are needed" in ran.text
@@ -74,12 +74,12 @@ def test_without_a_quorum_docker_info_is_enough(command: Command) -> None:
 
 
 @pytest.mark.parametrize(("memory", "has_remedy"), [("5g", True), ("9g", False)])
-def test_stop_first_is_offered_only_if_the_new_task_fits_alone(command: Command, memory: str, has_remedy: bool) -> None:
+def test_stop_first_is_offered_only_if_the_new_task_fits_alone(ask: Ask, memory: str, has_remedy: bool) -> None:
     order = {"update_config": {"order": "start-first"}}
     old, new = reserving("5g", **order), {"image": "index:8", **reserving(memory, **order)}
     save_dump({"index": old}, {"index": new}, cluster={"managers": 1})
 
-    ran = command("why dump.json index --json")
+    ran = ask("why dump.json index --json")
 
     assert (ran.problem["code"] == "update-stuck") is has_remedy
     assert any("--update-order stop-first" in text for text in ran.commands) is has_remedy
@@ -87,16 +87,16 @@ def test_stop_first_is_offered_only_if_the_new_task_fits_alone(command: Command,
     assert ("down for up to" in ran.text) is has_remedy
 
 
-def test_on_failure_does_not_restart_a_clean_exit(command: Command) -> None:
+def test_on_failure_does_not_restart_a_clean_exit(ask: Ask) -> None:
     save_dump({"worker": {"deploy": {"restart_policy": {"condition": "on-failure"}}, "x-sim": {"run": "5s"}}})
 
-    ran = command("why dump.json worker --json")
+    ran = ask("why dump.json worker --json")
 
     assert (ran.problem["code"], ran.problem["certainty"]) == ("finished", "certain")
     assert ran.commands[0] == "docker service update --restart-condition any shop_worker"
 
 
-def test_the_overview_takes_only_a_clean_exit_under_the_condition_none_for_a_one_off_task(command: Command) -> None:
+def test_the_overview_takes_only_a_clean_exit_under_the_condition_none_for_a_one_off_task(ask: Ask) -> None:
     never, on_failure = ({"restart_policy": {"condition": condition}} for condition in ("none", "on-failure"))
     save_dump(
         {
@@ -106,17 +106,17 @@ def test_the_overview_takes_only_a_clean_exit_under_the_condition_none_for_a_one
         }
     )
 
-    ran = command("why dump.json --json")
+    ran = ask("why dump.json --json")
 
     assert [service["name"] for service in ran.data["services"]] == ["shop_broken", "shop_worker"]
     assert "set to run only once: shop_migrate." in ran.text
-    assert command("why dump.json migrate --json").problem["code"] == "finished"
+    assert ask("why dump.json migrate --json").problem["code"] == "finished"
 
 
-def test_a_slot_that_has_used_up_its_attempts_is_given_up(command: Command) -> None:
+def test_a_slot_that_has_used_up_its_attempts_is_given_up(ask: Ask) -> None:
     save_dump({"mailer": {"deploy": {"restart_policy": {"max_attempts": 2}}, "x-sim": CRASHES}})
 
-    ran = command("why dump.json mailer --json")
+    ran = ask("why dump.json mailer --json")
 
     assert "used up its max_attempts of 2" in ran.problem["cause"]
     assert ran.commands[0].startswith("docker service logs")
@@ -130,43 +130,43 @@ def test_a_slot_that_has_used_up_its_attempts_is_given_up(command: Command) -> N
         ({"engine_labels": {"disk": "ssd"}}, "is a label of the engine"),
     ],
 )
-def test_a_label_that_nearly_matches_names_the_node(command: Command, near_miss: Any, remark: str) -> None:
+def test_a_label_that_nearly_matches_names_the_node(ask: Ask, near_miss: Any, remark: str) -> None:
     cluster = {**NODES, "nodes": {"w1": {"labels": {"disk": "hdd"}}, "w2": near_miss}}
     save_dump({"db": on("node.labels.disk == ssd")}, cluster=cluster)
 
-    ran = command("why dump.json db --json")
+    ran = ask("why dump.json db --json")
 
     assert remark in ran.problem["cause"]
     assert "the label's value is `hdd`" in ran.text
     assert ran.commands == ["docker node update --label-add disk=ssd w2"]
 
 
-def test_a_label_that_would_evict_another_service_is_no_remedy(command: Command) -> None:
+def test_a_label_that_would_evict_another_service_is_no_remedy(ask: Ask) -> None:
     cluster = {"managers": 1, "nodes": {"m1": {"labels": {"disk": "hdd"}}}}
     save_dump({"db": on("node.labels.disk == ssd"), "archive": on("node.labels.disk == hdd")}, cluster=cluster)
 
-    ran = command("why dump.json db --json")
+    ran = ask("why dump.json db --json")
 
     assert ran.commands == []
     assert "shop_archive loses replicas" in ran.text
 
 
-def test_every_filter_that_a_node_fails_is_named_with_its_holder(command: Command) -> None:
+def test_every_filter_that_a_node_fails_is_named_with_its_holder(ask: Ask) -> None:
     proxy = {**host_port(8080), "deploy": {"mode": "global"}}
     admin = {**host_port(8080), **reserving("64g", "node.role == worker")}
     save_dump({"proxy": proxy}, {"proxy": proxy, "admin": admin})
 
-    ran = command("why dump.json admin")
+    ran = ask("why dump.json admin")
 
     lacks = "it reserves 64 GiB of memory, but the node has only 8 GiB in all"
     assert f"On w1 and w2: {lacks}; port 8080/tcp is held by shop_proxy." in ran.text
     assert f"On m1: {lacks}; `node.role == worker` is not met; port 8080/tcp is held by shop_proxy." in ran.text
 
 
-def test_a_database_waits_for_the_node_with_its_data(command: Command) -> None:
+def test_a_database_waits_for_the_node_with_its_data(ask: Ask) -> None:
     save_dump({"db": DATABASE}, cluster=LABELLED, timeline=W1_OFF)
 
-    ran = command("why dump.json db --json")
+    ran = ask("why dump.json db --json")
 
     assert "`docker service ls` counts 1, with the last report from w1" in ran.text
     assert "Bring w1 back" in ran.text
@@ -174,43 +174,43 @@ def test_a_database_waits_for_the_node_with_its_data(command: Command) -> None:
     assert "would start without its data" in ran.problem["caution"]
 
 
-def test_a_drained_node_is_activated_again(command: Command) -> None:
+def test_a_drained_node_is_activated_again(ask: Ask) -> None:
     save_dump({"db": DATABASE}, cluster=LABELLED, timeline=[{"at": "10s", "drain": "w1"}])
 
-    assert command("why dump.json db --json").commands == ["docker node update --availability active w1"]
+    assert ask("why dump.json db --json").commands == ["docker node update --availability active w1"]
 
 
-def test_a_global_service_without_a_node_is_a_problem(command: Command) -> None:
+def test_a_global_service_without_a_node_is_a_problem(ask: Ask) -> None:
     save_dump({"agent": on("node.labels.gpu == yes", mode="global")})
 
-    assert command("why dump.json agent --json").problem["code"] == "no-node"
+    assert ask("why dump.json agent --json").problem["code"] == "no-node"
 
 
-def test_a_task_in_new_is_traced_to_the_full_network(command: Command) -> None:
+def test_a_task_in_new_is_traced_to_the_full_network(ask: Ask) -> None:
     small = {"networks": {"default": {"ipam": {"config": [{"subnet": "10.7.0.0/29"}]}}}}
     cache = {"deploy": {"replicas": 2}}
     save_dump({"cache": cache}, {"cache": cache, "web": {}}, cluster={"managers": 1}, top=small)
 
-    ran = command("why dump.json web --json")
+    ran = ask("why dump.json web --json")
 
     assert ran.problem["cause"] == "The network shop_default (10.7.0.0/29) has no free address."
     assert "shop_cache (3)" in ran.text
 
 
 @pytest.mark.parametrize(("code", "certainty"), [(137, "certain"), (0, "likely")])
-def test_a_task_that_was_stopped_as_unhealthy_has_failed(command: Command, code: int, certainty: str) -> None:
+def test_a_task_that_was_stopped_as_unhealthy_has_failed(ask: Ask, code: int, certainty: str) -> None:
     save_dump({"app": {**NEVER_HEALTHY, "x-sim": {"health": "1h", "stop_exit": code}}}, after="70s")
 
-    ran = command("why dump.json app --json")
+    ran = ask("why dump.json app --json")
 
     assert (ran.problem["code"], ran.problem["certainty"]) == ("unhealthy", certainty)
     assert ".State.Health" in ran.commands[0]
 
 
-def test_old_failures_are_history(command: Command) -> None:
+def test_old_failures_are_history(ask: Ask) -> None:
     save_dump({"wiki": {}}, timeline=[{"at": f"{at}s", "kill": "wiki.1"} for at in (10, 20, 30)], after="1h")
 
-    ran = command("why dump.json wiki --json")
+    ran = ask("why dump.json wiki --json")
 
     assert ran.data["services"][0]["problems"] == []
     assert "the managers see nothing wrong" in ran.text
@@ -219,20 +219,20 @@ def test_old_failures_are_history(command: Command) -> None:
 
 
 @pytest.mark.parametrize(("has_clock", "code"), [(True, "exit"), (False, "may-be-failing")])
-def test_a_crash_loop_is_seen_while_its_container_runs(command: Command, has_clock: bool, code: str) -> None:
+def test_a_crash_loop_is_seen_while_its_container_runs(ask: Ask, has_clock: bool, code: str) -> None:
     times = {"run": "20s", "exit": 1, "start": "1s", "pull": "0s"}
     objects = save_dump({"api": {"x-sim": times}}, cluster={"managers": 1}, after="115s")
     rewrite({kind: items for kind, items in objects.items() if has_clock or kind != "info"})
 
-    ran = command("why dump.json api --json")
+    ran = ask("why dump.json api --json")
 
     assert (ran.data["services"][0]["listed"], ran.problem["code"]) == (1, code)
 
 
-def test_the_last_report_of_a_lost_node_is_not_a_replica(command: Command) -> None:
+def test_the_last_report_of_a_lost_node_is_not_a_replica(ask: Ask) -> None:
     save_dump({"web": {"deploy": {"replicas": 3}}}, timeline=W1_OFF)
 
-    ran = command("why dump.json web --json")
+    ran = ask("why dump.json web --json")
 
     service = ran.data["services"][0]
     assert (service["running"], service["listed"], service["problems"]) == (3, 4, [])
@@ -248,25 +248,25 @@ def test_the_last_report_of_a_lost_node_is_not_a_replica(command: Command) -> No
         ({"x-sim": CRASHES}, "exit", "docker service logs --tail 50 shop_site"),
     ],
 )
-def test_each_kind_of_failure_has_its_own_next_step(command: Command, keys: Any, code: str, step: str) -> None:
+def test_each_kind_of_failure_has_its_own_next_step(ask: Ask, keys: Any, code: str, step: str) -> None:
     save_dump({"site": keys}, cluster={"managers": 1})
 
-    ran = command("why dump.json site --json")
+    ran = ask("why dump.json site --json")
 
     assert (ran.problem["code"], ran.commands[0]) == (code, step)
 
 
-def test_a_failing_program_points_to_the_service_that_it_uses(command: Command) -> None:
+def test_a_failing_program_points_to_the_service_that_it_uses(ask: Ask) -> None:
     api = {"environment": ["DB_HOST=db"], "x-sim": {"needs": "db"}}
     save_dump({"api": api, "db": DATABASE}, cluster=LABELLED, timeline=W1_OFF, after="70s")
 
-    assert "It seems to use shop_db, which is down too" in command("why dump.json api").text
+    assert "It seems to use shop_db, which is down too" in ask("why dump.json api").text
 
 
-def test_the_overview_lists_the_worst_first(command: Command) -> None:
+def test_the_overview_lists_the_worst_first(ask: Ask) -> None:
     save_dump({**GOOD, "db": DATABASE}, {**BAD, "db": DATABASE}, cluster=LABELLED, timeline=W1_OFF)
 
-    ran = command("why dump.json --json")
+    ran = ask("why dump.json --json")
 
     assert [service["name"] for service in ran.data["services"]] == ["shop_db", "shop_app"]
     assert [node["name"] for node in ran.data["nodes"]] == ["w1"]
@@ -275,90 +275,90 @@ def test_the_overview_lists_the_worst_first(command: Command) -> None:
 
 @pytest.mark.parametrize(("after", "is_resumed"), [("40s", False), ("5m", True)])
 def test_a_paused_update_is_resumed_only_if_its_new_task_has_run_for_minutes(
-    command: Command, after: str, is_resumed: bool
+    ask: Ask, after: str, is_resumed: bool
 ) -> None:
     new = {**GOOD, "app": {"image": "app:2", "deploy": {**PACED, "update_config": {"delay": "1m", "monitor": "1m"}}}}
     save_dump(GOOD, new, timeline=[{"at": "45s", "kill": "app.1"}], after=after)
 
-    ran = command("why dump.json app --json")
+    ran = ask("why dump.json app --json")
 
     assert ran.problem["code"] == "update-paused"
     assert ("docker service update shop_app" in ran.commands) is is_resumed
     assert "not tested" not in ran.text
 
 
-def test_no_rollback_is_offered_that_would_replace_the_last_good_task_by_an_unproven_spec(command: Command) -> None:
+def test_no_rollback_is_offered_that_would_replace_the_last_good_task_by_an_unproven_spec(ask: Ask) -> None:
     objects = save_dump(GOOD, BAD)
     [app] = [service for service in objects["services"] if service["Spec"]["Name"] == "shop_app"]
     app["PreviousSpec"]["TaskTemplate"]["ContainerSpec"]["Image"] = "app:unproven"
     rewrite(objects)
 
-    ran = command("why dump.json app --json")
+    ran = ask("why dump.json app --json")
 
     assert "docker service rollback shop_app" not in ran.commands
     assert "the previous spec is not known to work" in ran.problem["caution"]
 
 
-def test_failures_that_repeat_every_few_minutes_are_not_history(command: Command) -> None:
+def test_failures_that_repeat_every_few_minutes_are_not_history(ask: Ask) -> None:
     save_dump({"cache": {"x-sim": {"run": "4m", "exit": 137}}}, after="18m")
 
-    assert command("why dump.json cache --json").problem["code"] == "may-be-failing"
+    assert ask("why dump.json cache --json").problem["code"] == "may-be-failing"
 
 
-def test_a_replica_that_has_left_its_data_on_a_lost_node_is_a_problem(command: Command) -> None:
+def test_a_replica_that_has_left_its_data_on_a_lost_node_is_a_problem(ask: Ask) -> None:
     database = {**DATABASE, **on(), "x-sim": {"starts_on": ["w1"]}}
     save_dump({"db": database}, timeline=W1_OFF, after="70s")
 
-    assert command("why dump.json db --json").problem["code"] == "data-left-behind"
+    assert ask("why dump.json db --json").problem["code"] == "data-left-behind"
 
 
-def test_a_host_that_has_joined_again_still_has_its_data(command: Command) -> None:
+def test_a_host_that_has_joined_again_still_has_its_data(ask: Ask) -> None:
     objects = save_dump({"db": DATABASE}, cluster=LABELLED, timeline=W1_OFF)
     old, other = (node for node in objects["nodes"] if node["Spec"]["Role"] == "worker")
     old, other = (old, other) if old["Description"]["Hostname"] == "w1" else (other, old)
     rewrite({**objects, "nodes": [*objects["nodes"], {**other, "ID": "n" * 25, "Description": old["Description"]}]})
 
-    assert command("why dump.json db --json").commands == [f"docker node update --label-add db=true {'n' * 25}"]
+    assert ask("why dump.json db --json").commands == [f"docker node update --label-add db=true {'n' * 25}"]
 
 
-def test_no_rollback_is_offered_if_the_node_of_the_data_is_no_longer_known(command: Command) -> None:
+def test_no_rollback_is_offered_if_the_node_of_the_data_is_no_longer_known(ask: Ask) -> None:
     database = {**DATABASE, **on()}
     save_dump({"db": database}, {"db": {**database, "image": "postgres:16", "x-sim": CRASHES}}, after="3m")
 
-    ran = command("why dump.json db --json")
+    ran = ask("why dump.json db --json")
 
     assert "docker service rollback shop_db" not in ran.commands
     assert "with a constraint for that node" in ran.text
 
 
-def test_a_database_may_wait_for_the_node_with_its_older_copy(command: Command) -> None:
+def test_a_database_may_wait_for_the_node_with_its_older_copy(ask: Ask) -> None:
     database = {**DATABASE, **on(), "x-sim": {"starts_on": ["w1"]}}
     pin = {"at": "70s", "update": "db", **on("node.hostname == w1")}
     save_dump({"db": database}, timeline=[*W1_OFF, pin], after="90s")
 
-    ran = command("why dump.json db --json")
+    ran = ask("why dump.json db --json")
 
     assert ran.problem["next"][0]["text"].startswith("Bring w1 back")
     assert "docker service rollback shop_db" not in ran.commands
 
 
-def test_a_rollback_is_offered_for_a_port_that_another_service_holds(command: Command) -> None:
+def test_a_rollback_is_offered_for_a_port_that_another_service_holds(ask: Ask) -> None:
     edge, mode = {**host_port(81), **on("node.hostname == m1")}, {"deploy": {"mode": "global"}}
     save_dump({"edge": edge, "admin": {**host_port(82), **mode}}, {"edge": edge, "admin": {**host_port(81), **mode}})
 
-    assert "docker service rollback shop_admin" in command("why dump.json admin --json").commands
+    assert "docker service rollback shop_admin" in ask("why dump.json admin --json").commands
 
 
-def test_the_old_task_on_a_lost_node_is_no_second_obstacle(command: Command) -> None:
+def test_the_old_task_on_a_lost_node_is_no_second_obstacle(ask: Ask) -> None:
     save_dump({"db": {**DATABASE, **host_port(5432)}}, cluster=LABELLED, timeline=W1_OFF)
 
-    ran = command("why dump.json db --json")
+    ran = ask("why dump.json db --json")
 
     assert ran.problem["cause"] == "No node can take the task. On w1: the node is down."
     assert ran.problem["next"][0]["text"].startswith("Bring w1 back")
 
 
-def test_a_task_that_meets_the_new_constraints_has_no_old_spec(command: Command) -> None:
+def test_a_task_that_meets_the_new_constraints_has_no_old_spec(ask: Ask) -> None:
     save_dump({"web": on("node.role == worker")}, {"web": {}})
 
-    assert command("why dump.json --json").data["services"] == []
+    assert ask("why dump.json --json").data["services"] == []

@@ -20,7 +20,7 @@ from swarmsim.tools.scripts.testing import ServedSwarm
 from tests.real import task_histories
 from tests.support import nightly
 from tests.tools.serve.clients import needs_cli
-from .conftest import Command
+from .conftest import Ask
 from .dumps import BAD, CRASHES, DATABASE, GOOD, LABELLED, W1_OFF, rewrite, save_dump, write_stack
 
 PASTES = {
@@ -34,19 +34,19 @@ PASTES = {
 
 @pytest.mark.parametrize("paste", PASTES)
 @pytest.mark.parametrize("line", ["why pasted.txt", "why pasted.txt a", "import pasted.txt", "run pasted.txt"])
-def test_pasted_output_gets_the_commands_that_save_a_dump(command: Command, paste: str, line: str) -> None:
+def test_pasted_output_gets_the_commands_that_save_a_dump(ask: Ask, paste: str, line: str) -> None:
     Path("pasted.txt").write_text(PASTES[paste], encoding="utf-8")
 
-    ran = command(line)
+    ran = ask(line)
 
     assert ran.code == 2
     assert "docker inspect $(docker service ps -q $(docker service ls -q)) > tasks.json" in ran.text
 
 
-def test_a_broken_stack_file_is_not_taken_for_a_paste(command: Command) -> None:
+def test_a_broken_stack_file_is_not_taken_for_a_paste(ask: Ask) -> None:
     Path("stack.yml").write_text("services:\n  a: {imag: a, hostname: 'replicated 0/1'}\n")
 
-    assert "imag" in command("run stack.yml").text
+    assert "imag" in ask("run stack.yml").text
 
 
 @pytest.mark.parametrize("step", [step for step in task_histories.STEPS if step not in ("worker-off", "drained")])
@@ -59,23 +59,23 @@ def test_a_real_swarm_that_has_recovered_has_no_problem(step: str) -> None:
     assert codes == ({"may-be-failing"} if step == "all-power-loss" else set())
 
 
-def test_a_missing_task_gives_a_remark_and_no_cause(command: Command) -> None:
+def test_a_missing_task_gives_a_remark_and_no_cause(ask: Ask) -> None:
     objects = save_dump({"web": {}, "db": {}}, timeline=[{"at": "10s", "kill": "web.1"}])
     web = next(service["ID"] for service in objects["services"] if service["Spec"]["Name"] == "shop_web")
     tasks = [task for task in objects["tasks"] if task["ServiceID"] != web or task["DesiredState"] == "shutdown"]
     rewrite({**objects, "tasks": tasks})
 
-    ran = command("why dump.json web --json")
+    ran = ask("why dump.json web --json")
 
     assert ran.data["services"][0]["problems"] == []
     assert "shop_web: its state is not known" in ran.text
     assert "shows no present task for 1 replica of shop_web" in ran.data["remarks"][0]
 
 
-def test_a_dump_without_tasks_does_not_say_that_nothing_is_wrong(command: Command) -> None:
+def test_a_dump_without_tasks_does_not_say_that_nothing_is_wrong(ask: Ask) -> None:
     rewrite({**save_dump(GOOD, BAD), "tasks": []})
 
-    ran = command("why dump.json")
+    ran = ask("why dump.json")
 
     assert ran.text.startswith("Now: not known")
     assert "nothing wrong" not in ran.text
@@ -100,8 +100,7 @@ def damaged(objects: dict[str, Any], seed: int) -> dict[str, Any]:
     return objects
 
 
-@pytest.mark.slow
-def test_parts_that_disagree_never_crash_a_command(command: Command) -> None:
+def test_parts_that_disagree_never_crash_a_command(ask: Ask) -> None:
     others = {
         "db": DATABASE,
         "agent": {"deploy": {"mode": "global"}},
@@ -118,19 +117,19 @@ def test_parts_that_disagree_never_crash_a_command(command: Command) -> None:
             *(f"why dump.json {name}" for name in names),
             "import dump.json -o s.yaml --force",
         ):
-            assert (ran := command(line)).code == 0, (seed, ran.text)
-        assert command("run s.yaml --out ''").code < 2, seed
-        command("plan new.yml --from dump.json --stack shop --seeds 1")  # the fixture refuses a crash
+            assert (ran := ask(line)).code == 0, (seed, ran.text)
+        assert ask("run s.yaml --out ''").code < 2, seed
+        ask("plan new.yml --from dump.json --stack shop --seeds 1")  # the fixture refuses a crash
 
 
-def test_no_secret_is_printed_or_imported(command: Command) -> None:
+def test_no_secret_is_printed_or_imported(ask: Ask) -> None:
     def app(password: str, **keys: Any) -> Any:
         secrets = {"environment": [f"DB_PASSWORD={password}"], "entrypoint": [f"/serve --key {password}"]}
         return {"app": {**secrets, "labels": {"note": password}, "deploy": GOOD["app"]["deploy"], **keys}}
 
     save_dump(app("hunter2-old"), app("hunter2-new", **{"x-sim": {"fail": "start"}}))
 
-    outputs = [command(line) for line in ("why dump.json", "why dump.json app --json", "import dump.json")]
+    outputs = [ask(line) for line in ("why dump.json", "why dump.json app --json", "import dump.json")]
 
     assert "executable file not found" in outputs[1].text
     assert "hunter2" not in str(outputs)
@@ -179,23 +178,22 @@ def test_reading_grows_linearly_with_the_tasks(monkeypatch: pytest.MonkeyPatch) 
         ("why worker-crash web --json -", "--json is for a real swarm"),
     ],
 )
-def test_a_wrong_call_says_what_to_write(command: Command, line: str, error: str) -> None:
+def test_a_wrong_call_says_what_to_write(ask: Ask, line: str, error: str) -> None:
     save_dump({"web": {}}, after="5s")
 
-    ran = command(line)
+    ran = ask(line)
 
     assert ran.code == 2, ran.text
     assert error in ran.text, ran.text
 
 
-@pytest.mark.slow
 @needs_cli
-def test_the_real_client_is_enough_with_and_without_a_quorum(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_real_client_is_enough_with_and_without_a_quorum(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
     scenario = Scenario(cluster={"managers": 2}, services={"api": {"image": "api", "x-sim": CRASHES}})
     with ServedSwarm(scenario, paused=True) as swarm:
         monkeypatch.setenv("DOCKER_HOST", swarm.docker_host())
         swarm.step("1m")
-        assert command("why --from-docker api --json").problem["code"] == "exit"
+        assert ask("why --from-docker api --json").problem["code"] == "exit"
         swarm.inject("crash", "m2")
         swarm.step("1m")
-        assert command("why --from-docker --json").data["swarm"]["code"] == "no-quorum"
+        assert ask("why --from-docker --json").data["swarm"]["code"] == "no-quorum"

@@ -19,7 +19,7 @@ from swarmsim.api.specs import ContainerSpec, TaskSpec
 from swarmsim.errors import LOCKED, NO_DAEMON
 from swarmsim.scenario.docker_import import inspect_output
 from swarmsim.scenario.docker_import.error_text import MASK, safe_error
-from .conftest import Command
+from .conftest import Ask
 from .dumps import Json, rewrite, save_dump, write_stack
 
 #: The marks have only these letters, of which no report has four in a row by chance.
@@ -59,7 +59,7 @@ PLACES: dict[str, Callable[[str], Json]] = {
 
 
 @pytest.fixture
-def objects(command: Command) -> Json:
+def objects(ask: Ask) -> Json:
     return save_dump({"app": {"x-sim": {"fail": "start"}}}, cluster={"managers": 1}, after="20s")
 
 
@@ -112,7 +112,7 @@ def test_a_marked_value_is_in_no_report_however_an_error_has_escaped_or_split_it
         "survive imported.yaml --failure update --seeds 1 -j 1 --all --json - --markdown p.md",
     ],
 )
-def test_no_command_prints_or_writes_a_marked_value(command: Command, objects: Json, line: str) -> None:
+def test_no_command_prints_or_writes_a_marked_value(ask: Ask, objects: Json, line: str) -> None:
     value = 'login "me"\nZq7xKzvTmQjp'
     keys = {key: part for place in PLACES.values() for key, part in place(value).items()}
     objects = failing_with(objects, FORMS[0].format(json.dumps(value)), keys)
@@ -120,9 +120,9 @@ def test_no_command_prints_or_writes_a_marked_value(command: Command, objects: J
     objects["nodes"][0]["Status"]["Message"] = value
     rewrite(objects)
     write_stack("new.yml", {"app": {}})
-    command("import dump.json -o imported.yaml")
+    ask("import dump.json -o imported.yaml")
 
-    ran = command(line)
+    ran = ask(line)
 
     written = [path.read_text() for path in Path().glob("*.*") if path.name != "dump.json"]
     assert ran.code < 2 or line.startswith("times")
@@ -131,11 +131,11 @@ def test_no_command_prints_or_writes_a_marked_value(command: Command, objects: J
 
 @pytest.mark.parametrize(("error", "is_masked"), [('No such image: "a b"', True), ("No such image: app:1", False)])
 def test_a_masked_error_comes_with_the_command_that_shows_it(
-    command: Command, objects: Json, error: str, is_masked: bool
+    ask: Ask, objects: Json, error: str, is_masked: bool
 ) -> None:
     rewrite(failing_with(objects, error, {}))
 
-    assert ("docker service ps --no-trunc shop_app" in command("why dump.json app").text) is is_masked
+    assert ("docker service ps --no-trunc shop_app" in ask("why dump.json app").text) is is_masked
 
 
 @pytest.mark.parametrize(
@@ -176,26 +176,24 @@ def test_a_value_in_a_known_form_or_in_quotes_is_masked_without_the_spec(error: 
 
 
 @pytest.mark.parametrize("variable", ["A={{Zq7xKzvT}}", "A={{.Zq7xKzvT}}", "=Zq7xKzvT"])
-def test_an_error_of_the_simulated_docker_has_no_part_of_a_variable(
-    command: Command, objects: Json, variable: str
-) -> None:
+def test_an_error_of_the_simulated_docker_has_no_part_of_a_variable(ask: Ask, objects: Json, variable: str) -> None:
     rewrite(failing_with(objects, "refused", {"Env": [variable]}))
     write_stack("new.yml", {"app": {}})
 
-    assert not shows(command("plan new.yml --from dump.json --stack shop --seeds 1 -j 1 --all").text, "Zq7xKzvT")
+    assert not shows(ask("plan new.yml --from dump.json --stack shop --seeds 1 -j 1 --all").text, "Zq7xKzvT")
 
 
-def test_the_error_of_docker_info_is_masked(command: Command) -> None:
+def test_the_error_of_docker_info_is_masked(ask: Ask) -> None:
     swarm = {"LocalNodeState": "active", "ControlAvailable": True, "Error": 'Get "a b": context deadline exceeded'}
     rewrite({"info": {"Swarm": swarm}})
 
-    assert f"Get {MASK}: context deadline exceeded (`docker info`" in command("why dump.json").text
+    assert f"Get {MASK}: context deadline exceeded (`docker info`" in ask("why dump.json").text
 
 
-def test_a_dump_is_refused_for_its_own_limits(command: Command) -> None:
+def test_a_dump_is_refused_for_its_own_limits(ask: Ask) -> None:
     Path("deep.json").write_text('{"Spec": ' + "[" * 50_000 + "]" * 50_000 + "}")
     with open("large.json", "wb") as file:
         file.truncate(inspect_output.MAX_JSON_BYTES + 1)
 
-    assert "nested too deeply" in command("why deep.json").text
-    assert "256 MiB" in command("why large.json").text
+    assert "nested too deeply" in ask("why deep.json").text
+    assert "256 MiB" in ask("why large.json").text

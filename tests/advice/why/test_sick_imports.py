@@ -13,7 +13,7 @@ from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario, load
 from swarmsim.trace.events import TaskChanged
-from .conftest import Command
+from .conftest import Ask
 from .dumps import (
     BAD,
     CRASHES,
@@ -31,39 +31,39 @@ from .dumps import (
 )
 
 
-def imported(command: Command) -> Scenario:
-    ran = command("import dump.json -o swarm.yaml --force")
+def imported(ask: Ask) -> Scenario:
+    ran = ask("import dump.json -o swarm.yaml --force")
     assert ran.code == 0, ran.text
     return load("swarm.yaml")
 
 
-def test_draining_the_node_of_the_last_old_replica_takes_the_service_down(command: Command) -> None:
+def test_draining_the_node_of_the_last_old_replica_takes_the_service_down(ask: Ask) -> None:
     save_dump(GOOD, BAD)
-    state = (imported(command).now or {})["shop_app"]
+    state = (imported(ask).now or {})["shop_app"]
     [node] = [task.node for task in state.tasks if task.spec == "previous"]
 
-    ran = command(f"run swarm.yaml --failure drain:{node} --out '' --json")
+    ran = ask(f"run swarm.yaml --failure drain:{node} --out '' --json")
 
     assert ran.code == 1
     assert ran.text.startswith("Now: shop_app 1/2, update paused.")
     assert "shop_app 0/2" in ran.text
-    assert "non-zero exit (3)" in command("why swarm.yaml shop_app").text
+    assert "non-zero exit (3)" in ask("why swarm.yaml shop_app").text
 
 
-def test_a_label_on_another_node_leaves_the_data_behind(command: Command) -> None:
+def test_a_label_on_another_node_leaves_the_data_behind(ask: Ask) -> None:
     save_dump({"db": DATABASE}, cluster=LABELLED, timeline=W1_OFF)
-    imported(command)
+    imported(ask)
 
-    ran = command("run swarm.yaml --set cluster.nodes.w2.labels.db=true --out ''")
+    ran = ask("run swarm.yaml --set cluster.nodes.w2.labels.db=true --out ''")
 
     assert "data left behind: shop_db.1 on w1" in ran.text
 
 
-def test_survive_asks_for_the_node_with_the_data_and_for_no_other(command: Command) -> None:
+def test_survive_asks_for_the_node_with_the_data_and_for_no_other(ask: Ask) -> None:
     save_dump({"db": DATABASE, "proxy": {"deploy": {"mode": "global"}}}, cluster=LABELLED, timeline=W1_OFF)
-    imported(command)
+    imported(ask)
 
-    ran = command("survive swarm.yaml --seeds 1 --jobs 1 --json")
+    ran = ask("survive swarm.yaml --seeds 1 --jobs 1 --json")
 
     assert (ran.code, ran.data["now"]) == (1, "Now: shop_db 0/1, pending; w1 is down.")
     assert "Bring w1 back, because the data is there" in ran.text
@@ -71,40 +71,40 @@ def test_survive_asks_for_the_node_with_the_data_and_for_no_other(command: Comma
     assert "shop_proxy" not in ran.text
 
 
-def test_survive_tries_its_failures_if_a_migration_has_finished_and_an_update_was_rolled_back(command: Command) -> None:
+def test_survive_tries_its_failures_if_a_migration_has_finished_and_an_update_was_rolled_back(ask: Ask) -> None:
     migrate = {"deploy": {"restart_policy": {"condition": "none"}}, "x-sim": {"run": "2s"}}
     deploy = {"replicas": 2, "update_config": {"failure_action": "rollback"}}
     bad = {"image": "api:2", "deploy": deploy, "x-sim": CRASHES}
     save_dump({"api": {"deploy": deploy}, "migrate": migrate}, {"api": bad, "migrate": migrate})
-    imported(command)
+    imported(ask)
 
-    ran = command("survive swarm.yaml --failure off:w1 --seeds 1 --jobs 1 --json")
+    ran = ask("survive swarm.yaml --failure off:w1 --seeds 1 --jobs 1 --json")
 
     assert (ran.code, ran.data["comes_up"]) == (0, True)
 
 
-def test_a_pending_task_of_a_scenario_names_the_holder_and_the_amounts(command: Command) -> None:
+def test_a_pending_task_of_a_scenario_names_the_holder_and_the_amounts(ask: Ask) -> None:
     proxy = {"proxy": {**host_port(8080), "deploy": {"mode": "global"}}}
     save_dump(proxy, {**proxy, "admin": host_port(8080), "report": reserving("64g")})
-    imported(command)
+    imported(ask)
     held, too_large = "port 8080/tcp is held by shop_proxy", "it reserves 64 GiB of memory, but the node has only 8 GiB"
 
-    survived = command("survive swarm.yaml --seeds 1 --jobs 1").text
+    survived = ask("survive swarm.yaml --seeds 1 --jobs 1").text
 
-    assert held in command("why swarm.yaml shop_admin").text
-    assert too_large in command("why swarm.yaml shop_report").text
+    assert held in ask("why swarm.yaml shop_admin").text
+    assert too_large in ask("why swarm.yaml shop_report").text
     assert held in survived
     assert too_large in survived
 
 
-def test_a_slot_that_was_given_up_stays_empty(command: Command) -> None:
+def test_a_slot_that_was_given_up_stays_empty(ask: Ask) -> None:
     save_dump({"mailer": {"deploy": {"restart_policy": {"max_attempts": 2, "window": "1h"}}, "x-sim": CRASHES}})
-    imported(command)
+    imported(ask)
 
-    assert "max attempts 2 used up" in command("why swarm.yaml shop_mailer").text
+    assert "max attempts 2 used up" in ask("why swarm.yaml shop_mailer").text
 
 
-def test_the_needs_are_guessed_before_the_values_are_dropped(command: Command) -> None:
+def test_the_needs_are_guessed_before_the_values_are_dropped(ask: Ask) -> None:
     Path("nginx.conf").write_text("location / { proxy_pass http://app:8000; }")
     proxy = {"image": "nginx", "ports": ["8080:80"], "configs": ["nginx"], **on("node.role == manager")}
     app = {"environment": ["DATABASE_URL=postgres://me:hunter22@db/shop"], **on("node.role == manager")}
@@ -113,9 +113,9 @@ def test_the_needs_are_guessed_before_the_values_are_dropped(command: Command) -
         cluster=LABELLED,
         top={"configs": {"nginx": {"file": "nginx.conf"}}},
     )
-    scenario = imported(command)
+    scenario = imported(ask)
 
-    ran = command("survive swarm.yaml --failure off:w1 --request shop_proxy@5/s --seeds 1 --jobs 1 --json")
+    ran = ask("survive swarm.yaml --failure off:w1 --request shop_proxy@5/s --seeds 1 --jobs 1 --json")
 
     assert scenario.data["services"]["shop_app"]["x-sim"]["uses"] == {"shop_db": "DATABASE_URL"}
     assert "hunter22" not in Path("swarm.yaml").read_text()
@@ -182,7 +182,7 @@ def hides_a_failure(result: Result) -> bool:
 
 
 @pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 80))])
-def test_an_import_ends_like_the_swarm_from_which_it_was_taken(command: Command, seed: int) -> None:
+def test_an_import_ends_like_the_swarm_from_which_it_was_taken(ask: Ask, seed: int) -> None:
     scenario, moment = generated(seed)
     with serve(scenario, seed) as swarm:
         swarm.step(f"{moment}s")
@@ -192,16 +192,16 @@ def test_an_import_ends_like_the_swarm_from_which_it_was_taken(command: Command,
         swarm.step("4m")
         original = end_state(swarm.result())
 
-    copy = swarmsim.run(imported(command).but(duration="4m"))
+    copy = swarmsim.run(imported(ask).but(duration="4m"))
 
     assert end_state(copy) == original
 
 
-def test_the_import_of_a_healthy_swarm_stays_at_rest(command: Command) -> None:
+def test_the_import_of_a_healthy_swarm_stays_at_rest(ask: Ask) -> None:
     services = {"web": {"deploy": {"replicas": 3}}, "agent": {"deploy": {"mode": "global"}}}
     save_dump(services, {**services, "db": {}}, timeline=[{"at": "40s", "pause": "w1"}])
 
-    result = swarmsim.run(imported(command).but(duration="10m"))
+    result = swarmsim.run(imported(ask).but(duration="10m"))
 
     steady = result.history.entries.steady_at or 0
     assert result.passed

@@ -1,16 +1,13 @@
-"""A folder with a scenario, a stack file and their other inputs, and a way to run a command in it."""
+"""A folder with a scenario, a stack file and their other inputs."""
 
 from __future__ import annotations
 
-import shlex
-from collections.abc import Callable
 from pathlib import Path
-from typing import NamedTuple
 
 import pytest
 
-from swarmsim.cli import app
 from swarmsim.components.modules import unload_user_modules
+from tests.support.command import Command
 
 TESTDATA = Path(__file__).parent / "testdata"
 FILES = {
@@ -35,24 +32,10 @@ FILES = {
 }
 
 
-class Ran(NamedTuple):
-    code: int
-    out: str
-    err: str
-
-
-Command = Callable[[str], Ran]
-
-
 @pytest.fixture
-def command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Command:
-    monkeypatch.chdir(tmp_path)
+def command(command: Command) -> Command:
+    """Here, the folder of the shared fixture has the files above."""
     unload_user_modules()
     for name, text in FILES.items():
-        (tmp_path / name).write_text(text)
-
-    def run(line: str) -> Ran:
-        code = app.main(shlex.split(line))
-        return Ran(code, *capfd.readouterr())
-
-    return run
+        Path(name).write_text(text)
+    return command

@@ -17,7 +17,7 @@ from swarmsim.cli.commands.output import divert_text
 from swarmsim.scenario.files.shipped import resolve_file
 from swarmsim.scenario.options.overrides import OPTIONS, STACK_OPTIONS, flags
 from tests.lab import raft_solution
-from .conftest import Command
+from tests.support.command import Command
 
 OPTIONS_OF = {
     name: {flag: param for param in command.params if param.param_type_name == "option" for flag in param.opts}

@@ -11,7 +11,7 @@ from hypothesis import HealthCheck, given, seed, settings
 from hypothesis import strategies as st
 
 from swarmsim.cli.commands.checksums import judging_command, with_checksum
-from .conftest import Command
+from tests.support.command import Command
 
 #: Command lines whose input is missing or wrong, by command.
 BAD_INPUTS = {

@@ -18,7 +18,8 @@ from swarmsim.cli.app import all_commands
 from swarmsim.cli.commands.list import ListTopic
 from swarmsim.cli.commands.output import divert_text
 from swarmsim.cli.commands.parsing import SCRIPT_COMMANDS
-from .conftest import TESTDATA, Command
+from tests.support.command import Command
+from .conftest import TESTDATA
 
 COMMANDS = all_commands()
 #: The arguments of a short run of each command, and the file that they make it read.

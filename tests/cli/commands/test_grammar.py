@@ -19,8 +19,8 @@ from swarmsim.cli.commands.output import is_output
 from swarmsim.cli.commands.parsing import preferred_flags
 from swarmsim.tools.experiments import EXPERIMENTS
 from tests.lab import raft_solution
+from tests.support.command import Command
 from . import real_swarm
-from .conftest import Command
 
 COMMANDS = all_commands()
 OPTIONS = {name: [p for p in command.params if p.param_type_name == "option"] for name, command in COMMANDS.items()}

@@ -18,7 +18,7 @@ from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.play.session import Session
 from swarmsim.tools.scripts.testing import ServedSwarm
-from .conftest import Command
+from tests.support.command import Command
 
 MARKER = "zq7marker"
 #: Uses a variable in every kind of key that Docker only passes on. `db` fails when its node is lost.

@@ -19,7 +19,7 @@ from swarmsim.api.states import NodeState, TaskState
 from swarmsim.scenario.docker_import.redaction import Redactor
 from swarmsim.scenario.loader import Scenario, load
 from tests.scenario.compose.real_client import DEPLOYS, RECORDED
-from .conftest import Command
+from tests.support.command import Command
 from .real_swarm import id_of, network, node, service, swarm, task
 
 

@@ -19,8 +19,8 @@ from swarmsim.scenario.compose import Stack, load_stack
 from swarmsim.scenario.loader import load
 from swarmsim.tools.scripts.testing import ServedSwarm
 from tests.scenario.compose.real_client import DEPLOYS, STACKS
+from tests.support.command import Command
 from tests.tools.serve.clients import needs_cli
-from .conftest import Command
 
 pytestmark = [pytest.mark.slow, needs_cli]
 

@@ -13,7 +13,7 @@ import pytest
 
 import swarmsim
 from swarmsim.errors import EXTRAS, install_command
-from .conftest import Command
+from tests.support.command import Command
 
 STACK = "services:\n  api:\n    image: api:${TAG}\n"
 

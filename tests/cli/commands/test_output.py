@@ -19,7 +19,8 @@ import pytest
 from swarmsim.cli.commands.output import Outputs, write_numbered
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input, tracking_inputs
-from .conftest import FILES, TESTDATA, Command
+from tests.support.command import Command
+from .conftest import FILES, TESTDATA
 
 posix = pytest.mark.skipif(sys.platform == "win32", reason="needs links, pipes or permissions")
 

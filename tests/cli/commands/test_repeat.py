@@ -22,7 +22,7 @@ from swarmsim.scenario.options.overrides import OPTIONS
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import shell_quote
 from swarmsim.trace.reader import read_trace
-from .conftest import Command
+from tests.support.command import Command
 
 FILES = {
     "site.yml": (

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from .conftest import Command
+from tests.support.command import Command
 
 
 @pytest.mark.parametrize("seeds", ["--seed 7 --seed 1", "--seed=1 --seeds 7", "--seeds 1,7,7"])

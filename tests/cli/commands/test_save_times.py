@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from tests.real.task_histories import dump, tasks_of
+from tests.support.command import Command
 from tests.tools.serve.clients import needs_cli
-from .conftest import Command
 
 STACK = """\
 version: "3.8"

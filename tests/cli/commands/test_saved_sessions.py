@@ -19,7 +19,8 @@ from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.steps.api_references import names_in
 from swarmsim.scenario.steps.daemon.rules import Daemon
 from swarmsim.tools.play.session import Session
-from .conftest import TESTDATA, Command
+from tests.support.command import Command
+from .conftest import TESTDATA
 
 SESSIONS = TESTDATA / "earlier-sessions"
 Data = dict[str, Any]

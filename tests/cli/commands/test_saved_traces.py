@@ -17,7 +17,8 @@ from swarmsim.analysis.checks.verdict import Verdict
 from swarmsim.analysis.report.saved import saved_result, trace_lines, verdict_to_json
 from swarmsim.errors import SwarmsimError
 from swarmsim.trace.reader import read_trace
-from .conftest import TESTDATA, Command
+from tests.support.command import Command
+from .conftest import TESTDATA
 
 
 @pytest.fixture(scope="module")

@@ -12,7 +12,7 @@ import swarmsim
 from swarmsim.cli import app
 from swarmsim.cli.commands.option_groups import FILE_OPTIONS
 from swarmsim.errors import ScenarioError
-from .conftest import Command
+from tests.support.command import Command
 
 
 @pytest.mark.parametrize("name", ["run", "why", "play", "validate", "test", "survive", "explore", "shrink"])

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from .conftest import Command
+from tests.support.command import Command
 
 AGENT = """\
 cluster: {managers: 1, workers: 2}

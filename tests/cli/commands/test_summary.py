@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from .conftest import Command
+from tests.support.command import Command
 
 
 def test_an_expected_violation_is_counted_separately(command: Command) -> None:

@@ -1,25 +1,23 @@
 from __future__ import annotations
 
-import shlex
 import shutil
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from swarmsim.cli.app import main
+from tests.support.command import Command
 from tests.tools.scripts.runs import SCRIPTS
 from tests.tools.serve.conftest import isolated  # noqa: F401
 
 
 @pytest.fixture
-def cli(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Any:
+def cli(tmp_path: Path, command: Command) -> Any:
     shutil.copytree(SCRIPTS, tmp_path, dirs_exist_ok=True)
-    monkeypatch.chdir(tmp_path)
 
     def call(line: str) -> tuple[int, str]:
-        code = main(shlex.split(line))
-        return code, "".join(capfd.readouterr())
+        code, out, err = command(line)
+        return code, out + err
 
     return call
 

@@ -30,18 +30,18 @@ def write(name: str, content: bytes, mode: int = 0o755) -> None:
     Path(name).chmod(mode)
 
 
-@pytest.mark.parametrize("command", COMMANDS)
-def test_no_output_replaces_the_script(cli: Any, command: str) -> None:
-    option = "-o" if command in ("shrink", "serve") else "--json"
+@pytest.mark.parametrize("name", COMMANDS)
+def test_no_output_replaces_the_script(cli: Any, name: str) -> None:
+    option = "-o" if name in ("shrink", "serve") else "--json"
 
-    code, output = cli(f"{command} app.yml --force {option} go.sh -- ./go.sh")
+    code, output = cli(f"{name} app.yml --force {option} go.sh -- ./go.sh")
 
     assert (code, Path("go.sh").read_bytes()) == (2, SCRIPT)
     assert "is an input of this command" in output
 
 
 @pytest.mark.parametrize(
-    ("command", "file"),
+    ("arguments", "file"),
     [
         (["sh", "go.sh"], "go.sh"),
         (["release"], "bin/release"),
@@ -53,10 +53,10 @@ def test_no_output_replaces_the_script(cli: Any, command: str) -> None:
         (["release", "-capp.yml"], "app.yml"),
     ],
 )
-def test_every_file_that_the_command_names_is_an_input(command: list[str], file: str) -> None:
+def test_every_file_that_the_command_names_is_an_input(arguments: list[str], file: str) -> None:
     write("my notes", b"", 0o644)
 
-    assert any(os.path.samefile(file, named) for named in named_files(command))
+    assert any(os.path.samefile(file, named) for named in named_files(arguments))
 
 
 @pytest.mark.parametrize(
@@ -107,11 +107,11 @@ def test_a_mistake_in_the_command_gets_advice(cli: Any, script: str, advice: str
     assert advice in output
 
 
-@pytest.mark.parametrize("command", COMMANDS)
-def test_every_command_checks_the_script_first(cli: Any, command: str) -> None:
+@pytest.mark.parametrize("name", COMMANDS)
+def test_every_command_checks_the_script_first(cli: Any, name: str) -> None:
     write("windows", b"#!/usr/bin/env sh\r\n")
 
-    code, output = cli(f"{command} app.yml -- ./windows")
+    code, output = cli(f"{name} app.yml -- ./windows")
 
     assert (code, len(output.splitlines())) == (2, 1)
     assert "CRLF" in output

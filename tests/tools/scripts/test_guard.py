@@ -406,10 +406,10 @@ def test_the_printed_command_keeps_the_options(cli: Any) -> None:
     assert REFUSED not in output + repeated
 
 
-@pytest.mark.parametrize("command", ["run", "test", "explore", "shrink", "serve"])
-def test_allow_daemon_needs_a_command_and_an_address(cli: Any, command: str) -> None:
-    without_command = cli(f"{command} shop.yml --allow-daemon ssh://builder.invalid")
-    without_address = cli(f"{command} shop.yml --allow-daemon '' -- true")
+@pytest.mark.parametrize("name", ["run", "test", "explore", "shrink", "serve"])
+def test_allow_daemon_needs_a_command_and_an_address(cli: Any, name: str) -> None:
+    without_command = cli(f"{name} shop.yml --allow-daemon ssh://builder.invalid")
+    without_address = cli(f"{name} shop.yml --allow-daemon '' -- true")
 
     assert without_command[0] == 2
     assert "add -- COMMAND" in without_command[1]

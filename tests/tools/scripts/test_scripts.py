@@ -219,9 +219,9 @@ def test_explore_fails_a_script_that_deploys_nothing(cli: Any) -> None:
 
 @pytest.mark.slow
 @needs_cli
-@pytest.mark.parametrize("command", ["sh correct_cli.sh", f"{sys.executable} correct_sdk.py"], ids=["cli", "sdk"])
-def test_explore_does_not_blame_a_correct_script(cli: Any, command: str) -> None:
-    code, output = cli(f"explore shop.yml --seeds {nightly.size(1, '1..2')} -j 1 -- {command}")
+@pytest.mark.parametrize("script", ["sh correct_cli.sh", f"{sys.executable} correct_sdk.py"], ids=["cli", "sdk"])
+def test_explore_does_not_blame_a_correct_script(cli: Any, script: str) -> None:
+    code, output = cli(f"explore shop.yml --seeds {nightly.size(1, '1..2')} -j 1 -- {script}")
 
     assert code == 0, output
 
