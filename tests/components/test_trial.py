@@ -10,6 +10,7 @@ import swarmsim
 from swarmsim.cli.commands.explore import DEFAULT_SERVICES
 from swarmsim.components import Availability, Node, Orchestrator, Outbox
 from swarmsim.tools.explore.search import GeneratedRun, explore_seed
+from tests.support import nightly
 
 #: Each bug, a seed that shows it, and the kind of violation.
 BUGS = [
@@ -52,7 +53,9 @@ def test_a_bug_is_found_and_its_component_is_named(name: str, seed: int, kind: s
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_component_is_not_blamed(name: str) -> None:
     """Seeds 76 and 148 have a heartbeat period of one second, and the grace period grows."""
-    assert [explored(name, seed).reasons for seed in (2, 3, 14, 30, 76, 148)] == [[]] * 6
+    seeds = nightly.size((2, 76, 148), (2, 3, 14, 30, 76, 148))
+
+    assert [explored(name, seed).reasons for seed in seeds] == [[]] * len(seeds)
 
 
 class HastyEvacuator(Orchestrator):

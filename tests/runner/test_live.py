@@ -15,6 +15,7 @@ import swarmsim
 from swarmsim import Scenario, ScenarioError, Simulation, SwarmsimError
 from swarmsim.scenario.files.writer import as_file
 from swarmsim.trace.events import FaultStarted
+from tests.support import nightly
 
 S = 1_000_000
 WEB = {"web": {"image": "nginx:1.27", "ports": ["80:80"], "deploy": {"replicas": 3}}}
@@ -131,7 +132,7 @@ def test_random_actions_exported_and_run_again_give_the_same_digest(start: Any, 
 
 
 @pytest.mark.slow
-@settings(max_examples=150, **SEEDED)
+@settings(max_examples=nightly.size(50, 150), **SEEDED)
 @given(*RUNS)
 def test_many_exported_random_actions_give_the_same_digest(start: Any, seed: int, steps: Any) -> None:
     check_export(start, seed, steps)

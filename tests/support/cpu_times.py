@@ -3,8 +3,8 @@
 Each test function has a budget. If it costs more, only an evenly spaced sample of its cases stays in `make test`, which
 may be empty. The others are marked `slow`, so CI still runs them. A test without a recorded time stays.
 
-`make test-times` measures all tests again, and writes those that exceed their budget to cpu_times.json. The same times
-divide the tests among the jobs of CI.
+`make test-times` measures all tests again, and writes those that exceed their budget to cpu_times.json. With files or
+folders in `PYTEST_ARGS`, it measures only those. The same times divide the tests among the jobs of CI.
 """
 
 from __future__ import annotations
@@ -19,16 +19,26 @@ from pathlib import Path
 import pytest
 
 FILE = Path(__file__).with_suffix(".json")
-MODEL = ("tests/swarm/", "tests/world/", "tests/api/", "tests/trace/")
+#: The tests of the code that changes most often.
+CHANGING = ("tests/advice/", "tests/analysis/checks/", "tests/analysis/report/", "tests/tools/play/")
+#: These always run whole. They have a case for each command, each rule of the advice and each verdict, and the witness.
 MAIN_PATHS = (
+    "tests/advice/plan/test_each_rule.py",
+    "tests/advice/survive/test_each_rule.py",
+    "tests/advice/why/test_each_rule.py",
+    "tests/analysis/test_each_verdict.py",
+    "tests/analysis/checks/test_task_transitions.py",
+    "tests/world/node/test_secrets.py::test_a_node_loses_a_secret_with_its_last_task",
+    "tests/tools/suite/test_crash_points.py::test_a_lost_write_is_found_without_any_expectation",
     "tests/cli/commands/test_every_command.py::test_the_main_path_of_a_command_works",
     "tests/cli/commands/test_import.py::test_tasks_start_where_they_really_run",
     "tests/cli/commands/test_save_times.py::test_the_file_has_only_names_and_times",
     "tests/tools/play/test_server.py::test_action_changes_the_run_and_appears_on_the_page",
     "tests/tools/serve/test_routes.py",
+    "tests/witness/test_comparison.py::test_both_judges_agree_on_the_first_scenarios",
 )
 #: The budget of a test function in CPU seconds, by the start of its ID. The first match counts.
-BUDGETS = {MAIN_PATHS: 15.0, MODEL: 1.5, ("tests/",): 0.08}
+BUDGETS = {MAIN_PATHS: 15.0, ("tests/tools/suite/",): 0.6, CHANGING: 0.2, ("tests/",): 0.08}
 #: The assumed time of a function that is within its budget, or new.
 UNRECORDED_TIME = 0.05
 
@@ -132,4 +142,6 @@ class Recorder:
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> None:
         has_run_all = exitstatus in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED)
         if has_run_all and not hasattr(session.config, "workerinput"):
-            write({function: own + self.shared[function] for function, own in self.own.items()})
+            is_partial = session.config.args_source is pytest.Config.ArgsSource.ARGS
+            measured = {function: own + self.shared[function] for function, own in self.own.items()}
+            write(read() | measured if is_partial else measured)

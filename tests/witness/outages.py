@@ -174,16 +174,18 @@ def _interrupted_starts(service: str, seen: Observed, routed: bool) -> set[int]:
     """Return the times at which something got in the way of a task that had never worked."""
     requested, results = _requests(service, seen)
     history = {census.time: census for census in censuses(service, seen)}
-    times = {*history, *(time + 2 * SECOND for time in requested.values())}
+    times = {*history, *seen.off, *(time + 2 * SECOND for time in requested.values())}
     times |= {time for entry in seen.entries.values() for time in (entry.began, entry.ended) if time is not None}
     has_worked: set[str] = set()
     starting: set[str] = set()
     running: set[str] = set()
     assigned: set[str] = set()
     interrupted: set[str] = set()
+    off: set[str] = set()  # a node that restarts is still off after its fault has ended
     for time in sorted(time for time in times if time <= seen.end):
+        off = seen.off.get(time, off)
         sample = seen.at(time)
-        away = links.cut_off(seen, time) | links.affected_nodes(seen, time, "crash", "stop_engine", "freeze")
+        away = off | links.cut_off(seen, time) | links.affected_nodes(seen, time, "crash", "stop_engine", "freeze")
         no_registry = links.affected_nodes(seen, time, "registry")
         working = history[time].working if time in history else frozenset()
         if routed and any(c.task in working - has_worked and c.reach is not Reach.ALL for c in sample.containers):

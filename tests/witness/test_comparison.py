@@ -23,10 +23,16 @@ from .scenarios import scenario
 from .variations import varied_scenario
 
 FEW_SEEDS = range(1, 5)
-MORE_SEEDS = [range(first, first + 48) for first in range(5, nightly.size(101, 1013), 48)]
+MORE_SEEDS = [range(first, first + 48) for first in range(5, nightly.size(53, 1013), 48)]
 
 
-@pytest.mark.parametrize("seeds", [FEW_SEEDS, *(pytest.param(s, marks=pytest.mark.slow) for s in MORE_SEEDS)], ids=str)
+@pytest.mark.parametrize("seed", FEW_SEEDS)
+def test_both_judges_agree_on_the_first_scenarios(seed: int) -> None:
+    assert disagreements(seed, answers(seed)) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", MORE_SEEDS, ids=str)
 def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
     results = {seed: answers(seed) for seed in seeds}
 
@@ -81,6 +87,21 @@ def test_a_needed_service_that_starts_in_the_same_microsecond_causes_no_outage()
 @pytest.mark.parametrize("seed", [seed for seed in range(300, 400) if "change_address" in str(varied_scenario(seed))])
 def test_both_judges_agree_when_a_node_gets_a_new_address(seed: int) -> None:
     assert disagreements(seed, answers(seed, varied_scenario)) == []
+
+
+def test_a_task_that_goes_to_a_restarting_node_begins_an_outage() -> None:
+    def restarting(seed: int) -> dict[str, Any]:
+        web = {"image": "web:1", "x-sim": {"start": "10s", "starts_on": ["m1"]}}
+        timeline = [
+            {"at": "20s", "crash": "w1", "for": "100ms", "name": "e1"},
+            {"at": "20200ms", "scale": "web", "replicas": 3, "name": "e2"},
+        ]
+        cluster = {"managers": 1, "workers": 1}
+        return {"seed": seed, "cluster": cluster, "services": {"web": web}, "timeline": timeline, "stop_at": "60s"}
+
+    [recovery] = [answer for answer in answers(1, restarting) if answer.question.startswith("web recovery")]
+
+    assert recovery.product == recovery.naive != 0
 
 
 @pytest.mark.parametrize("seed", [3311, 3777])

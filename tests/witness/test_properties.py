@@ -8,13 +8,14 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.history.metrics import METRICS
+from tests.support import nightly
 from .compare import case
 from .judge import duration, time_of
 from .sampler import observe
 from .scenarios import Keys, scenario
 
 seeded = pytest.mark.parametrize(
-    "seeds", [range(1, 4), pytest.param(range(4, 24), marks=pytest.mark.slow)], ids=["quick", "more"]
+    "seeds", [range(1, 4), pytest.param(range(4, nightly.size(14, 24)), marks=pytest.mark.slow)], ids=["quick", "more"]
 )
 
 #: None of these can change a container, a task or the state of a node. No constraint mentions the label.

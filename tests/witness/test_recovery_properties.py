@@ -10,13 +10,14 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.history.metrics import METRICS
+from tests.support import nightly
 from .compare import case
 from .judge import duration
 from .scenarios import Keys, scenario
 from .variations import varied_scenario
 
 seeded = pytest.mark.parametrize(
-    "seeds", [range(3, 4), pytest.param(range(4, 24), marks=pytest.mark.slow)], ids=["quick", "more"]
+    "seeds", [range(3, 4), pytest.param(range(4, nightly.size(14, 24)), marks=pytest.mark.slow)], ids=["quick", "more"]
 )
 
 #: For each way to slow a swarm down: where the setting is, and a fast and a slow value.

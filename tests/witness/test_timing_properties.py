@@ -7,12 +7,15 @@ from random import Random
 import pytest
 
 import swarmsim
+from tests.support import nightly
 from .compare import answers_about, case, disagreements
 from .sampler import observe
 from .scenarios import Keys
 
 seeded = pytest.mark.parametrize(
-    "seeds", [range(6, 10), pytest.param(range(10, 35), marks=pytest.mark.slow)], ids=["quick", "more"]
+    "seeds",
+    [range(6, 10), pytest.param(range(10, nightly.size(18, 35)), marks=pytest.mark.slow)],
+    ids=["quick", "more"],
 )
 
 

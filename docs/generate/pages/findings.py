@@ -9,9 +9,9 @@ from swarmsim.advice.plan.rules import RULES
 from swarmsim.advice.survive.blocks import BRIEF_CAUSES, CHOSEN_CAUSES, UNAVOIDABLE_CAUSES
 from swarmsim.advice.survive.findings import SurveyFinding
 from swarmsim.advice.survive.wordings import WORDINGS
+from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import KINDS, MAX_SAMPLED_NODES, FailureKind
-from swarmsim.scenario.workload.catalogue import Keeps, KnownImage, catalogue
 from swarmsim.scenario.workload.roles import DESCRIPTIONS
 from ..markdown import table
 

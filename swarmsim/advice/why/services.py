@@ -9,7 +9,7 @@ from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
-from swarmsim.api.specs import FailureAction, Global, GlobalJob, Replicated, UpdateConfig, UpdateOrder
+from swarmsim.api.specs import FailureAction, Replicated, UpdateConfig, UpdateOrder
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.machine import SECOND
@@ -285,7 +285,7 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding
         if all(task.spec == CURRENT for task in service.now.tasks):
             outlook = "All tasks run with the new spec. If the status does not change soon, the next deploy clears it."
         return LiveFinding("updating", Certainty.CERTAIN, cause, outlook, steps=(step,))
-    if isinstance(service.spec.mode, Global | GlobalJob) and not service.desired and not service.holders:
+    if service.has_no_node:
         return without_nodes(swarm, service)
     if (move := _last_move(service)) and move[0] in (*swarm.present.down, *swarm.present.drained):
         state = "down" if move[0] in swarm.present.down else "drained"

@@ -6,7 +6,7 @@ from bisect import bisect_right
 from collections.abc import Callable
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerExited, ContainerStarted, RestartScheduled, TaskChanged
+from swarmsim.trace.events import ContainerExited, ContainerStarted, RestartScheduled, TaskChanged, TaskNotAllocated
 from swarmsim.trace.recorder import Recorded
 from .services import ServiceHistories
 from .step_function import StepFunction
@@ -53,10 +53,12 @@ class TaskHistories:
     def __init__(self, services: ServiceHistories) -> None:
         self.by_id: dict[str, TaskHistory] = {}
         self.containers: dict[str, str] = {}  # task -> node, for the containers that are running now
+        self.unallocated: dict[str, str] = {}  # task -> the latest reason why it stayed NEW
         self.restarts: dict[str, RestartScheduled] = {}  # by the id of the replacement task
         self._services = services
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             TaskChanged: self._on_task_changed,
+            TaskNotAllocated: self._on_task_not_allocated,
             RestartScheduled: self._on_restart_scheduled,
             ContainerStarted: self._on_container_started,
             ContainerExited: self._on_container_exited,
@@ -72,6 +74,9 @@ class TaskHistories:
             before = task.last
         task.events.append(recorded)
         self._services.get(e.service).on_task_changed(recorded, before)
+
+    def _on_task_not_allocated(self, recorded: Recorded) -> None:
+        self.unallocated[recorded.event.task] = recorded.event.explanation
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         self.restarts[recorded.event.replacement] = recorded.event

@@ -57,6 +57,7 @@ from swarmsim.api.specs import (
 )
 from swarmsim.api.values import format_duration
 from swarmsim.files import FileTooLarge
+from swarmsim.scenario.catalogue import read_like
 from swarmsim.text import closest_match
 from . import env_file, units
 from .decode import Body, ComposeConfig
@@ -286,7 +287,7 @@ class _ServiceConverter:
         labelled: dict[str, Any] = {}
         for path, owner in ((["deploy"], self.deploy), ([], self.keys)):  # the service's labels, then the container's
             try:
-                labelled |= settings_from_labels(owner.get("labels") or {}, **SURVIVE_KEY_PARSERS)
+                labelled |= settings_from_labels(owner.get("labels") or {}, like=read_like, **SURVIVE_KEY_PARSERS)
             except ValueError as error:
                 self.report(str(error), *path, "labels")
         return {**(self.keys.get("x-sim") or {}), **labelled}

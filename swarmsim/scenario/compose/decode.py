@@ -16,6 +16,7 @@ from typing import Any
 from swarmsim.api import behaviour
 from swarmsim.api.records import dataclass
 from swarmsim.files import FileTooLarge
+from swarmsim.scenario.catalogue import read_like
 from . import env_file, short_forms, units
 from .findings import SURVIVE_KEY_PARSERS
 from .measured import MEASURED, TIMES_SECTION, read_measured
@@ -85,7 +86,7 @@ class Decoder:
                 if decoded is not None:
                     body[key] = decoded
             elif key == "x-sim":
-                readers = {**SURVIVE_KEY_PARSERS, MEASURED: read_measured}
+                readers = {**SURVIVE_KEY_PARSERS, MEASURED: read_measured, "like": read_like}
                 body[key] = behaviour.parse_settings(value, (*path, key), self.report, **readers)
             elif not key.startswith("x-"):
                 body[key] = value

@@ -126,6 +126,7 @@ class PresentSwarm:
         }
         states = {
             "possibly failing": [name for name, each in others.items() if each.doubtful or each.unexplained],
+            "without a node": [name for name, each in others.items() if each.has_no_node],
             "not fully known": [name for name, each in others.items() if each.remarks] + self._unreadable,
             "not known": ["a service that the dump lacks"] if self._has_unsaved_service else [],
         }
@@ -465,6 +466,11 @@ class PresentService:
             return min(mode.max_concurrent, mode.total_completions)
         nodes = (node for node in self._swarm.nodes.values() if node.id in self._swarm.names and _takes_tasks(node))
         return sum(node.spec.availability is Availability.ACTIVE and self.matches(node) for node in nodes)
+
+    @property
+    def has_no_node(self) -> bool:
+        """Whether it is global, and no available node meets its constraints."""
+        return isinstance(self.spec.mode, Global | GlobalJob) and not self.desired and not self.holders
 
     @property
     def may_hide_a_fault(self) -> bool:

@@ -9,8 +9,7 @@ writers.py        decides why two containers write the same data, and whether th
 flaws.py          decides the other findings that `plan` and `survive` share
 shapes.py         guesses whether the swarm has one node or several
 storage.py        which files a mount shows, and whether they matter
-catalogue.py      reads `catalogue.toml`, which has the facts about other software
-images.py         applies the catalogue to a container: its program, version and data folders
+images.py         applies `scenario.catalogue` to a container: its program, version and data folders
 versions.py       whether a database's new version opens the old files
 first_start.py    the variables that an image reads only when it has no data yet
 unchecked.py      the data folders and versions that are not known

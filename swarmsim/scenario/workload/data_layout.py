@@ -12,10 +12,10 @@ from typing import NamedTuple
 
 from swarmsim.api.constraints import Constraint
 from swarmsim.api.specs import ContainerSpec, Mount, is_within
+from swarmsim.scenario.catalogue import Keeps
 from ..compose.findings import WorkloadRole
 from ..deployment.placement_check import constraints_of, tasks_per_node
 from ..loader import Scenario
-from .catalogue import Keeps
 from .facts import ServiceFacts
 from .images import RANDOM_NAME, ProgramFolder, is_persistent, program_folder, settings_of
 from .roles import ServiceRole, roles

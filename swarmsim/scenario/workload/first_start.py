@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from swarmsim.api.specs import ContainerSpec
-from .catalogue import catalogue
+from swarmsim.scenario.catalogue import catalogue
 from .images import is_well_known, known_image, name_and_tag
 from .roles import ServiceRole
 from .storage import files_at, mount_at

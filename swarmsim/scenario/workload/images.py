@@ -14,8 +14,7 @@ from typing import NamedTuple
 from swarmsim.api.image_names import split_tag
 from swarmsim.api.specs import ContainerSpec, is_within
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import suggest
-from .catalogue import Keeps, KnownImage, catalogue, rows_for
+from swarmsim.scenario.catalogue import Keeps, KnownImage, read_like, rows_for
 from .storage import PER_TASK, Worth, data_mounts, image_name, mount_at, worth_by_name
 
 #: Stands for the folders after `server` in MinIO's command.
@@ -101,11 +100,11 @@ def name_and_tag(container: ContainerSpec) -> tuple[str, str]:
 def _all_rows(container: ContainerSpec) -> Sequence[KnownImage]:
     """Return the rows for the image, with the facts in `x-sim`. An image that has rows of its own ignores `like`."""
     stated = container.behaviour
-    if stated.like and not rows_for(stated.like):
-        names = [row.repository for row in catalogue()]
-        hint = suggest(stated.like, names, "`swarmsim docs findings` lists the images; or write `data` instead")
-        raise SwarmsimError(f"`x-sim`: `like`: `{stated.like}` is not a well-known image without a tag; {hint}")
-    rows: Sequence[KnownImage] = rows_for(name_and_tag(container)[0]) or rows_for(stated.like) or [_OWN_IMAGE]
+    try:
+        like = stated.like and read_like(stated.like)
+    except ValueError as error:  # it is not from a stack file, whose reader names the line
+        raise SwarmsimError(f"`x-sim`: `like`: {error}") from None
+    rows: Sequence[KnownImage] = rows_for(name_and_tag(container)[0]) or rows_for(like) or [_OWN_IMAGE]
     if stated.upgrade:
         rows = [row._replace(program=row.program or "Its program", upgrade=stated.upgrade) for row in rows]
     if stated.data:

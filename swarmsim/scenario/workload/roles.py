@@ -27,12 +27,12 @@ from weakref import WeakKeyDictionary
 
 from swarmsim.api.mounts import shared_data
 from swarmsim.api.specs import RestartCondition, UpdateOrder
+from swarmsim.scenario.catalogue import Keeps
 from swarmsim.world.sim.registry import repository
 from ..compose import origin
 from ..compose.findings import WorkloadRole
 from ..compose.loader import Stack
 from ..loader import Scenario
-from .catalogue import Keeps
 from .facts import LONG_DELAY, ServiceFacts, under_another_stack_name
 from .images import known_image
 

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from typing import Literal, NamedTuple
 
 from swarmsim.api.specs import ContainerSpec
-from .catalogue import KnownImage, catalogue
+from swarmsim.scenario.catalogue import KnownImage, catalogue
 from .images import Version, known_image, version_of
 
 #: Unlike a conversion of the files, this also works for a downgrade.

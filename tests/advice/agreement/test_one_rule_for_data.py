@@ -16,6 +16,7 @@ import swarmsim
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.workload.images import program_folder
 from swarmsim.trace.events import ContainerStarted
+from tests.support import nightly
 from .conftest import Change, pinned
 
 pytestmark = pytest.mark.usefixtures("in_process")
@@ -214,7 +215,9 @@ def versions(draw: st.DrawFn) -> tuple[Keys, Keys]:
 
 
 @pytest.mark.usefixtures("without_fixes")
-@settings(max_examples=60, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
+@settings(
+    max_examples=nightly.size(20, 60), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+)
 @given(versions())
 def test_every_command_agrees_with_a_marker_file(pair: tuple[Keys, Keys]) -> None:
     restart_loses = Change(pair[0]).survive()[0]

@@ -13,6 +13,7 @@ from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario, load
 from swarmsim.trace.events import TaskChanged
+from tests.support import nightly
 from .conftest import Ask
 from .dumps import (
     BAD,
@@ -181,7 +182,7 @@ def hides_a_failure(result: Result) -> bool:
     return bool(doomed - failed or doomed & running)
 
 
-@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 80))])
+@pytest.mark.parametrize("seed", range(nightly.size(24, 80)))
 def test_an_import_ends_like_the_swarm_from_which_it_was_taken(ask: Ask, seed: int) -> None:
     scenario, moment = generated(seed)
     with serve(scenario, seed) as swarm:

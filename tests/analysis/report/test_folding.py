@@ -11,6 +11,7 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.report.page import MAX_LINES, full_lines, report_lines
+from tests.support import nightly
 
 FILES = sorted((Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
 CRASHES = {"at": "10s", "crash": "one of workers", "for": "30s", "every": "60s"}
@@ -80,7 +81,7 @@ def test_counts_during_an_update_are_in_the_order_of_time_and_the_recovery_has_a
 
 @pytest.mark.slow
 def test_the_median_report_of_the_shipped_scenarios_has_at_most_35_lines() -> None:
-    lengths = [len(report_lines(swarmsim.run(file), "out/figure-1.svg")) for file in FILES]
+    lengths = [len(report_lines(swarmsim.run(file), "out/figure-1.svg")) for file in nightly.sample(FILES, 40)]
 
     assert median(lengths) <= 35
     assert max(lengths) <= MAX_LINES

@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 import swarmsim
 from swarmsim.analysis.report.json_causes import report_to_json
+from tests.support import nightly
 
 #: Matches `1 of 4 for 72.6 s in an outage of 108.7 s` in the figure, and the same with `1/4` in the page.
 LABEL = re.compile(r"(\d+)(?: of |/)(\d+) for ([\d.]+ m?s)(?: in an outage of ([\d.]+ m?s))?( until the end)?")
@@ -44,7 +45,7 @@ def without_spaces(text: str) -> str:
 
 
 @pytest.mark.slow
-@settings(max_examples=40, derandomize=True, deadline=None, database=None)
+@settings(max_examples=nightly.size(15, 40), derandomize=True, deadline=None, database=None)
 @given(st.lists(FAULTS, min_size=1, max_size=3), st.integers(1, 6), st.integers(1, 100))
 def test_the_figure_and_the_page_have_the_numbers_of_the_json(timeline: list[Any], replicas: int, seed: int) -> None:
     scenario = swarmsim.Scenario(

@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 
 import pytest
 
 from swarmsim.api.behaviour import SETTINGS
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.workload.catalogue import Keeps, KnownImage, catalogue
+from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue
 from swarmsim.scenario.workload.data_risks import RiskKind, data_risks
 from swarmsim.scenario.workload.first_start import ignored_variables
 from swarmsim.scenario.workload.images import SERVER_ARGUMENT, version_of
 from swarmsim.scenario.workload.roles import roles
 from tests.scenario.workload.stacks import NAME, Keys, layout, service, site
+from tests.support.command import Command
 
 STORES = {Keeps.DATABASE: "database", Keeps.IF_PERSISTENT: "cache", Keeps.BY_DEFAULT: "cache"}
 every_row = pytest.mark.parametrize("row", catalogue(), ids=lambda row: f"{row.repository}:{row.since}{row.folder}")
@@ -105,3 +107,14 @@ def test_like_brings_the_variables_of_the_first_start(sim: Keys, is_ignored: boo
 def test_a_fact_that_makes_no_sense_is_refused(sim: Keys) -> None:
     with pytest.raises(SwarmsimError, match=f"`{next(iter(sim))}`"):
         layout(service("example/own:1", sim=sim))
+
+
+@pytest.mark.parametrize("setting", ["x-sim: {like: postgress}", "labels: {x-sim.like: postgress}"])
+def test_a_misspelt_image_is_refused_with_its_line(setting: str, command: Command) -> None:
+    Path("site.yml").write_text(f"services:\n  db:\n    image: example/own:1\n    {setting}\n")
+
+    ran = command("validate site.yml")
+
+    assert ran.code != 0
+    assert "site.yml:4" in ran.text
+    assert "did you mean `postgres`?" in ran.text

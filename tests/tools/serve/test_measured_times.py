@@ -20,6 +20,7 @@ from swarmsim.scenario.docker_import.times import measure_times
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
 from swarmsim.tools.scripts.testing import ServedSwarm
+from tests.support import nightly
 from tests.tools.serve.clients import send
 
 #: The seconds between two entries of a history, which is enough for the slowest update.
@@ -182,7 +183,7 @@ APPS = st.builds(
 
 
 @pytest.mark.slow
-@settings(max_examples=100)
+@settings(max_examples=nightly.size(40, 100))
 @given(
     app=APPS,
     history=st.lists(st.sampled_from([*ENTRIES, "update", "update"]), max_size=3),

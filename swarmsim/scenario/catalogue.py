@@ -7,6 +7,8 @@ from enum import StrEnum
 from functools import cache
 from typing import Any, NamedTuple
 
+from swarmsim.text import suggest
+
 
 class Keeps(StrEnum):
     """The role of a program, which says when it keeps data in its folder."""
@@ -76,3 +78,12 @@ def catalogue() -> tuple[KnownImage, ...]:
 @cache
 def rows_for(repository: str) -> tuple[KnownImage, ...]:
     return tuple(row for row in catalogue() if row.repository == repository)
+
+
+def read_like(value: Any) -> str:
+    """Parse `x-sim: {like: ...}`, which names a repository of the catalogue."""
+    if not rows_for(str(value)):
+        names = [row.repository for row in catalogue()]
+        hint = suggest(str(value), names, "`swarmsim docs findings` lists the images; or write `data` instead")
+        raise ValueError(f"`{value}` is not a well-known image without a tag; {hint}")
+    return str(value)
