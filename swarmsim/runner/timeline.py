@@ -160,16 +160,16 @@ class TimelineRunner:
         """Add entries to an empty timeline at `steady`, from a scenario that is otherwise the same."""
         assert not self.states, "the timeline has entries of its own"
         assert self.steady_at == self.env.now, "entries can be added only at steady"
-        self.scenario = scenario
         self.sent_specs.deploys.update(scenario.deploys)
-        self.states = {entry.label: self._new_state(entry) for entry in scenario.timeline}
+        self.append(scenario, scenario.timeline)
         self.open_entries = OpenEntries(scenario.timeline, self._anchored_to)
         self.open_entries.mark_steady()
-        for entry in scenario.timeline:
-            self.env.process(self._run_entry(entry))
 
     def append(self, scenario: Scenario, entries: list[TimelineEntry]) -> None:
-        """Add later entries to a run with a fixed end. `scenario` has them too, and is otherwise the same."""
+        """Add later entries. `scenario` has them too, and is otherwise the same.
+
+        They are not added to `open_entries`, so on its own this suits only a run with a fixed end.
+        """
         self.scenario = scenario
         for entry in entries:
             self.states[entry.label] = self._new_state(entry)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from swarmsim.blocks import block_lines, margin_of, one_line, paragraph
+from swarmsim.blocks import block_lines, join_sections, margin_of, one_line, paragraph
 from swarmsim.text import join_and
 from .finding import Finding, counts
 from .folding import folded_line, sections
@@ -44,7 +44,7 @@ def lines(findings: Sequence[Finding], everything: bool = False) -> list[str]:
         additions.append(f"{counts(omitted)}: {join_and([finding.code for finding in omitted], 8)}")
     if additions:
         blocks.append(paragraph(f"--all adds {', and '.join(additions)}"))
-    return [line for lines in blocks for line in ("", *lines)][1:]
+    return join_sections(blocks)
 
 
 def folded_lines(others: Sequence[str], folded: Sequence[Finding], everything: bool = False) -> list[str]:

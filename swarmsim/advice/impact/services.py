@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import cache
+from functools import cache, partial
 
 from swarmsim.analysis.checks import ConvergenceWatch
 from swarmsim.analysis.checks.verdict import format_seconds
@@ -116,11 +116,7 @@ class Impact:
 
 def impacts(history: History) -> dict[str, Impact]:
     """Return the impact on each affected service, keyed by its full name."""
-
-    @cache
-    def watch() -> ConvergenceWatch:
-        return _replay_convergence(history)
-
+    watch = cache(partial(_replay_convergence, history))
     by_service = {}
     for name, service in history.services.by_name.items():
         if service.is_job or service.removed:

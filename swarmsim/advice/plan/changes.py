@@ -88,7 +88,8 @@ def compare(running: RunningService, sent: ServiceSpec, excluded_nodes: Sequence
         reason = "a job runs again at every deploy"
     elif outdated is not None and not any(difference.restarts for difference in changed):
         changed += hidden
-        is_unfinished = bool(differences(running.spec, replace(running.spec, task=_with_placement(outdated, running))))
+        old_task = replace(outdated, placement=running.spec.task.placement)
+        is_unfinished = bool(differences(running.spec, replace(running.spec, task=old_task)))
         reason = "its last update did not finish" if is_unfinished else "Docker counts a default value as a change"
     elif outdated is None and running.unknown_variables:
         outdated, names = running.spec.task, join_and([f"${{{name}}}" for name in running.unknown_variables])
@@ -122,10 +123,6 @@ def _outdated_task(running: RunningService, sent: ServiceSpec) -> tuple[TaskSpec
         if restarting := [difference for difference in changed if difference.restarts]:
             return task, restarting
     return None, []
-
-
-def _with_placement(task: TaskSpec, running: RunningService) -> TaskSpec:
-    return replace(task, placement=running.spec.task.placement)
 
 
 def _manual_keys(running: RunningService, sent: ServiceSpec) -> Iterator[Key]:

@@ -13,6 +13,7 @@ from typing import NamedTuple
 from swarmsim.advice.findings.excerpts import as_mapping
 from swarmsim.advice.findings.finding import Basis, Cost, Finding, Fix, Setting
 from swarmsim.advice.harm import DOWNTIME, cost_of, is_harm, judged
+from swarmsim.api.grouping import group_pairs
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.measured import read_measured
@@ -46,10 +47,8 @@ class FixCheck:
 
     def tested(self, findings: Sequence[Finding]) -> list[Finding]:
         """Return the findings with the effect of each diff, and without the diffs that fail the test."""
-        by_rule: dict[str, list[Finding]] = {}
-        for each in findings:
-            if each.fixes and each.fixes[0].settings and each.identity not in self._results:
-                by_rule.setdefault(each.code, []).append(each)
+        with_diffs = (each for each in findings if each.fixes and each.fixes[0].settings)
+        by_rule = group_pairs((each.code, each) for each in with_diffs if each.identity not in self._results)
         for untested in by_rule.values():
             if len(untested) > MAX_ALONE:
                 self._test(untested)

@@ -166,15 +166,11 @@ class RealSwarm:
     def _other_services(self, own: set[str]) -> Iterator[ServiceSpec]:
         for service in self._importer.services:
             if service.spec.name not in own:
-                task, container = service.spec.task, service.spec.task.container
+                container = service.spec.task.container
                 starts_on = tuple(service.keys.get("x-sim", {}).get("starts_on", ()))
-                container = replace(
-                    container,
-                    secrets=_without_ids(container.secrets),
-                    configs=_without_ids(container.configs),
-                    behaviour=replace(container.behaviour, starts_on=starts_on, needs=()),
-                )
-                yield _as_stored(replace(service.spec, task=replace(task, container=container)))
+                behaviour = replace(container.behaviour, starts_on=starts_on, needs=())
+                secrets, configs = _without_ids(container.secrets), _without_ids(container.configs)
+                yield _as_stored(service.spec.with_container(secrets=secrets, configs=configs, behaviour=behaviour))
 
     def _adapt_service(self, spec: ServiceSpec) -> ServiceSpec:
         if constraints_of(spec) is None:  # the manager refuses it

@@ -33,6 +33,7 @@ from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.writers import TwoWriters, two_writers
 from swarmsim.analysis.report.summary import describe_writers
 from swarmsim.api.behaviour import NEVER
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.mounts import remote_mounts
 from swarmsim.api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
 from swarmsim.api.states import TaskState, UpdateState
@@ -229,12 +230,9 @@ class _Diagnosis:
     @cached_property
     def _failure_reasons(self) -> dict[str, list[str]]:
         """The dependencies that made each service's containers fail, with "" for a container that hung."""
-        reasons: dict[str, list[str]] = {}
         first_action_at = self.history.entries.actions[0].at if self.history.entries.actions else 0
-        for recorded in self.history.trace.of(ContainerFailing):
-            if recorded.at >= first_action_at:
-                reasons.setdefault(recorded.event.service, []).append(recorded.event.needs)
-        return reasons
+        failing = (r.event for r in self.history.trace.of(ContainerFailing) if r.at >= first_action_at)
+        return group_pairs((e.service, e.needs) for e in failing)
 
     def _unavailable_dependency(self, name: str) -> str:
         """Return a service that this one needs and that was down, or "" if there is none."""

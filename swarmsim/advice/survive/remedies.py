@@ -15,7 +15,7 @@ from swarmsim.text import join_and
 from .findings import Survey, Symptom
 from .fixes import Candidate
 from .fixes.fix import as_manual
-from .trial import NOTABLE, SymptomKey, Trial, most_unreachable
+from .trial import NOTABLE, Trial, most_unreachable
 
 #: Luck changes an outage by up to half, so a smaller gain is measured again with this many seeds.
 MIN_SEEDS = 3
@@ -55,11 +55,6 @@ class Remedy(NamedTuple):
         return all(fix.is_written for fix in self.fixes)
 
 
-def problems_in(survey: Survey, kind: str) -> set[SymptomKey]:
-    trials = (trial for trial in survey.trials if kind_of(trial.failure).prefix == kind)
-    return {problem.key for trial in trials for problem in trial.problems}
-
-
 def measure_remedy(fixes: tuple[Candidate, ...], symptom: Symptom, survey: Survey) -> Remedy:
     """Measure the fixes' effect on a symptom, using a survey that repeated the kind of its worst failure."""
     before, (cause, service) = symptom.problem.effect, symptom.key
@@ -70,7 +65,7 @@ def measure_remedy(fixes: tuple[Candidate, ...], symptom: Symptom, survey: Surve
     if remaining is None and cause in _RESOLVED_TEXTS:
         remaining = survey.symptoms.get(symptom.key)
     if remaining is not None:
-        is_in_same_kind = symptom.key in problems_in(survey, symptom.kind)
+        is_in_same_kind = any(problem.key == symptom.key for trial in trials for problem in trial.problems)
         if all_judged and cause in _RESOLVED_TEXTS and not is_in_same_kind:
             # The symptom remains only in other kinds of failure, whose times would look like the fix's effect.
             return Remedy(fixes, before, f"{_RESOLVED_TEXTS[cause]}, except in {join_and(list(remaining.failures), 3)}")
