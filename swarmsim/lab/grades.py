@@ -56,16 +56,23 @@ def summary(name: str, results: Sequence[StageResult], notes: Sequence[str]) -> 
 
 def as_csv(grades: Mapping[str, Sequence[StageResult]], notes: Mapping[str, Sequence[str]]) -> str:
     """Format the grades with one row for each submission and stage."""
-    text = io.StringIO()
-    writer = csv.writer(text, lineterminator="\n")
-    writer.writerow(["submission", "stage", "state", "passed", "runs", "failure", "again", "score", "points", "notes"])
+    header = ["submission", "stage", "state", "passed", "runs", "failure", "again", "score", "points", "notes"]
+    rows = []
     for name, results in grades.items():
         remarks = " | ".join(notes.get(name, ()))
         for result in results:
             command = result.command if result.reasons else ""
             failure = "; ".join(result.reasons)
             row = [name, result.stage, result.state, result.passed, result.runs, failure, command, score(results)]
-            writer.writerow(spreadsheet_text(printable(str(cell))) for cell in (*row, result.points, remarks))
+            rows.append([*row, result.points, remarks])
+    return format_csv([header, *rows])
+
+
+def format_csv(rows: Sequence[Sequence[object]]) -> str:
+    """Format the rows so that a student's text is safe in a spreadsheet."""
+    text = io.StringIO()
+    writer = csv.writer(text, lineterminator="\n")
+    writer.writerows([spreadsheet_text(printable(str(cell))) for cell in row] for row in rows)
     return text.getvalue()
 
 

@@ -92,19 +92,17 @@ SCHEDULES = {
     ),
     "a former leader is asked for a value": Schedule(
         ("key-value",), 3,
-        [_elect("m1"), _step(0, "append", "x", name="c1"), _step(150, "split", "m1"), _elect("m2"),
-         _step(0, "deafen", "m1", 190), _step(0, "append", "x", name="c1"), _step(200, "mute", "m2", 80),
-         _step(0, "get", "x", name="c2"), _step(150, "split", "")],
+        [_elect("m1"), _append(0, "c1"), _step(150, "split", "m1"), _elect("m2"), _step(0, "deafen", "m1", 190),
+         _append(0, "c1"), _step(200, "mute", "m2", 80), _step(0, "get", "x", name="c2"), _step(150, "split", "")],
     ),
     "answers are lost, and the clients retry": Schedule(
         ("key-value",), 3,
-        [_elect("m1"), _step(50, "append", "x", name="c1"), _step(0, "append", "x", name="c2"),
-         _step(16, "mute", "m1", 80)],
+        [_elect("m1"), _append(50, "c1"), _append(0, "c2"), _step(16, "mute", "m1", 80)],
     ),
     "the clients retry after all servers have crashed": Schedule(
         ("key-value",), 3,
-        [_elect("m1"), _step(50, "append", "x", name="c1"), _step(0, "append", "x", name="c2"),
-         _step(16, "mute", "m1", 500), _step(40, "crash", "all", 50)],
+        [_elect("m1"), _append(50, "c1"), _append(0, "c2"), _step(16, "mute", "m1", 500),
+         _step(40, "crash", "all", 50)],
     ),
     "all answers are lost for a while": Schedule(
         ("key-value",), 3, [_elect("m1"), _step(50, "silence", "all", 400), _append(0, "c1"), _append(20, "c2")]

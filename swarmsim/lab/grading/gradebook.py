@@ -5,13 +5,10 @@ The other columns are her points in each stage, their `total`, the `deductions` 
 
 from __future__ import annotations
 
-import csv
-import io
 from collections.abc import Sequence
 from pathlib import Path
 
-from swarmsim.text import printable, spreadsheet_text
-from ..grades import format_deductions, total_points
+from ..grades import format_csv, format_deductions, total_points
 from .grader import Grade
 
 _DOCUMENT_SUFFIXES = (".pdf", ".doc", ".docx", ".rtf")
@@ -20,7 +17,7 @@ _DOCUMENT_SUFFIXES = (".pdf", ".doc", ".docx", ".rtf")
 def as_gradebook(grades: Sequence[Grade], skipped: Sequence[Path]) -> str:
     """A skipped document may be all that a student has handed in, so it gets a row without points."""
     stages = [result.stage for result in grades[0].results]
-    rows = []
+    rows = [["student", *stages, "total", "deductions", "notes"]]
     for entry, results, notes in grades:
         earned = [f"{value:g}" for value in (*(result.points for result in results), total_points(results))]
         errors = dict.fromkeys(result.reasons[0] for result in results if result.state == "ERROR")
@@ -29,8 +26,4 @@ def as_gradebook(grades: Sequence[Grade], skipped: Sequence[Path]) -> str:
     for path in skipped:
         if path.suffix.lower() in _DOCUMENT_SUFFIXES and path.stem not in students:
             rows.append([path.stem, *["0"] * len(stages), "0", "", f"{path} is not graded: it is not a Python file"])
-    text = io.StringIO()
-    writer = csv.writer(text, lineterminator="\n")
-    writer.writerow(["student", *stages, "total", "deductions", "notes"])
-    writer.writerows([spreadsheet_text(printable(cell)) for cell in row] for row in rows)
-    return text.getvalue()
+    return format_csv(rows)
