@@ -60,11 +60,8 @@ def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[s
     kept = [task for task in live if task.id not in stopped]
     removed = [task for task in live if task.id in stopped]
     if created and len(kept) + len(created) > replicas:
-        return (
-            TOO_MANY,
-            f"added {len(created)} to the {len(kept)} live tasks, but the service wants {replicas}",
-            created[-1],
-        )
+        details = f"added {len(created)} to the {len(kept)} live tasks, but the service wants {replicas}"
+        return TOO_MANY, details, created[-1]
     for slot, count in Counter([*(task.slot for task in kept), *created]).items():
         if count > 1:
             action = "created a task in" if slot in created else "stopped too few tasks in"

@@ -309,13 +309,8 @@ class Report:
         for entry, impact in sorted(plan.entry_points, key=lambda pair: pair[1].rank, reverse=True):
             down = [plan.short_name(name) for name in plan.down_behind(entry)]
             if impact and down:  # a job is meant to end, so it never counts as down
-                rows.append(
-                    [
-                        plan.hide_variables(entry.name),
-                        describe(impact, by_seed[entry.name]),
-                        f"because {join_and(down)} {'is' if len(set(down)) == 1 else 'are'} down",
-                    ]
-                )
+                reason = f"because {join_and(down)} {'is' if len(set(down)) == 1 else 'are'} down"
+                rows.append([plan.hide_variables(entry.name), describe(impact, by_seed[entry.name]), reason])
         closed = (plan.hide_variables(f"port {port}") for port in plan.closed_ports)
         return [*([name, "closed", "because no service publishes it any more"] for name in closed), *rows]
 

@@ -265,10 +265,8 @@ class _Diagnosis:
             return Cause.PEERS
         if self.kind.exits_cleanly and facts.restart.condition is RestartCondition.ON_FAILURE:
             return Cause.CLEAN_EXIT
-        if (
-            any(task.was_killed_starting for task in history.replicas.of(facts.name).tasks)
-            and facts.is_unhealthy_at_first
-        ):
+        was_killed_starting = any(task.was_killed_starting for task in history.replicas.of(facts.name).tasks)
+        if was_killed_starting and facts.is_unhealthy_at_first:
             return Cause.START_PERIOD
         if not self.failure and rejection_error(history, service):  # more attempts would not help
             return Cause.NO_START

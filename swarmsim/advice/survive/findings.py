@@ -68,11 +68,8 @@ class Symptom:
         Failures that decide the exit code outrank the compound ones, which only make an outage longer.
         """
         decides = kind_of(self.trial.failure).affects_exit_code
-        return (
-            self.problem in self.trial.failing,
-            decides,
-            (self.problem.is_error, self.problem.severe, *self.problem.weight),
-        )
+        severity = self.problem.is_error, self.problem.severe, *self.problem.weight
+        return self.problem in self.trial.failing, decides, severity
 
 
 @dataclass

@@ -215,24 +215,16 @@ class RemedySearch:
 
     def _over_several_seeds(self, attempts: Sequence[_Attempt], remedies: Sequence[Remedy]) -> list[Remedy]:
         """Compare the mean outages of the remedies whose gain may be luck."""
-        lucky = [
-            attempt.symptom
-            for attempt, each in zip(attempts, remedies, strict=True)
-            if may_be_luck(each, attempt.symptom)
-        ]
+        pairs = [(attempt.symptom, remedy) for attempt, remedy in zip(attempts, remedies, strict=True)]
+        lucky = [symptom for symptom, remedy in pairs if may_be_luck(remedy, symptom)]
         if not lucky:
             return list(remedies)
         kinds, seeds = {symptom.kind for symptom in lucky}, list(self.bench.surveyor.seeds)
         seeds += range(max(seeds) + 1, max(seeds) + 1 + MIN_SEEDS - len(seeds))
-        before, after = (
-            self.bench.unfixed(kinds, seeds),
-            self.bench.survey(self._fixes(self.bench, attempts), kinds, seeds),
-        )
+        before = self.bench.unfixed(kinds, seeds)
+        after = self.bench.survey(self._fixes(self.bench, attempts), kinds, seeds)
         means = {s.key: (mean_time_down(before, s), mean_time_down(after, s)) for s in lucky}
-        keys = (attempt.symptom.key for attempt in attempts)
-        return [
-            with_means(each, *means[key]) if key in means else each for key, each in zip(keys, remedies, strict=True)
-        ]
+        return [with_means(remedy, *means[s.key]) if s.key in means else remedy for s, remedy in pairs]
 
     def _with_slow_starts(
         self, attempts: Sequence[_Attempt], remedies: Sequence[Remedy], after: Survey

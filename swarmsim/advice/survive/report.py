@@ -469,10 +469,8 @@ class Report:
             causes = [*origin.accepted_findings(stack, service), *new]
             path = ("services", stack.short_name(service))
             setting: Setting = (*path, "x-sim", "accept"), causes
-            if (
-                origin.required_version(stack, as_mapping([setting]))
-                or "x-sim.accept" in self.facts(service).spec.labels
-            ):
+            has_label = "x-sim.accept" in self.facts(service).spec.labels
+            if origin.required_version(stack, as_mapping([setting])) or has_label:
                 setting = (*path, "deploy", "labels", "x-sim.accept"), f"[{', '.join(causes)}]"
             yield setting
 

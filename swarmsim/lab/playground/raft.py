@@ -69,11 +69,8 @@ class _AnimationRecording(Recording):
 class _ServerWithoutDisk(ServerMachine):
     def _state(self, old: ServerState) -> ServerState:
         if self._call.handler == "on_start" and old.current_term:
-            for name, value in {
-                "current_term": old.current_term,
-                "voted_for": old.voted_for,
-                "log": [*old.log],
-            }.items():
+            persistent = {"current_term": old.current_term, "voted_for": old.voted_for, "log": [*old.log]}
+            for name, value in persistent.items():
                 with suppress(AttributeError):  # a read-only property; the checker then reports the lost state
                     setattr(self.server, name, value)
             self.cluster.note(f"your file does not call save() yet, so {self.name} is given its term, vote and log")
