@@ -321,16 +321,15 @@ def _run_matrix(
         rows.setdefault(cell.step, {})[cell.role] = cell
     roles = list(dict.fromkeys(role for row in rows.values() for role in row))
     table = [f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)]
-    failed = []
     for step, row in rows.items():
         shown = ["" if role not in row else _outcome(row[role]) for role in roles]
         table.append(f"{step:<20}" + "".join(f"{text:<12}" for text in shown))
-        failed += [cell for cell in row.values() if cell.state != "PASS"]
     for line in () if quiet else table:
         echo(line.rstrip())
+    cells = [cell for row in rows.values() for cell in row.values()]
+    failed = [cell for cell in cells if cell.state != "PASS"]
     untested = _report_components(counts, quiet, has_failed=bool(failed))
     if "junit" in outputs:
-        cells = [cell for row in rows.values() for cell in row.values()]
         outputs.write_junit([*(replace(cell, reasons=cell.reasons or [_outcome(cell)]) for cell in cells), *untested])
     failed.sort(key=lambda cell: cell.rank, reverse=True)
     for cell in failed[:MAX_MATRIX_FAILURES]:
@@ -341,7 +340,7 @@ def _run_matrix(
         command = f"swarmsim run {shell_path(path)}"
         for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}; again: {command}"]:
             echo(line)
-    cases = sum(map(len, rows.values()))
+    cases = len(cells)
     verdict = f"FAIL: {len(failed)} of {count_of(cases, 'case')} did not recover" if failed else "PASS: all recovered"
     return _finish(
         counts.verdict if untested else verdict, exit_code([*failed, *untested]), cases * len(seeds), started

@@ -42,12 +42,10 @@ class ScriptSummary(NamedTuple):
         scenarios, unknown = count_of(len(self.results), "generated scenario"), states["UNKNOWN"]
         if failed := len(self.results) - states["PASS"] - unknown:
             text = f"FAIL: {failed} of {scenarios} failed" + (f", and {unknown} could not be judged" if unknown else "")
+        elif unknown:
+            text = f"UNKNOWN: {unknown} of {scenarios} could not be judged"
         else:
-            text = (
-                f"UNKNOWN: {unknown} of {scenarios} could not be judged"
-                if unknown
-                else f"PASS: no violation in {scenarios}"
-            )
+            text = f"PASS: no violation in {scenarios}"
         return text + (f" · {self.tried} of {self.write_faults} faults on writes tried" if self.write_faults else "")
 
     def test_cases(self, again: str) -> list[NamedRecord]:

@@ -9,7 +9,7 @@ from typing import Annotated, Any
 import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
-from .browser_options import Browser, Port
+from .browser_options import Browser, Port, announce_page
 from .lab_files import find_solution, lab_of
 from .lab_options import SolutionFile
 from .seeds import seed_option
@@ -28,8 +28,6 @@ def play(
     browser: Browser = True,
 ) -> None:
     """Watch your solution in your browser, and cause faults by hand. This executes the file."""
-    import webbrowser
-
     try:
         from swarmsim.tools.play.server import serve
     except ModuleNotFoundError as error:
@@ -53,9 +51,7 @@ def play(
                 faulthandler.cancel_dump_traceback_later()
 
     def on_started(address: str) -> None:
-        print(f"Ctrl-C stops the server. Your playground is at {address}", flush=True)
-        if browser:
-            webbrowser.open(address)
+        announce_page(f"Ctrl-C stops the server. Your playground is at {address}", address, browser)
 
     file = file or find_solution()
     try:

@@ -10,7 +10,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.text import count_of, describe_value
-from .browser_options import Browser, Port
+from .browser_options import Browser, Port, announce_page
 from .output import echo, finish
 
 
@@ -50,12 +50,8 @@ def learn(
         raise SwarmsimError(missing_extra_message("`swarmsim learn`", error, "play")) from None
 
     def on_started(address: str) -> None:
-        import webbrowser
-
         address += f"#lesson={quote(first)}" if first else ""
-        print(f"The lessons are at {address} (Ctrl-C stops the server)", flush=True)
-        if browser:
-            webbrowser.open(address)
+        announce_page(f"The lessons are at {address} (Ctrl-C stops the server)", address, browser)
 
     start = f'openClassroom(LESSONS, httpTransport("api"), [{LINK}]);'
     workers = WorkerProcesses()

@@ -8,7 +8,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.scenario.options.overrides import Overrides
-from .browser_options import Browser, Port
+from .browser_options import Browser, Port, announce_page
 from .option_groups import with_overrides
 from .seeds import Seed
 from .unused_options import echo_assumed_cluster, warn_of_unused
@@ -27,8 +27,6 @@ def play(
     browser: Browser = True,
 ) -> None:
     """Watch a live swarm in your browser: drop in your stack, crash, partition, rewind, and save it as a test."""
-    import webbrowser
-
     try:
         from swarmsim.tools.play.server import serve
     except ModuleNotFoundError as error:
@@ -39,9 +37,7 @@ def play(
     from swarmsim.tools.play.session import DOWNLOAD_NAME, EXAMPLE, RAFT, with_heartbeats
 
     def on_started(address: str) -> None:
-        print(f"Ctrl-C stops the server. The swarm is at {address}", flush=True)
-        if browser:
-            webbrowser.open(address)
+        announce_page(f"Ctrl-C stops the server. The swarm is at {address}", address, browser)
 
     if file is not None and raft:
         raise SwarmsimError("--raft starts a cluster of its own; leave out either --raft or the file")

@@ -94,12 +94,6 @@ _OTHER_JSON_KEYS = {
     "plan json": {"from", "nodes", "seeds", "state", "duration", "entry_points", "findings", "assumptions", "warnings"}
     | {"again", "file_kind", "swarmsim", "requests", "undo", "docker_exit_code", "shape", "one_node", "not_checked"}
     | {"now", "one_manager"},
-    "sarif": set(),
-    "why json": set(),
-    "lab json": set(),
-    "validate json": set(),
-    "diff json": set(),
-    "gradescope": set(),
     "sweep json": {"runs"},
 }
 #: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.
@@ -176,7 +170,7 @@ def _find_user_addition(path: str, kind: str, encoding: str, measures: Collectio
         elif kind in _JSON_KEYS:
             with suppress(ValueError, RecursionError):
                 keys = json.load(stream, object_hook=_keys_of)
-                known = _JSON_KEYS[kind] | _OTHER_JSON_KEYS[kind] | {"checksum"}
+                known = _JSON_KEYS[kind] | _OTHER_JSON_KEYS.get(kind, set()) | {"checksum"}
                 return next((f"the key {describe_value(key)}" for key in keys if key not in known), None)
     return None
 
