@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
 from swarmsim.analysis.checks.violation import Violation, violation
@@ -18,11 +18,9 @@ from ..scripts.records import CommandRun
 from ..scripts.runs import CommandRunner, SearchEnded, stop_file
 from .component_counts import ComponentUse
 from .generators.scripts import RandomFaults, observe, write_faults
-from .reductions import FEWER_ENTRIES, with_rounded_times
+from .reductions import FEWER_ENTRIES, YamlDict, with_rounded_times
 from .search import GeneratedRun, dead_worker_run, record_of_error
 from .shrink import minimize
-
-YamlDict = dict[str, Any]
 
 #: A failure is run this many times before it is reported.
 REPEATS = 3

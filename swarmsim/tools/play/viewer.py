@@ -183,7 +183,7 @@ def action_of(request: Request) -> dict[str, Any]:
 
 def active_fault(simulation: Simulation, label: str) -> EntryState:
     state = simulation.timeline.states.get(label)
-    if state is None or not state.entry.is_fault or state.fired_at is None or state.ended_at is not None:
+    if state is None or not state.entry.is_fault or not state.is_active:
         raise SwarmsimError(f"the fault {describe_value(label)} is not active at this time")
     if state.entry.duration_range is not None:
         raise SwarmsimError(f"`{label}` has a duration and ends by itself")

@@ -157,9 +157,8 @@ class DeploymentTracker:
             if deployment.rolled_back:
                 yield Problem(name, "rolled-back", f"the update of {deployment} was rolled back")
             elif 0 < deployment.crashed_at <= exited_at + CRASH_PERIOD:
-                delay = f" {format_seconds(deployment.crashed_at - exited_at)} later" * (
-                    deployment.crashed_at > exited_at
-                )
+                after_exit = deployment.crashed_at - exited_at
+                delay = f" {format_seconds(after_exit)} later" if after_exit > 0 else ""
                 yield Problem(name, "crashes", f"the containers of {deployment} crash{delay}")
             elif not deployment.has_run and deployment.is_removed:
                 yield Problem(name, "incomplete", f"{deployment} had not run successfully when it was removed")

@@ -82,7 +82,7 @@ class FinishedCommand:
         if self.is_swarm_dissolved:
             return
         timed_faults = [state for state in faults if state.entry.duration_range]
-        while any(state.fired_at is not None and state.ended_at is None for state in timed_faults):
+        while any(state.is_active for state in timed_faults):
             self.deployments.observe()
             if simulation.stopped or simulation.now > self.ended_at + MAX_FAULT_WAIT:
                 break

@@ -91,8 +91,7 @@ class Control:
         return "\n".join([*lines, *(f"ends by itself: {self._describe(state)}" for state in timed)])
 
     def _active_faults(self) -> list[EntryState]:
-        faults = [state for state in self.simulation.timeline.states.values() if state.entry.is_fault]
-        return [fault for fault in faults if fault.fired_at is not None and fault.ended_at is None]
+        return [state for state in self.simulation.timeline.states.values() if state.entry.is_fault and state.is_active]
 
     def _describe(self, state: EntryState) -> str:
         """Describe a timeline entry, for example as `crash w1 for 30s`."""

@@ -63,15 +63,14 @@ class SuiteRun(RunRecord):
 
     @property
     def command(self) -> str:
+        strict = ["--strict"] if self.strict else []
         if self.crash_points is not None and not self.crash_points.passed:
             saved = next((group.again for group in self.crash_points.groups), "")
-            strict = ["--strict"] if self.strict else []
             return saved or self.spec.command(None, *strict, f"--seeds {self.seed} --crash-points", name="test")
         if not (self.mutated_seeds or self.twice):
             return super().command
         seeds = f"--seeds {self.mutated_seeds} --mutate" if self.mutated_seeds else f"--seeds {self.seed} --twice"
-        options = ["--strict", seeds] if self.strict else [seeds]
-        return self.spec.command(None, *options, name="test")
+        return self.spec.command(None, *strict, seeds, name="test")
 
     def again_lines(self) -> list[str]:
         """Return the lines that say how to repeat the run. There are none if the file could not be run."""
@@ -168,10 +167,7 @@ class FileReport:
         """Describe the runs that passed without recovering, which a scenario may expect."""
         seeds: dict[str, list[int]] = {}
         for run in self.runs:
-            if (
-                run.judgement is not None
-                and run.judgement.findings
-                and not (run.crash_points is not None and run.crash_points.groups)
-            ):
+            has_point_groups = run.crash_points is not None and run.crash_points.groups
+            if run.judgement is not None and run.judgement.findings and not has_point_groups:
                 seeds.setdefault(run.judgement.summary, []).append(run.seed)
         return [f"{format_seeds(group)}: {summary}" for summary, group in seeds.items()]

@@ -18,9 +18,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.scripts.command_verdict import Goal
 from swarmsim.tools.scripts.records import CommandRun
 from swarmsim.world.sim import rng
-from ..budget import Budget
-
-YamlDict = dict[str, Any]
+from ..budget import Budget, YamlDict
 
 
 class FaultChoice(NamedTuple):

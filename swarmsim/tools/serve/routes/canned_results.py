@@ -58,10 +58,8 @@ async def _read_json_body(call: DaemonRequest, shape: Json, name: str) -> Json:
 
 def _find_result(settings: Json, command_line: str) -> CommandResult | None:
     commands: list[tuple[str, CommandResult]] = settings.get("commands", [])
-    for pattern, result in commands:
-        if pattern == command_line or fnmatchcase(command_line, pattern):
-            return result
-    return None
+    matches = (result for pattern, result in commands if pattern == command_line or fnmatchcase(command_line, pattern))
+    return next(matches, None)
 
 
 def _no_result_error(verb: str, image: str, text: str) -> EngineError:

@@ -154,8 +154,7 @@ async def _remove(call: DaemonRequest, reference: str, query: dict[str, str] | N
     removed, names = await perform_write(call, "DELETE /images/{id}", reference, query)
     call.local.assumed_images |= dict.fromkeys(names, False)
     call.local.events.publish("image", "untag", removed.id, {"name": removed.id})
-    is_used = any(image_of(container).digest == removed.digest for container in call.local.containers())
-    if len(names) < len(removed.names) or is_used:
+    if len(names) < len(removed.names) or container_count(call, removed):
         return [{"Untagged": name} for name in names]
     call.local.events.publish("image", "delete", removed.id, {"name": removed.id})
     return [*({"Untagged": name} for name in names), {"Deleted": removed.id}]

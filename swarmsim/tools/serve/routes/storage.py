@@ -10,6 +10,7 @@ from starlette.responses import Response
 from swarmsim.api import docker_json as dj
 from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.docker_json.shapes import STRINGS, read
+from swarmsim.api.grouping import group_pairs
 from swarmsim.errors import EngineError
 from swarmsim.scenario.steps.daemon.api_filters import Filters, flag, invalid
 from swarmsim.scenario.steps.daemon.local_images import images_of
@@ -25,11 +26,8 @@ _NAME_PATTERN = "[a-zA-Z0-9][a-zA-Z0-9_.-]"
 
 def _containers_by_volume(call: DaemonRequest) -> dict[str, list[str]]:
     """Return the IDs of the containers that mount each volume."""
-    users: dict[str, list[str]] = {}
-    for container in call.local.containers():
-        for name, _ in volumes_of(container):
-            users.setdefault(name, []).append(dj.container_id(container.task))
-    return users
+    mounted = ((name, container) for container in call.local.containers() for name, _ in volumes_of(container))
+    return group_pairs((name, dj.container_id(container.task)) for name, container in mounted)
 
 
 async def list_volumes(call: DaemonRequest) -> Any:
