@@ -505,11 +505,10 @@ class SpelledFloat(float):
 
 def _integer(text: str) -> int:
     """Parse an integer like Go's strconv.ParseInt with base 0, where a leading 0 means octal."""
-    sign = -1 if text[0] == "-" else 1
     digits = text.lstrip("+-").lower()
     if digits[:2] in ("0x", "0b", "0o"):
-        return sign * int(digits, 0)
-    return sign * int(digits, 8 if digits[0] == "0" else 10)
+        return int(text, 0)
+    return int(text, 8 if digits[0] == "0" else 10)
 
 
 def _format_date(text: str) -> str:

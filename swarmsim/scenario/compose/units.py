@@ -40,7 +40,7 @@ def duration(text: str) -> Micros:
         return 0
     if not _DURATION.fullmatch(text):
         raise ValueError(_invalid_duration_message(text))
-    nanos = sum(int(Fraction(_pad_decimal(number)) * _NANOS[unit]) for number, unit in _PART.findall(text))
+    nanos = sum(int(Fraction(number) * _NANOS[unit]) for number, unit in _PART.findall(text))
     if nanos >= _INT64_LIMIT:
         raise ValueError(f'time: invalid duration "{truncate(text)}"')
     micros = nanos // 1000
@@ -58,11 +58,6 @@ def _invalid_duration_message(text: str) -> str:
             return f'time: unknown unit "{truncate(unit[0])}" in duration "{truncate(text)}"'
         rest = rest[unit.end() :]
     return f'time: invalid duration "{truncate(text)}"'
-
-
-def _pad_decimal(number: str) -> str:
-    """Rewrite `.5` and `5.` in a form that `Fraction` accepts."""
-    return f"0{number}" if number.startswith(".") else number.rstrip(".")
 
 
 def size(text: str) -> int:
@@ -167,23 +162,10 @@ def _format_float(value: float) -> str:
     if math.isinf(value):
         return "+Inf" if value > 0 else "-Inf"
     number = Decimal(repr(value))
-    sign, figures, _ = number.as_tuple()
-    digits = "".join(map(str, figures)).strip("0") or "0"
-    power = number.adjusted() if value else 0  # the power of ten of the first digit
-    minus = "-" if sign else ""
-    if -4 <= power < 6:
-        return minus + _decimal(digits, power)
-    rest = f".{digits[1:]}" if len(digits) > 1 else ""
-    return f"{minus}{digits[0]}{rest}e{'-' if power < 0 else '+'}{abs(power):02d}"
-
-
-def _decimal(digits: str, power: int) -> str:
-    """Format significant digits without an exponent. `power` is the power of ten of the first digit."""
-    if power < 0:
-        return "0." + "0" * (-power - 1) + digits
-    whole = digits[: power + 1].ljust(power + 1, "0")
-    rest = digits[power + 1 :]
-    return f"{whole}.{rest}" if rest else whole
+    if value == 0 or -4 <= number.adjusted() < 6:
+        return f"{number:f}".removesuffix(".0")
+    mantissa, _, power = f"{number:e}".partition("e")
+    return f"{mantissa.rstrip('0').removesuffix('.')}e{int(power):+03d}"
 
 
 def split_command(text: str) -> list[str]:
