@@ -381,22 +381,15 @@ def _reference(decoder: Decoder, data: Any, path: KeyPath) -> Body:
 
 
 def _healthcheck(decoder: Decoder, value: Any, path: KeyPath) -> Body:
-    check: Body = dict(value)
+    durations = dict.fromkeys(("interval", "timeout", "start_period", "start_interval"), _duration)
+    check = _nested(decoder, value, path, {**durations, "retries": _unsigned})
     if "test" in check:
         check["test"] = ["CMD-SHELL", check["test"]] if isinstance(check["test"], str) else list(check["test"])
-    for key in ("interval", "timeout", "start_period", "start_interval"):
-        if key in check:
-            check[key] = decoder.try_decode(_duration, check[key], (*path, key))
-    if "retries" in check:
-        check["retries"] = decoder.try_decode(_unsigned, check["retries"], (*path, "retries"))
     return check
 
 
 def _logging(decoder: Decoder, value: Any, path: KeyPath) -> Body:
-    logging: Body = dict(value)
-    if "options" in logging:
-        logging["options"] = _options(decoder, logging["options"], path)
-    return logging
+    return _nested(decoder, value, path, {"options": _options})
 
 
 def _ulimits(decoder: Decoder, value: Any, path: KeyPath) -> dict[str, Body]:

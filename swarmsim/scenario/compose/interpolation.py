@@ -262,11 +262,9 @@ def _first_declared(data: Any, path: KeyPath) -> str:
 
 
 def _boolean(text: str) -> bool:
-    if text.lower() in _TRUE:
-        return True
-    if text.lower() in _FALSE:
-        return False
-    raise ValueError(f"invalid boolean: {text[:60]}")
+    if text.lower() not in _TRUE + _FALSE:
+        raise ValueError(f"invalid boolean: {text[:60]}")
+    return text.lower() in _TRUE
 
 
 _UPDATE = {"parallelism": units.parse_int, "max_failure_ratio": units.parse_float}

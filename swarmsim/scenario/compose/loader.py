@@ -199,12 +199,7 @@ class Stack:
         config = replace(original.config, services={**original.config.services, short_name: base})
         loaded.config = _merge_update(config, loaded.config, patch_source.data)
         loaded.sources = [*original.sources, patch_source]
-        try:
-            spec = self._converter(loaded).service(short_name)
-            raise_problems(loaded.sources)
-        finally:
-            for source in original.sources:
-                source.clear_problems()
+        spec = self._convert_service(loaded, short_name)
         self._warn(*loaded.warnings())
         original.used_variables |= loaded.used_variables
         return spec
@@ -226,13 +221,18 @@ class Stack:
         stack = copy.copy(self)
         stack._loaded = replace(original, config=replace(original.config, services=services))
         stack._loaded.sources, stack.warnings = [*original.sources, source], []
-        try:
-            stack.services = (stack._converter(stack._loaded).service(short_name),)
-            raise_problems(stack._loaded.sources)
-        finally:
-            for each in stack._loaded.sources:
-                each.clear_problems()
+        stack.services = (stack._convert_service(stack._loaded, short_name),)
         return stack
+
+    def _convert_service(self, loaded: LoadedSources, short_name: str) -> ServiceSpec:
+        """Return one service's spec, or raise `ScenarioError`. No problem stays in the sources, which are shared."""
+        try:
+            spec = self._converter(loaded).service(short_name)
+            raise_problems(loaded.sources)
+        finally:
+            for source in loaded.sources:
+                source.clear_problems()
+        return spec
 
     def _converter(self, loaded: LoadedSources) -> Converter:
         converter = Converter(loaded.config, self._naming, loaded.stand_in, loaded.report, self._warn)

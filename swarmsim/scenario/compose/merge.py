@@ -39,10 +39,8 @@ def merge_service(base: Body, override: Body) -> Body:
         special_merge = _SPECIAL_MERGES.get(key)
         if special_merge is not None and key in base:
             result[key] = special_merge(base[key], override.get(key))
-        elif key not in override:
-            result[key] = base[key]
         else:
-            result[key] = _merged(key, base.get(key), override[key])
+            result[key] = _merged(key, base.get(key), override.get(key))
     return result
 
 

@@ -76,13 +76,10 @@ def _parts(text: str) -> tuple[str, str, str, str]:
 def _range(text: str, field_name: str) -> range:
     """Parse `80` or `80-90`."""
     first, dash, last = text.partition("-")
-    numbers = [first, last] if dash else [first, first]
-    if not all(re.fullmatch(r"[0-9]{1,20}", n) and int(n) <= _MAX_PORT for n in numbers):
+    last = last if dash else first
+    if not all(re.fullmatch(r"[0-9]{1,20}", n) for n in (first, last)) or not int(first) <= int(last) <= _MAX_PORT:
         raise ValueError(f"invalid {field_name}: {text}")
-    low, high = int(numbers[0]), int(numbers[1])
-    if high < low:
-        raise ValueError(f"invalid {field_name}: {text}")
-    return range(low, high + 1)
+    return range(int(first), int(last) + 1)
 
 
 def _parse_ip(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:

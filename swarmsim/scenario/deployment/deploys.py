@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.errors import ScenarioError
 from swarmsim.text import describe_value, format_names
+from ..compose import load_stack
 from ..compose.reader import STANDARD_INPUT, KeyPath, read_yaml
 from ..compose.source import Source
 from ..language.problems import ProblemCollector
@@ -66,9 +67,10 @@ def read_deploys(
         contents = read_contents(entry.step.content, len(entry.step.deploy), path, problems)
         if name is not None and contents is not None and (contents or _check_files_exist(entry, file, problems)):
             arguments = _load_arguments(entry.step, name, data, file, env, main_stack) | {"contents": contents}
-            stack = _try_load_stack(arguments, file, problems)
-            if stack is not None:
-                deploys[entry.label] = stack
+            try:
+                deploys[entry.label] = load_stack(**arguments, file=file, lines=problems.line, is_redeploy=True)
+            except ScenarioError as error:
+                problems.add_from(error)
     return deploys
 
 
@@ -127,16 +129,6 @@ def _load_arguments(
         "overlay": sections or None,
         "edits": item.get("set"),
     }
-
-
-def _try_load_stack(arguments: dict[str, Any], file: str, problems: ProblemCollector) -> Any:
-    from ..compose import load_stack
-
-    try:
-        return load_stack(**arguments, file=file, lines=problems.line, is_redeploy=True)
-    except ScenarioError as error:
-        problems.add_from(error)
-        return None
 
 
 def stacks(main_stack: Any, deploys: Mapping[str, Any]) -> list[Any]:
