@@ -180,9 +180,7 @@ def inspected_nodes(text: str, file: str) -> list[Any] | None:
     is_cluster = re.search(has_key.format("managers"), text) and not re.search(has_key.format("Spec"), text)
     if is_cluster or not re.search(has_key.format("Spec|Description|Hostname"), text):
         return None
-    inspected = InspectedObjects()
-    inspected.add(text, file)
-    return inspected.objects["node"] or None
+    return InspectedObjects.of([(file, text)]).objects["node"] or None
 
 
 def _fail(file: str, message: str, line: int = 0) -> NoReturn:

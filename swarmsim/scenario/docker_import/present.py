@@ -228,12 +228,9 @@ class PresentService:
         return next(slot for slot in self.slots.values() if task in slot)
 
     def _find_crashes(self) -> None:
-        by_spec: dict[str, list[RealTask]] = {}
-        for slot in self.slots.values():
-            if self.is_job and slot[-1].state == "complete":
-                continue
-            for task in slot:
-                by_spec.setdefault(task.spec, []).append(task)
+        slots = [slot for slot in self.slots.values() if not (self.is_job and slot[-1].state == "complete")]
+        by_spec = group_by((task for slot in slots for task in slot), lambda task: task.spec)
+        for slot in slots:
             newest = slot[-1]
             crashes = last_crashes(slot, newest.spec)
             if newest.state == "running" and not self._is_in_loop(newest, crashes):

@@ -13,9 +13,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Protocol
 
+from swarmsim.api.grouping import group_by
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_duration_range
-from swarmsim.text import closest_name, format_names
+from swarmsim.text import format_names, suggest_name
 from ..faults.base import format_times
 
 STEADY = "steady"
@@ -131,10 +132,8 @@ class AnchorResolver:
         self.duration = duration
         self._by_name = {e.name: e for e in entries if e.name}
         self._by_label = {e.label: e for e in entries}
-        self._by_verb: dict[str, list[Anchorable]] = {}
-        for e in entries:
-            if not isinstance(e.name, OptionEntryName) and not e.live:
-                self._by_verb.setdefault(e.verb, []).append(e)
+        from_file = (e for e in entries if not isinstance(e.name, OptionEntryName) and not e.live)
+        self._by_verb = group_by(from_file, lambda e: e.verb)
         self._earliest: dict[str, Micros | None] = {}
 
     def find(self, anchor: str) -> Anchorable:
@@ -213,9 +212,5 @@ class AnchorResolver:
 
 
 def _unknown_anchor_message(anchor: str, names: list[str]) -> str:
-    close = closest_name(anchor, [*names, STEADY])
-    if close:
-        return f"no timeline entry is called `{anchor}`; did you mean `{close}`?"
-    if names:
-        return f"no timeline entry is called `{anchor}`; the anchors are steady, {format_names(names)}"
-    return f"no timeline entry is called `{anchor}`; the timeline is empty"
+    hint = f"the anchors are steady, {format_names(names)}" if names else "the timeline is empty"
+    return f"no timeline entry is called `{anchor}`; {suggest_name(anchor, [*names, STEADY], hint)}"

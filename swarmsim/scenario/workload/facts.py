@@ -128,9 +128,7 @@ class ServiceFacts:
         """The mounted volumes that are known to be local. Host paths are excluded: they could be network mounts."""
         external = external_volumes(self.scenario.stack.part_defining(self.name))
         mounts = (m for m in self.container.mounts if m.type == "volume" and m.source not in external)
-        without_device = (
-            f"volume {m.source}" for m in mounts if not dict(m.options.get("driver_opts") or {}).get("device")
-        )
+        without_device = (f"volume {m.source}" for m in mounts if not driver_options(m).get("device"))
         # Both tests are needed: `local_storage` omits sources with a template, and `local_data` read-only ones.
         return [source for source in without_device if source in self.local_storage or source in self.local_data]
 

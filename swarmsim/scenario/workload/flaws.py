@@ -55,8 +55,7 @@ def moving_port(facts: ServiceFacts, leaves_its_node: bool) -> Flaw | None:
     """Report a port in host mode whose task must leave its node, or has a spare node to go to."""
     if not (facts.has_host_port and facts.replicas and (leaves_its_node or len(facts.eligible) > facts.replicas)):
         return None
-    assert facts.spec.endpoint is not None
-    port = next(p for p in facts.spec.endpoint.ports if p.publish_mode is PublishMode.HOST and p.published_port)
+    port = next(p for p in facts.spec.ports if p.publish_mode is PublishMode.HOST and p.published_port)
     verb = "must move" if facts.update.order is UpdateOrder.START_FIRST else "can move"
     return Flaw(Predicate(verb, verb, f"port {port.published_port} to another node"), PORT_REASON, PORT_ADVICE)
 

@@ -6,6 +6,7 @@ import re
 from typing import NamedTuple
 
 from swarmsim.api.docker_json import container_id, hex_id
+from swarmsim.api.grouping import group_by
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.errors import EngineError
 from swarmsim.world.sim.container import Container
@@ -43,10 +44,7 @@ def image_name(text: str) -> str:
 
 
 def images_of(engine: Engine) -> list[Image]:
-    names: dict[str, list[str]] = {}
-    for name in sorted(engine.images):
-        digest = name.partition("@")[2] or engine.tags.get(name, name)
-        names.setdefault(digest, []).append(name)
+    names = group_by(sorted(engine.images), lambda name: name.partition("@")[2] or engine.tags.get(name, name))
     return [Image(digest, tuple(aliases)) for digest, aliases in names.items()]
 
 
