@@ -15,7 +15,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.text import count_of, format_names, join_and, suggest_name, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
-from ..checks import ConvergenceWatch, FailingContainers
+from ..checks import ConvergenceWatch, FailingContainers, dispatch_events
 from ..checks.cause_texts import because_of, describe_duplicates_at
 from ..checks.outage_texts import explain_outage
 from ..checks.verdict import INVARIANTS, Verdict, format_seconds
@@ -214,9 +214,7 @@ def _find_latest_event(history: History, subject: str, at: Micros) -> Recorded |
 def _find_failure(history: History, subject: str, at: Micros) -> Recorded | None:
     """Return the event at which a running container of this task or service began to fail, if it still fails."""
     containers = FailingContainers()
-    for recorded in history.trace.of(*containers.handlers):
-        if recorded.at <= at:
-            containers.handlers[type(recorded.event)](recorded)
+    dispatch_events((r for r in history.trace.of(*containers.handlers) if r.at <= at), [containers])
     failures = containers.by_task.values()
     return next((r for r in failures if subject in (r.event.task, r.event.name, r.event.service)), None)
 

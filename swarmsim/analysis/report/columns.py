@@ -201,13 +201,9 @@ def nodes_by_relevance(history: History, scenario: Scenario | None) -> list[str]
 
 def named_nodes(scenario: Scenario) -> list[str]:
     """Return the nodes that the scenario's timeline entries and expectations mention by name."""
-    names: list[str] = []
-    for entry in scenario.timeline:
-        for selector in entry.targets.values():
-            names += _selected_names(selector)
-    for expectation in scenario.expect:
-        names += _selected_names(expectation.target)
-    return names
+    selectors = [selector for entry in scenario.timeline for selector in entry.targets.values()]
+    selectors += [expectation.target for expectation in scenario.expect]
+    return [name for selector in selectors for name in _selected_names(selector)]
 
 
 def _selected_names(selector: Any) -> list[str]:

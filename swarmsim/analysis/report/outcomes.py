@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
+from swarmsim.api.grouping import group_by
 from ..checks.expectations import EXPECTATION
 from ..checks.outcome import Finding, Judgement, Outcome, OutcomeTally
 from ..checks.verdict import Verdict
@@ -16,14 +17,9 @@ def outcome_lines(
     judgement: Judgement, verdicts: Sequence[Verdict], examples: int = MAX_EXAMPLES, in_blocks: Collection[Finding] = ()
 ) -> list[str]:
     """Return the outcome, then each reason with the problems it explains. The verdicts show the other problems."""
-    explained: dict[tuple[Outcome, str, str], list[Finding]] = {}
-    for finding in judgement.findings:
-        if (
-            finding.outcome is not Outcome.VIOLATION
-            and finding.problem.kind != EXPECTATION
-            and finding not in in_blocks
-        ):
-            explained.setdefault((finding.outcome, finding.name, finding.reason), []).append(finding)
+    allowed = (finding for finding in judgement.findings if finding.outcome is not Outcome.VIOLATION)
+    listed = (finding for finding in allowed if finding.problem.kind != EXPECTATION and finding not in in_blocks)
+    explained = group_by(listed, lambda finding: (finding.outcome, finding.name, finding.reason))
     lines = [f"outcome: {judgement.summary}"]
     for (outcome, name, reason), findings in explained.items():
         hint = f" (swarmsim list limitations {name})" if outcome is Outcome.LIMITATION else ""

@@ -120,8 +120,7 @@ def describe_left_behind(history: History) -> list[str]:
 
 def _describe_missing(selected: Iterable[MissingData]) -> list[str]:
     """Describe data that was lost or left behind: `db.1 on w1 (volume data)`."""
-    texts = (f"{data.name}{f' on {data.old_node}' if data.old_node else ''} ({data.place})" for data in selected)
-    return list(dict.fromkeys(texts))
+    return [f"{data.name}{f' on {data.old_node}' if data.old_node else ''} ({data.place})" for data in selected]
 
 
 def _warnings(history: History, missing_data: Sequence[MissingData], overlaps: Sequence[TwoWriters]) -> list[str]:

@@ -10,6 +10,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
 from swarmsim.trace.routes import ROUTE_EVENTS
+from ..checks import dispatch_events
 from ..checks.raft_safety import RaftSafety
 from ..history import Downtime, History, StepFunction
 from ..history.downtime import read_downtime
@@ -75,9 +76,7 @@ class LiveUpdates:
 
     def _may_change_marks(self, seq: int, kinds: set[type]) -> bool:
         """Return whether the events after `seq`, of these kinds, may violate Raft's safety or lose entries."""
-        for recorded in self._trace.events[self._events_checked :]:
-            if handler := self._safety.handlers.get(type(recorded.event)):
-                handler(recorded)
+        dispatch_events(self._trace.events[self._events_checked :], [self._safety])
         self._events_checked = len(self._trace)
         violations = self._safety.violations
         if violations and (violations[-1].cause > seq or (self._history.is_raft_only and kinds & _LOG_EVENTS)):

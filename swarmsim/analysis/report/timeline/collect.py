@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from swarmsim.analysis.checks import dispatch_events
 from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.services import ServiceHistory
@@ -36,10 +37,7 @@ INITIAL_CREATE_KEY = "create at 0 s"  # the note key for objects that are create
 def collect_notes(history: History, missing_data: Sequence[MissingData] = ()) -> list[Note[Any]]:
     """Return the notes for a run, from its trace and from the history derived from it."""
     collector = NoteCollector(history)
-    for recorded in history.trace:
-        handler = collector.handlers.get(type(recorded.event))
-        if handler is not None:
-            handler(recorded)
+    dispatch_events(history.trace, [collector])
     for data in history.data.left_behind:
         collector.add_note(data.recorded, data, data.old_node)
     for missing in missing_data:

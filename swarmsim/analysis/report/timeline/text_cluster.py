@@ -13,6 +13,7 @@ from swarmsim.analysis.history import History
 from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
 from swarmsim.analysis.history.members import gone_members
 from swarmsim.analysis.history.nodes import RaftRole
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
@@ -184,10 +185,8 @@ def format_candidate(group: NoteGroup[ev.BecameCandidate], history: History) -> 
 
 def _vote_refusals(group: NoteGroup[ev.BecameCandidate], history: History) -> list[str]:
     """Describe which servers refused their vote and why, for the first election in the group."""
-    reasons: dict[str, list[str]] = {}
-    for refusal in (recorded.event for recorded in history.trace.of(ev.VoteRefused)):
-        if refusal.candidate == group.first.node and refusal.term == group.first.term:
-            reasons.setdefault(refusal.why, []).append(refusal.node)
+    refusals = (r.event for r in history.trace.of(ev.VoteRefused) if r.event.candidate == group.first.node)
+    reasons = group_pairs((refusal.why, refusal.node) for refusal in refusals if refusal.term == group.first.term)
     texts = []
     for why, nodes in reasons.items():
         nodes.sort(key=natural_key)

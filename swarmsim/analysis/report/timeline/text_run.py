@@ -12,6 +12,7 @@ from swarmsim.analysis.checks.verdict import Broken, format_exact, format_second
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.entries import describe_command, format_step, format_targets
 from swarmsim.analysis.history.members import gone_members
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB, Fault
@@ -177,10 +178,7 @@ def _describe_answer(e: ev.StepSent, at: Micros, answer: Recorded | None) -> str
 
 def _initial_creates(group: NoteGroup[StepNote]) -> list[str]:
     """Summarize the objects created at 0 s: how many of each kind, and how long the answers took."""
-    kinds: dict[str, list[str]] = {}
-    for note in group.notes:
-        e = note.fact.event
-        kinds.setdefault(e.variant or "service", []).append(e.target)
+    kinds = group_pairs((step.event.variant or "service", step.event.target) for step in group.facts)
     counts = [f"{count_of(len(names), kind)} ({join_commas(names, 3)})" for kind, names in kinds.items()]
     times = [n.fact.answer.at - n.fact.at for n in group.notes if n.fact.answer is not None]
     via = join_and([n.fact.event.via for n in group.notes])
