@@ -132,9 +132,8 @@ def outage_periods(history: History, name: str, view: View = View.AVAILABLE) -> 
     """Return the outages for a verdict, which also sees the run's last microsecond. An open one ends at `FOREVER`."""
     if name not in history.services.by_name:
         return []
-    periods = []
-    for outage in history.availability(name, view).outages:
-        periods.append(Period(outage.since, outage.until if outage.is_over else FOREVER))
+    outages = history.availability(name, view).outages
+    periods = [Period(outage.since, outage.until if outage.is_over else FOREVER) for outage in outages]
     # The measured outages leave out the last microsecond, in which one may still end or begin.
     end = history.end
     count, desired = history.replicas.of(name).counts[view], history.services.by_name[name].desired
@@ -224,9 +223,7 @@ def _downtime(history: History, name: str, view: View, outages: Sequence[Service
         if exits_soon and periods and end - periods[-1].until < MIN_UPTIME:
             periods[-1] = Period(periods[-1].since, end)
         down += periods
-        for gap in _gaps(outage, periods):
-            if not periods or gap.length >= MIN_DEGRADED_TIME:
-                degraded.append(gap)
+        degraded += [gap for gap in _gaps(outage, periods) if not periods or gap.length >= MIN_DEGRADED_TIME]
     return Downtime(tuple(outages), tuple(down), tuple(degraded))
 
 

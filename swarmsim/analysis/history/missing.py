@@ -13,6 +13,7 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate, pairwise
 from typing import NamedTuple
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, NodeFailedTask, TaskChanged
 from swarmsim.trace.routes import Obstacle
@@ -68,14 +69,9 @@ def shortfall(history: History, name: str, at: Micros, view: View = View.AVAILAB
         if status and status.reason not in view.value:
             missing[slot] = status
     slots = sorted(missing, key=lambda slot: (len(slot), slot))  # `web.2` comes before `web.10`
-    groups: dict[tuple[Reason, str, int], MissingReplicas] = {}
-    for slot in slots[: desired - available]:
-        status = _in_context(history, missing[slot], at)
-        key = (status.reason, status.detail, history.roots[status.event.seq])
-        group = groups.get(key) or MissingReplicas(status, [], 0)
-        group.names.append(slot)
-        groups[key] = group._replace(number=len(group.names))
-    result = list(groups.values())
+    statuses = {slot: _in_context(history, missing[slot], at) for slot in slots[: desired - available]}
+    by_cause = group_pairs(((s.reason, s.detail, history.roots[s.event.seq]), slot) for slot, s in statuses.items())
+    result = [MissingReplicas(statuses[names[0]], names, len(names)) for names in by_cause.values()]
     unexplained = desired - available - len(missing)
     if unexplained > 0 and (without_task := record.without_task.at(at)):
         result.append(MissingReplicas(_in_context(history, without_task, at), [], unexplained))

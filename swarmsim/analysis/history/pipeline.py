@@ -6,6 +6,7 @@ from bisect import bisect_left
 from collections.abc import Mapping
 from operator import attrgetter
 
+from swarmsim.api.grouping import group_by
 from swarmsim.api.states import TaskState
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded, Trace
@@ -36,12 +37,10 @@ class TaskPipeline:
         self.steps: dict[str, list[int]] = {}
         self.via: dict[int, int] = {}
         self._trace = trace
-        self._sent: dict[str, list[Recorded]] = {}  # by node: the dispatcher's messages
-        self._complete: dict[str, list[Recorded]] = {}  # by node: the first message of each session
-        for recorded in trace.of(ev.AssignmentsSent):
-            self._sent.setdefault(recorded.event.node, []).append(recorded)
-            if recorded.event.complete:
-                self._complete.setdefault(recorded.event.node, []).append(recorded)
+        sent = list(trace.of(ev.AssignmentsSent))
+        # By node: the dispatcher's messages, and the first message of each session.
+        self._sent = group_by(sent, lambda r: r.event.node)
+        self._complete = group_by((r for r in sent if r.event.complete), lambda r: r.event.node)
         self._read_writes(actions)
         for recorded in trace.of(*_TASK_EVENTS):
             self._read_event(recorded)

@@ -6,6 +6,7 @@ in the store but has no container is `STALE`. Tasks that have ended are not coun
 
 from __future__ import annotations
 
+from collections import defaultdict
 from enum import IntEnum
 
 from swarmsim.api import task_state
@@ -54,22 +55,16 @@ def tasks_by_node(trace: Trace) -> dict[str, NodeTasks]:
             reader.on_health_changed(recorded)
         else:
             reader.on_container_event(recorded)
-    return reader.nodes
+    return dict(reader.nodes)
 
 
 class _Reader:
     def __init__(self) -> None:
-        self.nodes: dict[str, NodeTasks] = {}
+        self.nodes: defaultdict[str, NodeTasks] = defaultdict(NodeTasks)
         self._tasks: dict[str, TaskChanged] = {}
         self._containers: dict[str, str] = {}  # task -> the node on which its container runs
         self._awaiting_health: dict[str, None] = {}  # tasks whose health check has not succeeded yet
         self._classified: dict[str, tuple[str, TaskActivity]] = {}  # task -> the node and activity it is counted under
-
-    def _node(self, name: str) -> NodeTasks:
-        node_tasks = self.nodes.get(name)
-        if node_tasks is None:
-            node_tasks = self.nodes[name] = NodeTasks()
-        return node_tasks
 
     def on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
@@ -78,9 +73,9 @@ class _Reader:
         # Count only changes of state. For a task's first event, the previous state is `was`.
         if e.now is not (before.now if before is not None else e.was):
             if e.now in (task_state.FAILED, task_state.REJECTED):
-                self._node(e.node).failed.append(recorded.at)
+                self.nodes[e.node].failed.append(recorded.at)
             elif e.now is task_state.COMPLETE:
-                self._node(e.node).completed.append(recorded.at)
+                self.nodes[e.node].completed.append(recorded.at)
         self._recount(recorded.at, e.task)
 
     def on_container_event(self, recorded: Recorded) -> None:
@@ -107,10 +102,10 @@ class _Reader:
             return
         if before is not None:
             node, activity = self._classified.pop(task)
-            self._node(node).add(at, activity, -1)
+            self.nodes[node].add(at, activity, -1)
         if current is not None:
             node, activity = current
-            self._node(node).add(at, activity, 1)
+            self.nodes[node].add(at, activity, 1)
             self._classified[task] = current
 
 
