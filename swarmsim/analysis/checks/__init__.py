@@ -186,13 +186,7 @@ def _make_checks(
         Applications: (entries,),
     }
     reused = {type(check): check for check in finished}
-    checks: dict[str, Check] = {}
-    for check_class in CHECKS:
-        if check_class in reused:
-            checks[check_class.name] = reused[check_class]
-        else:
-            checks[check_class.name] = check_class(*arguments.get(check_class, ()))
-    return checks
+    return {kind.name: reused[kind] if kind in reused else kind(*arguments.get(kind, ())) for kind in CHECKS}
 
 
 def _with_leader_caveat(convergence: Verdict, history: History, end: int) -> Verdict:

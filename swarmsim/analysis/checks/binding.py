@@ -98,9 +98,7 @@ class ScenarioBinding:
         if source.subject != "node":
             return tuple(batches)
         affected_by = self.entry_history.affected_nodes
-        all_affected: set[str] = set()
-        for batch in batches:
-            all_affected.update(affected_by.get(batch.label, ()))
+        all_affected = {name for batch in batches for name in affected_by.get(batch.label, ())}
         narrowed = []
         for label, e in batches:
             skipped = all_affected.difference(affected_by.get(label, ()))
@@ -224,7 +222,4 @@ def _flatten(selector: Any) -> list[Any]:
     """Return the simple selectors in a selector, which may be a list of lists."""
     if not hasattr(selector, "parts"):
         return [selector]
-    leaves = []
-    for part in selector.parts:
-        leaves += _flatten(part)
-    return leaves
+    return [leaf for part in selector.parts for leaf in _flatten(part)]

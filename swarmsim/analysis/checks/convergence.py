@@ -23,7 +23,7 @@ from functools import partial
 from operator import attrgetter
 
 from swarmsim.api import task_state
-from swarmsim.api.constraints import ConstraintError, NodeProperties, matches, parse_constraints
+from swarmsim.api.constraints import ConstraintError, matches, parse_constraints
 from swarmsim.api.states import UPDATE_IN_PROGRESS, Availability, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -31,6 +31,7 @@ from swarmsim.trace.recorder import Recorded
 from ..history import History
 from ..history.entries import describe_command
 from ..history.members import GoneMembers
+from ..history.needed_nodes import properties_of
 from . import related
 from .activity import MAX_ACTIVE_TIME
 from .bound import SECOND, ConvergenceBound
@@ -473,15 +474,10 @@ def _same_node_status(a: events.NodeChanged, b: events.NodeChanged) -> bool:
 
 
 def _meets_constraints(constraints: tuple[str, ...], node: events.NodeChanged) -> bool:
-    if not constraints:
-        return True
     try:
-        parsed = parse_constraints(constraints)
+        return not constraints or matches(parse_constraints(constraints), properties_of(node))
     except ConstraintError:
         return True  # like the global orchestrator, ignore constraints that cannot be parsed
-    labels, engine = dict(node.labels), dict(node.engine_labels)
-    properties = NodeProperties(node.id, node.hostname, node.addr, node.role, node.os, node.arch, labels, engine)
-    return matches(parsed, properties)
 
 
 def _matches_spec(service: TrackedService) -> bool:

@@ -253,14 +253,13 @@ def _explain_change(e: BoundExpectation, q: Quantity, history: History, since: M
     if e.property == "update":
         causes = explain_shortfall(history, name, at, View.AVAILABLE)
         return causes or [*last_entries(history, at), *explain_failed_task(history, name, at)]
+    view = View.REACHABLE if e.property == "serving" else View.AVAILABLE
     if q.holds_without:
-        view = View.REACHABLE if e.property == "serving" else View.AVAILABLE
         causes = [*(last_entries(history, since, q.relation) or entries), *explain_place(e, history, at)]
         return causes or explain_shortfall(history, name, at, view) or explain_desired(history, name, at)
     if e.property in ("running", "serving") and q.steps.at(at) > counts_of(e)[0]:
         duplicates = [f"{capitalize_first(text)}." for text in describe_duplicates_at(history, name, at)[:1]]
         return [*last_entries(history, since, q.relation), *(duplicates or explain_desired(history, name, at))]
-    view = View.REACHABLE if e.property == "serving" else View.AVAILABLE
     if e.property in ("running", "serving"):
         return explain_shortfall(history, name, at, view) or [*entries, *explain_desired(history, name, at)]
     # Missing replicas explain too many tasks that are pending or have failed, but not too few.

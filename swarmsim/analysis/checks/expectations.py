@@ -111,7 +111,6 @@ def _judge_batches(e: BoundExpectation, history: History, end: Micros) -> Answer
     if len(answers) == 1:
         return answers[0]
     # All have passed. Show the first one that has a caveat, or else the last one.
-    with_caveat = [answer for answer in answers if answer.caveat]
-    shown = with_caveat[0] if with_caveat else answers[-1]
+    shown = next((answer for answer in answers if answer.caveat), answers[-1])
     undisturbed = all(answer.undisturbed for answer in answers)
     return shown._replace(seen=f"each of {len(answers)} times; {shown.seen}", undisturbed=undisturbed)

@@ -153,10 +153,7 @@ def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity) -> Per
     An outage that is in progress at `after` counts only if the condition was already true before it began. Otherwise
     the condition describes that outage, as `leader: none` does.
     """
-    for outage in outages:
-        if outage.until > after and _held(q, outage.since - 1, after):
-            return outage
-    return None
+    return next((outage for outage in outages if outage.until > after and _held(q, outage.since - 1, after)), None)
 
 
 class ConditionSpan(NamedTuple):

@@ -60,8 +60,5 @@ class NetworkSyncs:
         """Return the longest total wait of one task of the service, among the tasks that still wait after `start`."""
         waits = [wait for wait in self.waits if service_of(wait.name) == service]
         tasks = {wait.task for wait in waits if wait.until > start}
-        longest = 0
-        for task in tasks:
-            waited = sum(wait.until - wait.since for wait in waits if wait.task == task)
-            longest = max(longest, waited)
-        return longest
+        totals = (sum(wait.until - wait.since for wait in waits if wait.task == task) for task in tasks)
+        return max(totals, default=0)

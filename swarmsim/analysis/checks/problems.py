@@ -48,8 +48,9 @@ class ProblemDescriber:
             for slot in slots:
                 if slot.state in reported_states:
                     yield self._for_slot(slot, event, update)
-        if service.extra and not _only_start_first(slots, self._nodes):
-            yield _extra_containers(service, [slot for slot in slots if slot.extra])
+        with_surplus = [slot for slot in slots if slot.extra]
+        if service.extra and not _only_start_first(with_surplus, self._nodes):
+            yield _extra_containers(service, with_surplus)
         if event is not None and (tolerated or not service.counts[FAILING]):
             yield from _count_mismatch(service, event)
 
@@ -135,15 +136,9 @@ class ProblemDescriber:
 def _only_start_first(slots: Sequence[TrackedSlot], nodes: Mapping[str, NodeChanged]) -> bool:
     """Return whether all surplus containers are old ones in a start-first update. Their slots already report them."""
     ready = {node.node for node in nodes.values() if node.state is NodeState.READY}  # only these count as surplus
-    for slot in slots:
-        if not slot.extra:
-            continue
-        if slot.problem_kind != kinds.TOO_MANY:
-            return False
-        for task, host in slot.containers:
-            if host in ready and task not in slot.tasks:
-                return False
-    return True
+    if any(slot.problem_kind != kinds.TOO_MANY for slot in slots):
+        return False
+    return all(task in slot.tasks for slot in slots for task, host in slot.containers if host in ready)
 
 
 def _has_enough(service: TrackedService, event: ServiceChanged) -> bool:

@@ -257,10 +257,7 @@ def _can_affect_placement(verb: str, service: ServiceHistory) -> bool:
     attribute = CONSTRAINT_ATTRIBUTES.get(verb)
     if attribute is None:
         return True
-    for write in service.events:
-        if any(attribute in constraint.lower() for constraint in write.event.constraints):
-            return True
-    return False
+    return any(attribute in constraint.lower() for write in service.events for constraint in write.event.constraints)
 
 
 def _has_indirect_effect(nodes: set[str], history: History, disturbance: Disturbance, change: Micros) -> bool:
@@ -270,10 +267,8 @@ def _has_indirect_effect(nodes: set[str], history: History, disturbance: Disturb
             return True
     else:
         nodes = nodes.intersection(_peers_of_a_manager(history, disturbance, change))
-    for node in history.nodes.by_name.values():
-        if node.name in nodes and _changes_between(node.state, disturbance.at, change):
-            return True
-    return False
+    states = (node.state for node in history.nodes.by_name.values() if node.name in nodes)
+    return any(_changes_between(state, disturbance.at, change) for state in states)
 
 
 def _with_dependencies(name: str, history: History) -> list[str]:
@@ -350,12 +345,8 @@ def _peers_of_a_manager(history: History, disturbance: Disturbance, change: Micr
 
 def _has_manager(names: Collection[str], history: History, disturbance: Disturbance, change: Micros) -> bool:
     """Return whether one of the nodes was a Raft member at some time from just before the disturbance to `change`."""
-    for node in history.nodes.by_name.values():
-        if node.name in names:
-            spans = node.member.spans(disturbance.at - 1, change + 1)
-            if any(is_member for _, _, is_member in spans):
-                return True
-    return False
+    nodes = (node for node in history.nodes.by_name.values() if node.name in names)
+    return any(is_member for node in nodes for _, _, is_member in node.member.spans(disturbance.at - 1, change + 1))
 
 
 def _changes_between(steps: StepFunction[Any], start: Micros, end: Micros) -> bool:

@@ -420,10 +420,8 @@ def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, 
     if others:
         longest = max(recovery.length(end) for recovery in others)
         seen += f"; {len(others)} more took too long, up to {format_seconds(longest)}"
-    answer = Answer(FAIL, seen, failed_at=min(end, at), deadline=deadline, culprit=first.service)
-    answer = answer._replace(
-        late=tuple((recovery.service, Period(recovery.since, recovery.until)) for recovery in late)
-    )
+    periods = tuple((recovery.service, Period(recovery.since, recovery.until)) for recovery in late)
+    answer = Answer(FAIL, seen, failed_at=min(end, at), deadline=deadline, culprit=first.service, late=periods)
     if first.until == FOREVER:
         is_only_shortfall = bool(first.service) and not first.is_crash_loop and not others
         return answer._replace(variant="not-met", lacks_replicas=is_only_shortfall)

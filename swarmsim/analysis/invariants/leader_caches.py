@@ -15,6 +15,7 @@ from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.swarm.manager.scheduler.node_info import reservations
 from swarmsim.swarm.store import MemoryStore
 from ..checks.violation import Violation, violation
+from .fit import host_ports
 from .ingress import displaced
 
 
@@ -29,9 +30,7 @@ def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[
         tasks = [t for t in store.tasks_on_node(node.id) if TaskState.ASSIGNED <= t.status.state <= TaskState.RUNNING]
         total = node.description.resources if node.description is not None else NO_RESOURCES
         active = Counter(task.service_id for task in tasks if task.desired_state <= TaskState.COMPLETE)
-        ports = (port for task in tasks if task.endpoint is not None for port in task.endpoint.ports)
-        host_ports = (port for port in ports if port.publish_mode is PublishMode.HOST and port.published_port)
-        taken = {(port.protocol, port.published_port) for port in host_ports}
+        taken = {port for task in tasks for port in host_ports(task)}
         reserved = [reservations(task) for task in tasks]
         matches = {
             "settings": (info.node.spec, info.node.status.state) == (node.spec, node.status.state),

@@ -55,11 +55,8 @@ def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[t
     if not result.scenario.by_invariants:
         yield from ((problem.text, problem) for problem in _services_left_down(result))
     about_availability = {e.text for e in result.scenario.expect if e.aspect == "restored_within"}
-    for verdict in (
-        verdict
-        for verdict in (result.standard_verdicts if result.scenario.crash_point is None else verdicts)
-        if verdict.caveat
-    ):
+    judged = result.standard_verdicts if result.scenario.crash_point is None else verdicts
+    for verdict in (verdict for verdict in judged if verdict.caveat):
         reason = verdict.caveat
         if verdict.caveat_kind == UNREACHABLE and verdict.name in about_availability:
             reason = "clients got no answer for longer; `reachable_within` would fail"
