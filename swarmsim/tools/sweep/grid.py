@@ -110,9 +110,10 @@ class SweepPlan:
         self.service = service
         _check_grid(spec, axes, seeds)
         self.variants = []
+        self._settings = list(product(*(axis.settings() for axis in axes)))  # a variant's own may have hidden values
         self._specs: list[RunSpec] = []
         self.has_clients = False
-        for settings in product(*(axis.settings() for axis in axes)):
+        for settings in self._settings:
             scenario = _load_variant(spec, settings)
             _measured_services(scenario, service, ())  # raises if `service` does not exist
             self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
@@ -162,7 +163,7 @@ class SweepPlan:
         grid = SweepGrid(self.name, self.seeds, self.variants, list(self.measures))
         total = len(self.variants) * len(self.seeds)
         work = _SweepWorker(uuid4().hex, self.spec, self.measures, self.service)
-        items = (_Job(n, seed, variant.settings) for n, variant in enumerate(self.variants) for seed in self.seeds)
+        items = (_Job(n, seed, settings) for n, settings in enumerate(self._settings) for seed in self.seeds)
         cached = (lambda job: log.get((job.variant, job.seed))) if log else None
         jobs = min(jobs or available_processors(), total)
         on_crash = self._dead_worker_run

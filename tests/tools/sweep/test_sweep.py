@@ -9,6 +9,7 @@ import pytest
 
 import swarmsim
 from swarmsim import Span, sweep
+from swarmsim.tools.sweep.grid import run_grid
 from swarmsim.tools.sweep.seeds import CHUNK_SIZE, _cached_scenario, workers_pool
 from swarmsim.trace.events import BecameFollower, BecameLeader, HostCrashed
 from swarmsim.trace.recorder import Recorded
@@ -101,3 +102,16 @@ def test_span_runs_from_the_latest_start_to_the_first_matching_end(fits: object)
 
 def test_a_span_that_does_not_end_is_none() -> None:
     assert Span(HostCrashed, BecameLeader).value() is None
+
+
+def test_a_run_gets_the_value_that_its_label_hides() -> None:
+    def has_the_value(result: swarmsim.Result) -> float:
+        return "A=hunter2" in result.scenario.services["web"].task.container.env
+
+    scenario = swarmsim.Scenario(cluster={"managers": 1}, services={"web": {"image": "a", "environment": {"A": "b"}}})
+
+    grid = run_grid(scenario, {"services.web.environment.A": ["hunter2"]}, [1], measures=[has_the_value], jobs=1)
+
+    [run] = grid.runs()
+    assert run["has_the_value"] == 1
+    assert "hunter2" not in str(grid)
