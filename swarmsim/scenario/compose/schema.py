@@ -418,8 +418,6 @@ _PAIRS = Either((Fields(named=_ANY_SCALAR, pattern=r"(?s).+"), _TEXTS))
 _OPTIONS = Fields(named=_TEXT_OR_NUMBER, pattern=r"(?s).*")
 _ANYTHING = Fields(open=True)
 _MAPPING_OR_NULL = ("mapping", "null")
-#: The rule for a network whose name does not match the pattern. Docker accepts such a network without checking it.
-_ANY_BODY = Fields(open=True, types=_MAPPING_OR_NULL)
 
 _BUILD_KEYS: dict[str, SchemaRule] = {
     "context": _TEXT,
@@ -597,6 +595,17 @@ _NETWORK = Fields(
         "labels": _PAIRS,
     },
     extensions=7,
+    types=_MAPPING_OR_NULL,
+)
+#: The rule for a network whose name does not match the pattern. Docker's schema skips it, so only what Docker cannot
+#: decode is refused.
+_ANY_BODY = Fields(
+    {
+        "driver_opts": Fields(open=True, types=_MAPPING_OR_NULL),
+        "ipam": Fields({"config": ListOf(Fields({"subnet": _TEXT}, open=True))}, open=True, types=_MAPPING_OR_NULL),
+        "labels": Either((Fields(open=True), ListOf(_TEXT))),
+    },
+    open=True,
     types=_MAPPING_OR_NULL,
 )
 

@@ -65,7 +65,7 @@ class Source:
 
     def _plain(self, value: Any, path: KeyPath) -> Any:
         """Convert Python values, such as tuples and paths, to the types that parsing YAML would give."""
-        if value is None or isinstance(value, str | bool | int | float):
+        if value is None or isinstance(value, str | bool | int):
             return value
         if len(path) > MAX_DEPTH:
             self.report(path, f"nested more than {MAX_DEPTH} levels deep; reduce the nesting")

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path, PurePosixPath
 from typing import Any
 
+import numpy
 import pytest
 
 from swarmsim.api.specs import (
@@ -281,3 +282,18 @@ def test_an_update_warns_once_about_an_unset_variable() -> None:
 def test_an_update_of_an_unknown_service_is_rejected() -> None:
     with pytest.raises(ScenarioError, match="unknown service `wbe`"):
         inline(WEB).update("wbe", {"image": "i"})
+
+
+def test_a_numpy_float_is_a_number() -> None:
+    sections = {"services": {"web": {"image": "a", "environment": {"A": numpy.float64(1.5)}}}}
+
+    [web] = load_inline(sections, file="s.yaml", base=Path(), env={}).services
+
+    assert web.task.container.env == ("A=1.5",)
+
+
+@pytest.mark.parametrize("body", ["driver_opts: [x]", "labels: 3", "labels: [[x]]", "ipam: [x]", "ipam: {config: [x]}"])
+def test_a_wrong_type_in_a_network_with_an_unusual_name_is_an_error(body: str) -> None:
+    [problem] = problems_of(f"services: {{web: {{image: a, networks: [a b]}}}}\nnetworks:\n  a b: {{{body}}}\n")
+
+    assert problem.line == 3
