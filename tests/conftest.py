@@ -8,6 +8,7 @@ from __future__ import annotations
 import gc
 import os
 import shlex
+import time
 from collections.abc import Callable, Generator
 from functools import cache
 from pathlib import Path
@@ -84,6 +85,12 @@ def command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.Captu
         return Ran(code, *capfd.readouterr())
 
     return run
+
+
+@pytest.fixture
+def stopped_clock(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make every report say that its command took no time, so that it can be compared with a golden file."""
+    monkeypatch.setattr(time, "perf_counter", lambda: 0.0)
 
 
 @pytest.fixture

@@ -65,6 +65,7 @@ CASES = {
 SHIPPED = {"one-vote": "raft safety", "eavesdropper": "nothing in clear"}
 
 
+@pytest.mark.usefixtures("stopped_clock")
 @pytest.mark.parametrize("name", CASES)
 def test_the_verdict_is_reported(name: str, command: Command, golden: Callable[[str, str], None]) -> None:
     case = CASES[name]
@@ -75,7 +76,7 @@ def test_the_verdict_is_reported(name: str, command: Command, golden: Callable[[
 
     assert case.state in [verdict.state for verdict in verdicts if verdict.name.startswith(case.verdict)]
     assert (ran.code == 0) == (case.state == "PASS")
-    golden(f"verdicts/{name}.txt", re.sub(r" in [\d.]+ s ·", " ·", ran.out))  # without the time that it really took
+    golden(f"verdicts/{name}.txt", ran.out)
 
 
 def test_a_failure_case_has_a_verdict_of_its_own(command: Command) -> None:

@@ -32,6 +32,7 @@ def test_the_lab_can_record_the_scenario_again_and_each_real_end_state_occurs(fi
     assert [result.differences for result in results_of(file) if result.differences] == []
 
 
+@pytest.mark.slow
 def test_most_printed_times_agree() -> None:
     results = [result for file in FILES for result in results_of(file)]
     times = [duration for result in results for duration in result.durations]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
@@ -125,6 +124,7 @@ CASES = {
 TWO_STEPS = (Cause.ALREADY_BROKEN, Cause.DATA_MOVED)
 
 
+@pytest.mark.usefixtures("stopped_clock")
 @pytest.mark.parametrize("cause", [cause for cause in Cause if cause not in TWO_STEPS], ids=str)
 def test_the_finding_is_reported(cause: Cause, survive: Survive, golden: Callable[[str, str], None]) -> None:
     case = CASES[cause]
@@ -132,8 +132,7 @@ def test_the_finding_is_reported(cause: Cause, survive: Survive, golden: Callabl
     out = survive(case.services, f"{case.options} --all", **case.top or {})
 
     assert cause in [name for name, _ in out.findings]
-    without_wall_time = re.sub(r" in [\d.]+ s · exit", " · exit", "\n".join(out.lines))
-    golden(f"rules/{cause}.txt", f"{without_wall_time}\n")
+    golden(f"rules/{cause}.txt", "\n".join(out.lines) + "\n")
 
 
 def test_a_broken_service_of_an_import_is_reported(command: Command, survive: Survive) -> None:

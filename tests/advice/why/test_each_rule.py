@@ -84,10 +84,17 @@ STATES = {
 }
 
 
+def run_of_the_import(command: Command) -> str:
+    """Return the report on how the swarm goes on from the state in the dump."""
+    assert command("import dump.json -o swarm.yaml").code == 0
+    return command("run swarm.yaml --set duration=20s --out ''").out
+
+
 def test_the_table_has_every_documented_code() -> None:
     assert list(STATES) == CODES
 
 
+@pytest.mark.usefixtures("stopped_clock")
 @pytest.mark.parametrize("code", STATES)
 def test_the_problem_is_reported(code: str, command: Command, golden: Callable[[str, str], None]) -> None:
     state = STATES[code]
@@ -103,4 +110,4 @@ def test_the_problem_is_reported(code: str, command: Command, golden: Callable[[
     data = json.loads(Path("why.json").read_text(encoding="utf-8"))
     problems = [problem for each in (*data["services"], *data["nodes"]) for problem in each["problems"]]
     assert code in [problem["code"] for problem in problems or [data["swarm"]]]
-    golden(f"rules/{code}.txt", ran.out)
+    golden(f"rules/{code}.txt", ran.out if data["swarm"] else f"{ran.out}\n{run_of_the_import(command)}")
