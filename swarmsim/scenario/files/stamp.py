@@ -1,6 +1,6 @@
 """Reads and writes the comment that records a saved file's kind and release (docs/formats.md#saved-files).
 
-    # Saved by swarmsim 0.5.0: session. Result PASS. Digest 670d90ba3a88.
+    # Saved by swarmsim 0.6.0: session. Result PASS. Digest 670d90ba3a88.
 
 The stamp is a comment instead of a key, so that Docker and earlier releases can still read the file.
 """

@@ -23,6 +23,8 @@ from tests.support.command import Command
 from .conftest import TESTDATA
 
 SESSIONS = TESTDATA / "earlier-sessions"
+#: The checks that fail, by the name of the file after its release.
+FAILING = {"no-node": ["convergence"], "crash-point": ["strict"]}
 Data = dict[str, Any]
 
 OLD_ID, OTHER_OLD_ID = "a" * 25, "b" * 25
@@ -77,11 +79,13 @@ def in_empty_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
-@pytest.mark.parametrize("file", sorted(SESSIONS.iterdir()), ids=lambda file: file.stem)
+@pytest.mark.parametrize("file", sorted(SESSIONS.glob("*.yaml")), ids=lambda file: file.stem)
 def test_a_session_of_an_earlier_release_has_its_recorded_result(file: Path) -> None:
     result = swarmsim.run(file)
 
-    assert (result.state, failed(result)) == (("FAIL", ["convergence"]) if "no-node" in file.name else ("PASS", []))
+    failing = FAILING.get(file.stem.partition("-")[2], [])
+    assert failed(result) == failing
+    assert result.state == ("FAIL" if failing else "PASS")
 
 
 # ---- versions and IDs ----
