@@ -85,7 +85,7 @@ print(*sys.modules, file=sys.stderr)
     assert "scenario.faults.crash" in own
     assert not loaded.intersection(libraries)
     assert not own.intersection(unused)
-    assert len(own) <= 425
+    assert len(own) <= 426
 
 
 def test_a_passing_test_imports_only_what_it_needs() -> None:

@@ -13,8 +13,8 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from swarmsim.blocks import one_line
 from swarmsim.errors import Problem, ScenarioError
+from swarmsim.text import printable
 from .reader import MAX_DEPTH, KeyPath, line_in, read_yaml
 from .schema import NEWEST_MINOR
 
@@ -115,7 +115,8 @@ _LONG_TOKEN = re.compile(r"\S{160,}")
 
 
 def _one_line(text: str) -> str:
-    return _LONG_TOKEN.sub(lambda match: f"{match[0][:100]}...", one_line(text))
+    text = printable(text).replace("\n", "\\n").replace("\t", "\\t")
+    return _LONG_TOKEN.sub(lambda match: f"{match[0][:100]}...", text)
 
 
 def raise_problems(sources: Sequence[Source]) -> None:
