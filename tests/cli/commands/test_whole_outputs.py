@@ -66,7 +66,7 @@ def write_inputs() -> None:
 
 
 def repeatable(text: str) -> str:
-    return re.sub(r"(checksum\W+)[0-9a-f]+", r"\1…", text.replace(__version__, "VERSION"))
+    return re.sub(r"(checksum\W+\w+: )[0-9a-f]{16}", r"\1…", text.replace(__version__, "VERSION"))
 
 
 @pytest.mark.usefixtures("stopped_clock")
