@@ -38,9 +38,12 @@ class EarlierReports:
         """Remove those that the command has not written."""
         for path, format_name, version in self._files:
             with suppress(OSError):  # the command's own error matters more
-                is_earlier = _version(path) == version and self._is_only_an_output(path)
-                if is_earlier and is_unedited_report(path, self.command, format_name):
+                if not (self.command and _version(path) == version and self._is_only_an_output(path)):
+                    continue
+                if is_unedited_report(path, self.command, format_name):
                     _remove(path)
+                else:
+                    echo(f"warning: {path} is not from this run; it may have been edited, and stays", file=sys.stderr)
 
     def _is_only_an_output(self, path: str) -> bool:
         """The command may have failed before it read its inputs, so any other argument counts as one too."""

@@ -196,7 +196,8 @@ def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> 
     if figure is not None and out is not None:
         raise SwarmsimError("--output (or --figure) and --out cannot be used together")
     if figure and is_file_name(figure) and not figure.lower().endswith((".svg", ".png", ".pdf")):
-        raise SwarmsimError(f"{figure}: a figure must end in .svg, .png or .pdf; a folder is named with --out")
+        hint = "a folder is named with --out, and a report with its format, such as --json"
+        raise SwarmsimError(f"{figure}: a figure must end in .svg, .png or .pdf; {hint}")
     if figure is not None or out == "":
         return figure or None
     path = os.path.join(checked_folder(DEFAULT_FOLDER if out is None else out), name)

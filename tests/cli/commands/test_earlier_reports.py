@@ -117,7 +117,10 @@ def test_a_report_without_a_checksum_is_replaced_but_not_removed(command: Comman
     del report["checksum"]
     Path("r.json").write_text(json.dumps(report, indent=2))
 
-    assert command("validate missing.yaml --json r.json").code == 2
+    ran = command("validate missing.yaml --json r.json")
+
+    assert ran.code == 2
+    assert "warning: r.json is not from this run" in ran.err
     assert json.loads(Path("r.json").read_text()) == report
     assert command("validate tiny.yaml --json r.json").code == 0
     assert "checksum" in Path("r.json").read_text()

@@ -297,3 +297,12 @@ def test_a_wrong_type_in_a_network_with_an_unusual_name_is_an_error(body: str) -
     [problem] = problems_of(f"services: {{web: {{image: a, networks: [a b]}}}}\nnetworks:\n  a b: {{{body}}}\n")
 
     assert problem.line == 3
+
+
+@pytest.mark.parametrize(
+    ("label", "is_misspelt"), [("xsim", True), ("x-sym.like", True), ("x-sim.start", False), ("sim.card", False)]
+)
+def test_a_label_that_resembles_x_sim_gets_a_warning(label: str, is_misspelt: bool) -> None:
+    stack = inline(f"services: {{web: {{image: a, deploy: {{labels: {{{label}: 1s}}}}}}}}")
+
+    assert any("did you mean `x-sim`?" in warning for warning in stack.warnings) == is_misspelt
