@@ -18,7 +18,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, has_similar_name, settings_from_labels
+from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, settings_from_labels
 from swarmsim.api.health import health_check
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.records import dataclass
@@ -286,14 +286,8 @@ class _ServiceConverter:
         """The service's `x-sim` settings. Settings given as labels take precedence."""
         labelled: dict[str, Any] = {}
         for path, owner in ((["deploy"], self.deploy), ([], self.keys)):  # the service's labels, then the container's
-            labels = owner.get("labels") or {}
-            for label in labels:
-                if has_similar_name(label) and label.partition(".")[0] != "x-sim":
-                    self.converter.warn(
-                        f"service {self.name}: the label `{label}` has no effect; did you mean `x-sim`?"
-                    )
             try:
-                labelled |= settings_from_labels(labels, like=read_like, **SURVIVE_KEY_PARSERS)
+                labelled |= settings_from_labels(owner.get("labels") or {}, like=read_like, **SURVIVE_KEY_PARSERS)
             except ValueError as error:
                 self.report(str(error), *path, "labels")
         return {**(self.keys.get("x-sim") or {}), **labelled}

@@ -16,7 +16,7 @@ from functools import reduce
 from pathlib import Path
 from typing import Any
 
-from swarmsim.api.behaviour import settings_from_labels
+from swarmsim.api.behaviour import has_similar_name, settings_from_labels
 from swarmsim.api.empty_values import apply_empty_values
 from swarmsim.api.records import dataclass
 from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec
@@ -254,7 +254,7 @@ class LoadedSources:
     service_keys: list[str] = field(default_factory=list)  # the keys that occur in any service
     #: The warnings that Docker's client prints while decoding.
     client_warnings: list[str] = field(default_factory=list)
-    own_warnings: list[str] = field(default_factory=list)  # about unescaped passwords, unused times and drive letters
+    own_warnings: list[str] = field(default_factory=list)  # those that Docker's client would not print
     unset: dict[str, str] = field(default_factory=dict)  # each unset variable -> ` (FILE:LINE)` of its first use, or ""
     #: The variables that the sources use: with `$`, without a value in `environment` or an env file, or as `~`.
     used_variables: set[str] = field(default_factory=set)
@@ -330,8 +330,15 @@ def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> Load
         elif (unknown := by_service.keys() - loaded.config.services) and loaded.config.services.keys() - by_service:
             names = join_and(sorted(unknown))  # perhaps the old names of the services that have no times
             loaded.own_warnings.append(f"{Path(source.file).name} has times for {names}, which this stack lacks")
-    loaded.own_warnings += _drive_letter_warnings(loaded.config)
+    loaded.own_warnings += [*_drive_letter_warnings(loaded.config), *_label_warnings(loaded.config)]
     return loaded
+
+
+def _label_warnings(config: ComposeConfig) -> Iterator[str]:
+    for name, body in config.services.items():
+        for label in [*(body.get("labels") or ()), *((body.get("deploy") or {}).get("labels") or ())]:
+            if has_similar_name(label) and label.partition(".")[0] != "x-sim":
+                yield f"service {name}: the label `{label}` has no effect; did you mean `x-sim`?"
 
 
 def _drive_letter_warnings(config: ComposeConfig) -> Iterator[str]:
