@@ -7,7 +7,11 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.history import History
 from swarmsim.errors import ScenarioError
+from swarmsim.runner.unused_names import unused_names
+from tests.analysis.checks.story import S, Story
+from tests.analysis.judging.story import Commits
 
 ZONES = {"w1": {"labels": {"zone": "a"}}, "w2": {"labels": {"zone": "b"}}}
 
@@ -135,3 +139,97 @@ def test_a_command_that_lost_its_answer_is_not_said_to_have_hit_nothing() -> Non
     result = swarmsim.run(swarmsim.load("ingress-overlaps"), gossip=False)
 
     assert [(warning.kind, warning.reason) for warning in result.unused] == [("command", "it may have had no effect")]
+
+
+# ---- on handwritten traces ----
+def kinds_of_warnings(written: swarmsim.Scenario, story: Story | None = None) -> list[str]:
+    return [warning.kind for warning in unused_names(written, History((story or Story().service()).end(60)))]
+
+
+@pytest.mark.parametrize(
+    ("cluster", "kinds"),
+    [
+        ({"images": {"web:1": "missing", "web:2": "missing"}, "private_images": ["web"]}, []),
+        ({"images": {"web:3": "missing", "web:4": "linux/amd64"}}, ["fault", "name"]),
+        ({"private_images": ["db"]}, ["fault"]),
+        ({"defaults": {"images": ["web:1", "db:1"]}}, ["name"]),
+    ],
+)
+def test_an_image_is_used_if_the_file_or_a_task_has_it(cluster: Any, kinds: list[str]) -> None:
+    assert kinds_of_warnings(scenario(cluster), Story().service().task(image="web:2@sha256:0")) == kinds
+
+
+@pytest.mark.parametrize(
+    ("placement", "count"),
+    [
+        ({"constraints": ["node.labels.zone != east", "node.labels.gpu != true", "node.labels.zone == eats"]}, 0),
+        ({"constraints": ["node.labels.zone != eats", "node.labels.zoen != east", "node.platform.os != linx"]}, 3),
+        ({"preferences": [{"spread": "node.labels.zone"}, {"spread": "engine.labels.rack"}]}, 0),
+        ({"preferences": [{"spread": "node.labels.rack"}]}, 1),
+    ],
+)
+def test_a_rule_is_compared_with_all_labels_that_a_node_ever_had(placement: Any, count: int) -> None:
+    story = Story().node("w1", labels=(("zone", "east"),)).at(5).node("w1", labels=())
+    cluster = {"defaults": {"labels": {"zone": "eats"}}}
+
+    assert kinds_of_warnings(scenario(cluster, placed(**placement)), story) == ["name"] * count
+
+
+def test_an_unread_label_or_variable_is_reported_only_if_it_resembles_one_that_is_read() -> None:
+    web = {**IN_ZONE_A, "image": "web:${TAG:-1}${SUFFIX:-}"}
+    written = scenario({"nodes": ZONES}, web, env={"TAGS": "2", "OWNER": "me", "SUFFIX": "a", "SUFFIX2": "b"})
+    story = Story().node("w1", labels=(("owner", "me"), ("zone", "a"), ("zones", "a")))
+
+    warnings = unused_names(written, History(story.end(60)))
+
+    assert [warning.subject for warning in warnings] == ["labels.zones", "env.TAGS"]
+
+
+@pytest.mark.parametrize(
+    ("error", "kinds"),
+    [("mine", []), ("no suitable node (insufficient resources on 7 nodes)", []), ("no room; no luck", ["expectation"])],
+)
+def test_an_error_text_is_known_if_a_task_or_the_scheduler_has_it(error: str, kinds: list[str]) -> None:
+    story = Story().service().task(now=S.PENDING, error="a text of mine")
+
+    assert kinds_of_warnings(scenario(expect=pending(error)), story) == kinds
+
+
+@pytest.mark.parametrize(
+    ("keys", "entry", "error", "kinds"),
+    [
+        ({"checks": "invariants"}, {}, "lost", ["command"]),
+        ({"checks": "invariants"}, {}, "", []),
+        ({"checks": "invariants"}, {"refused": "lost"}, "lost", []),
+        ({}, {}, "lost", []),
+    ],
+)
+def test_a_failed_command_gets_a_warning_if_nothing_else_reports_or_expects_it(
+    keys: Any, entry: Any, error: str, kinds: list[str]
+) -> None:
+    written = scenario(timeline=[{**UPDATE[0], **entry}], **keys)
+
+    assert kinds_of_warnings(written, Commits().command("update", error=error)) == kinds
+
+
+@pytest.mark.parametrize(
+    ("removed", "created", "kinds"),
+    [("ingress", "ingres", ["name"]), ("ingress", "ingress", []), ("ingress", "back", []), ("default", "ingres", [])],
+)
+def test_a_name_like_ingress_matters_only_if_ingress_is_removed(removed: str, created: str, kinds: list[str]) -> None:
+    timeline = [{"at": "10s", "remove_network": removed}, {"at": "20s", "create_network": created}]
+
+    assert kinds_of_warnings(scenario(timeline=timeline)) == kinds
+
+
+@pytest.mark.parametrize(
+    ("web", "keys", "kinds"),
+    [
+        ({}, {"x-sim": {"start": "9s"}}, ["name"]),
+        ({"x-sim": {"start": "9s"}}, {"x-sim": {"start": "9s"}}, []),
+        ({"labels": {"x-sim.start": "9s", "owner": "me"}}, {}, []),
+        ({"deploy": {"labels": {"x-sin.start": "9s"}}}, {}, ["name"]),
+    ],
+)
+def test_x_sim_is_reported_where_it_is_not_read(web: Any, keys: Any, kinds: list[str]) -> None:
+    assert kinds_of_warnings(scenario(web=web, **keys)) == kinds
