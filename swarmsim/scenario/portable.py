@@ -159,7 +159,7 @@ def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> A
     key = _API_KEYS.get(key, key)
     if key in _COMMAND_KEYS and value:
         arguments = [str(item) for item in (value.split() if isinstance(value, str) else value)]
-        kept = arguments[:1] if key == "test" and arguments[0] in ("CMD", "CMD-SHELL", "NONE") else []
+        kept = arguments[:1] if key == "test" and arguments[:1] in (["CMD"], ["CMD-SHELL"], ["NONE"]) else []
         kept += [item for item in arguments if _SIMULATED_ARGUMENT.fullmatch(item)]
         if kept == arguments:
             return value

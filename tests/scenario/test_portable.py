@@ -97,6 +97,7 @@ def test_a_value_that_could_be_a_secret_gets_a_placeholder(key: str, value: Any,
     "keys",
     [
         {"command": ""},
+        {"healthcheck": {"test": " "}},
         {"command": "--providers.docker --entrypoints.web.address=:80"},
         {"healthcheck": {"test": ["NONE"], "interval": "2s"}},
         {"environment": {"A": None, "B": "${B}"}},

@@ -4,7 +4,7 @@ A node is *eligible* while the store has it as active, not DOWN and meeting the 
 a task on every eligible node, whether or not its restart policy still allows one. It also needs every task that is
 meant to run on another node, such as a paused one. The managers desire a task on exactly these nodes.
 
-A needed node that is marked DOWN, or loses its task while it is paused, is *vacant*. The managers desire no task there,
+A needed node that is marked DOWN, or is paused and without its task, is *vacant*. The managers desire no task there,
 but the service has lost a replica, so the node is still needed. That ends only with a command: the node is drained or
 removed, leaves the swarm, or no longer meets the constraints. If its host joins again, the new node takes its place.
 A node that a command gives back to the service is vacant at once if it is still DOWN.
