@@ -45,7 +45,7 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
     "seed",
     [
         *(10026, 10075, 10556, 11001, 11703, 11851, 13202, 13331, 14035, 22083, 22181, 23681, 23947, 24023),
-        *(30021, 30137, 30565, 31299),
+        *(30021, 30137, 30565, 31299, 987),
     ],
     ids=[
         "a node returns without a route",
@@ -66,6 +66,7 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
         "a fault begins while a node is away",
         "a crash ends a freeze",
         "containers start only after their service was removed",
+        "only the second repetition leaves a replica unreachable",
     ],
 )
 @pytest.mark.slow

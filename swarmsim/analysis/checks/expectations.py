@@ -20,6 +20,7 @@ from swarmsim.trace.events import RouteAssumed
 from ..history import History
 from .answer import Answer
 from .applications import describe_assumed_route
+from .caveats import UNREACHABLE
 from .levels import LevelProperty
 from .properties import judge_of
 from .verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
@@ -110,7 +111,8 @@ def _judge_batches(e: BoundExpectation, history: History, end: Micros) -> Answer
             return answer
     if len(answers) == 1:
         return answers[0]
-    # All have passed. Show the first one that has a caveat, or else the last one.
-    shown = next((answer for answer in answers if answer.caveat), answers[-1])
+    # All have passed. Show the first one that has a caveat, or else the last one. Unreachable replicas come first.
+    with_caveat = (answer for answer in answers if answer.caveat)
+    shown = min(with_caveat, key=lambda answer: answer.caveat_kind != UNREACHABLE, default=answers[-1])
     undisturbed = all(answer.undisturbed for answer in answers)
     return shown._replace(seen=f"each of {len(answers)} times; {shown.seen}", undisturbed=undisturbed)

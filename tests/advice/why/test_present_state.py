@@ -210,7 +210,10 @@ def test_an_unrelated_service_changes_no_answer(ask: Ask, seed: int) -> None:
     for dump, extra in ((objects, other), ({**objects, "services": [service], "tasks": tasks}, {})):
         problem = ask(f"why {_dump(dump)} edge --json").problem
         findings = plan(ask, {**new, **extra}).data["findings"]
-        answers.append((problem, [(each["rule"], each["level"]) for each in findings if each["services"] == ["edge"]]))
+        # The neighbour's restarts can decide whether the scheduler drops the task in a run. Either way, that is an
+        # error, but only such a run gets the warning about what it leaves behind.
+        own = (each for each in findings if each["services"] == ["edge"] and each["rule"] != "mixed-versions")
+        answers.append((problem, [(each["rule"], each["level"]) for each in own]))
 
     assert answers[0] == answers[1]
 
