@@ -96,20 +96,14 @@ def closest_match(word: str, candidates: Iterable[str], cutoff: float = 0.6) -> 
     return matches[0] if matches else ""
 
 
-def suggest(word: str, candidates: Iterable[str], otherwise: str) -> str:
-    """Return the hint "did you mean `X`?" for the closest candidate, or `otherwise` if none is close."""
-    match = closest_match(word, candidates)
-    return f"did you mean `{match}`?" if match else otherwise
-
-
 def closest_name(word: str, known: Iterable[str]) -> str:
     """Like `closest_match`, but prefer a name that differs from `word` only in case."""
     known = list(known)
     return next((name for name in known if name.lower() == word.lower()), "") or closest_match(word, known)
 
 
-def suggest_name(word: str, known: Iterable[str], otherwise: str) -> str:
-    """Like `suggest`, but prefer a name that differs from `word` only in case."""
+def suggest(word: str, known: Iterable[str], otherwise: str) -> str:
+    """Return the hint "did you mean `X`?" for the closest name, or `otherwise` if none is close."""
     name = closest_name(word, known)
     return f"did you mean `{name}`?" if name else otherwise
 

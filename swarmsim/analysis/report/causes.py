@@ -12,7 +12,7 @@ from swarmsim.api.states import UPDATE_IN_PROGRESS
 from swarmsim.api.values import Micros
 from swarmsim.blocks import block_lines
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import count_of, format_names, join_and, suggest_name, wrap
+from swarmsim.text import count_of, format_names, join_and, suggest, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import ConvergenceWatch, FailingContainers, dispatch_events
@@ -263,5 +263,5 @@ def _no_answer_message(history: History, verdicts: Iterable[Verdict], subject: s
         hint = "; ask about a later time" if at < history.end else ""
         return f"nothing has happened to `{subject}` by {format_seconds(at)}{hint}"
     known = [*(verdict.name for verdict in verdicts if verdict.broken), *known]
-    hint = suggest_name(subject, known, f"choose from {format_names(known)}")
+    hint = suggest(subject, known, f"choose from {format_names(known)}")
     return f"`{subject}` is not in this run; {hint}"

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import format_names, natural_key, suggest_name, wrap
+from swarmsim.text import format_names, natural_key, suggest, wrap
 from ..history import History
 from ..history.tasks import TaskHistory
 from .columns import WIDTH
@@ -52,5 +52,5 @@ def _not_found_message(history: History, subject: str) -> str:
     services = list(history.services.by_name)
     slots = dict.fromkeys(task.last.name for task in history.tasks.by_id.values())
     known = f"the services are {format_names(services)}" if services else "it has no services"
-    hint = suggest_name(subject, [*services, *slots], known)
+    hint = suggest(subject, [*services, *slots], known)
     return f"--pipeline: this run has no service or task `{subject}`; {hint}"

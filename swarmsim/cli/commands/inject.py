@@ -11,7 +11,7 @@ from typing import Annotated, Any, get_args
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import shell_path, suggest_name
+from swarmsim.text import shell_path, suggest
 from .output import Force, Outputs, divert_text, echo, is_file_name
 from .parsing import CliCommand
 
@@ -138,7 +138,7 @@ def _parse_fault(verb: str, arguments: list[str]) -> dict[str, Any]:
 
     known = [*BY_VERB, "push", *CONTROLS]
     if verb not in known:
-        hint = suggest_name(verb, known, f"there are {', '.join(known)}")
+        hint = suggest(verb, known, f"there are {', '.join(known)}")
         raise SwarmsimError(f"unknown action `{verb}`; {hint}")
     values_by_key: dict[str, list[str]] = {verb: []}
     key = verb

@@ -9,7 +9,7 @@ from typing import Annotated, Any
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import suggest_name
+from swarmsim.text import suggest
 from .docs import reference_sections
 from .output import echo
 from .parsing import commands_of
@@ -44,7 +44,7 @@ def list_(
     if name:
         names = [label for label, _ in rows]
         if name not in names:
-            hint = suggest_name(name, names, f"`swarmsim list {topic}` shows them all")
+            hint = suggest(name, names, f"`swarmsim list {topic}` shows them all")
             raise SwarmsimError(f"there is no {topic.removesuffix('s')} `{name}`; {hint}")
         if topic in _PAGES:
             echo(reference_sections(_PAGES[topic])[name])

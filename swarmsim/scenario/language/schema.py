@@ -27,7 +27,7 @@ from swarmsim.api import behaviour
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, is_integer, parse_duration
-from swarmsim.text import describe_value, format_names, number_word, quoted_number_error, suggest_name
+from swarmsim.text import describe_value, format_names, number_word, quoted_number_error, suggest
 from ..faults.base import Fault, Times
 from ..faults.loss import parse_percentage
 from ..steps.base import Step, Text
@@ -323,7 +323,7 @@ def _parse_verbs(value: Any) -> tuple[str, ...]:
         raise ValueError(f"{describe_value(value)} is not a list of faults and steps; write [crash, partition]")
     for verb in verbs:
         if verb not in VERBS:
-            hint = suggest_name(str(verb), VERBS, "`swarmsim list faults` and `list steps` show them all")
+            hint = suggest(str(verb), VERBS, "`swarmsim list faults` and `list steps` show them all")
             raise ValueError(f"unknown verb {describe_value(verb)}; {hint}")
     return tuple(verbs)
 

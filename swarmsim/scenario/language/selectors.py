@@ -13,7 +13,7 @@ from typing import Any, TypeGuard
 
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.records import dataclass
-from swarmsim.text import closest_name, format_names, suggest_name
+from swarmsim.text import closest_name, format_names, suggest
 from ..faults.loss import parse_percentage
 from .properties import PER_NODE
 from .vocabulary import GROUPS, VERBS
@@ -181,7 +181,7 @@ class KnownNames:
             raise ValueError(f"`{text}` could be {' or '.join(matches)}; write the full name")
         if self.allows_any_service:
             return text
-        hint = suggest_name(text, [*self.services, *self.aliases], self._services_hint())
+        hint = suggest(text, [*self.services, *self.aliases], self._services_hint())
         raise ValueError(f"unknown service `{text}`; {hint}")
 
     def _services_hint(self) -> str:
@@ -194,7 +194,7 @@ class KnownNames:
         if name in self.images:
             return str(name)
         hint = f"the images are {format_names(self.images)}" if self.images else "no service has an image with a tag"
-        raise ValueError(f"no service has the image `{text}`; {suggest_name(str(name), self.images, hint)}")
+        raise ValueError(f"no service has the image `{text}`; {suggest(str(name), self.images, hint)}")
 
     # -- nodes --
     def node(self, text: str) -> str:

@@ -16,7 +16,7 @@ from typing import Any, Protocol
 from swarmsim.api.grouping import group_by
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_duration_range
-from swarmsim.text import format_names, suggest_name
+from swarmsim.text import format_names, suggest
 from ..faults.base import format_times
 
 STEADY = "steady"
@@ -213,4 +213,4 @@ class AnchorResolver:
 
 def _unknown_anchor_message(anchor: str, names: list[str]) -> str:
     hint = f"the anchors are steady, {format_names(names)}" if names else "the timeline is empty"
-    return f"no timeline entry is called `{anchor}`; {suggest_name(anchor, [*names, STEADY], hint)}"
+    return f"no timeline entry is called `{anchor}`; {suggest(anchor, [*names, STEADY], hint)}"

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.api.records import dataclass
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import format_names, shell_quote, suggest_name
+from swarmsim.text import format_names, shell_quote, suggest
 
 if TYPE_CHECKING:
     from .settings import Setting
@@ -95,7 +95,7 @@ class Overrides:
         changed: dict[str, Any] = {}
         for name, value in options.items():
             if name not in OPTIONS:
-                hint = suggest_name(name, OPTIONS, f"there are {format_names(list(OPTIONS))}")
+                hint = suggest(name, OPTIONS, f"there are {format_names(list(OPTIONS))}")
                 raise SwarmsimError(f"there is no option `{name}`; {hint}")
             if value is None:
                 continue
@@ -323,7 +323,7 @@ def _parse_node_property(key: str, text: str) -> Any:
 
     if key not in NodeConfig.model_fields:
         known = [*NodeConfig.model_fields, "labels.NAME", "engine_labels.NAME"]
-        hint = suggest_name(key, NodeConfig.model_fields, f"a node has {format_names(known)}")
+        hint = suggest(key, NodeConfig.model_fields, f"a node has {format_names(known)}")
         raise SwarmsimError(f"--node: unknown property `{key}`; {hint}")
     if key in ("generic_resources", "plugins", "images"):
         return [part.strip() for part in text.split(",")]

@@ -12,7 +12,7 @@ from enum import Enum, EnumType
 from types import NoneType, UnionType
 from typing import Any, cast, get_args, get_type_hints
 
-from swarmsim.text import closest_name, describe_value, format_names, quoted_number_error, suggest_name
+from swarmsim.text import closest_name, describe_value, format_names, quoted_number_error, suggest
 from swarmsim.trace.events import EVENTS
 from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
@@ -68,7 +68,7 @@ def _parse_event_condition(data: Mapping[Any, Any], path: KeyPath, problems: Pro
     kinds: dict[Any, Any] = {kind.__name__: kind for kind in EVENTS}
     name, count = data["event"], data.get("count", 1)
     if name not in kinds:
-        hint = suggest_name(str(name), kinds, "`swarmsim list events` shows them all")
+        hint = suggest(str(name), kinds, "`swarmsim list events` shows them all")
         problems.add((*path, "event"), f"unknown event `{name}`; {hint}")
         return None
     if type(count) is not int or count < 1:
@@ -341,7 +341,7 @@ def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath,
     if subject in ("node", "leader"):
         return problems.check_key(path, selectors.parse_expected_nodes, value, known)
     if subject == "violates" and value not in CHECK_NAMES:
-        hint = suggest_name(str(value), CHECK_NAMES, f"the checks are {format_names(CHECK_NAMES)}")
+        hint = suggest(str(value), CHECK_NAMES, f"the checks are {format_names(CHECK_NAMES)}")
         problems.add(path, f"`violates`: unknown check `{value}`; {hint}")
     return None
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from swarmsim.api.values import Micros, is_integer, parse_duration
 from swarmsim.errors import ComponentError, Problem, ScenarioError
-from swarmsim.text import closest_name, describe_value, quoted_number_error, suggest_name
+from swarmsim.text import closest_name, describe_value, quoted_number_error, suggest
 from ..files.file_kinds import TOP_KEYS, describe_foreign_file
 from ..language.problems import ProblemCollector, unknown_key
 from ..language.schema import CHECK_SETS, MAX_SEED, TEN_YEARS
@@ -110,7 +110,7 @@ def unknown_rule_message(name: Any) -> str:
 
     if isinstance(name, str) and name in RULES:
         return ""
-    hint = suggest_name(str(name), RULES, "`swarmsim list rules` shows them all")
+    hint = suggest(str(name), RULES, "`swarmsim list rules` shows them all")
     return f"there is no rule {describe_value(name)}; {hint}"
 
 

@@ -22,7 +22,7 @@ from swarmsim.api.mounts import local_data, remote_mounts, shared_data
 from swarmsim.api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob, RestartCondition
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import format_names, suggest_name
+from swarmsim.text import format_names, suggest
 from swarmsim.world.sim.registry import repository
 from ..deployment.placement_check import unmet_constraint_warnings
 from ..loader import Scenario, is_starting_state
@@ -545,7 +545,7 @@ def cases_by_name(scenario: Scenario, names: Sequence[str]) -> list[FailureCase]
         matches = [case for case in known if name in (case.name, case.prefix)]
         if not matches:
             kinds = format_names(list(dict.fromkeys(case.prefix for case in known)))
-            hint = suggest_name(name, [case.name for case in known], f"there are {kinds}")
+            hint = suggest(name, [case.name for case in known], f"there are {kinds}")
             if name == "storage":
                 hint = "it has no shared storage; declare a mounted file server with x-sim: {shared: PATH}"
             raise SwarmsimError(f"--failure: there is no failure `{name}` of this stack; {hint}")

@@ -22,7 +22,7 @@ from swarmsim.scenario.files.shipped import FOLDER
 from swarmsim.scenario.language import problems
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
-from swarmsim.text import describe_value, format_names, suggest_name
+from swarmsim.text import describe_value, format_names, suggest
 from .conditions import Condition, read_condition, validate_message_type
 
 KEY = "x-lesson"
@@ -321,7 +321,7 @@ class _LessonReader:
         scenario, verbs = self._scenario(keys.scenario, path), [*VERBS, "end"]
         for verb in keys.allow:
             if verb not in verbs:
-                advice = suggest_name(verb, verbs, "see `swarmsim list faults` and `swarmsim list steps`")
+                advice = suggest(verb, verbs, "see `swarmsim list faults` and `swarmsim list steps`")
                 self.problems.add((*path, "allow"), f"unknown action {describe_value(verb)}; {advice}")
         goals = [
             self._conditions(goal.check, scenario, (*path, "goals", i, "check")) for i, goal in enumerate(keys.goals)

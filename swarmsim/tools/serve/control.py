@@ -15,7 +15,7 @@ from swarmsim.runner.result import Result
 from swarmsim.runner.timeline import EntryState
 from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.language.schema import TEN_YEARS
-from swarmsim.text import format_names, suggest_name
+from swarmsim.text import format_names, suggest
 from .echoed_values import without_echoed_values
 from .protocol import error_response, json_response, read_body
 from .state import ServerState
@@ -58,7 +58,7 @@ class Control:
         """Return the value of DOCKER_HOST for a host, by default the first one."""
         listeners = self.server.listeners
         if host is not None and host not in listeners:
-            advice = suggest_name(host, listeners, f"the hosts are {format_names(list(listeners))}")
+            advice = suggest(host, listeners, f"the hosts are {format_names(list(listeners))}")
             raise SwarmsimError(f"there is no host `{host}`; {advice}")
         return listeners[host or next(iter(listeners))].url
 

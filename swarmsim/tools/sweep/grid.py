@@ -39,7 +39,7 @@ from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.text import format_names, suggest_name
+from swarmsim.text import format_names, suggest
 from .axes import Axis
 from .grid_results import SweepGrid, SweepRun, Variant
 
@@ -190,7 +190,7 @@ def _measures_by_name(measures: Sequence[MeasureSpec]) -> dict[str, MeasureSpec]
     reserved = (*(name for name, metric in METRICS.items() if not metric.extends), *SweepGrid.COLUMNS, "pass")
     for measure in dict.fromkeys(measures):
         if isinstance(measure, str) and measure not in METRICS:
-            advice = suggest_name(measure, METRICS, f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION")
+            advice = suggest(measure, METRICS, f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION")
             raise SwarmsimError(f"--measure: there is no measure `{measure}`; {advice}")
         name = measure if isinstance(measure, str) else getattr(measure, "func", measure).__name__
         if name in named or (callable(measure) and name in reserved):
