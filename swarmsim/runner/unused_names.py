@@ -118,7 +118,7 @@ def _labels(scenario: Scenario, history: History) -> Iterator[Unused]:
                 yield Unused(NAME, f"services.{scenario.stack.short_name(spec.name)}: {rule}", reason)
     for label in sorted(labels - read):
         if close := closest_match(label, read & labels, SIMILARITY):
-            yield Unused(NAME, f"labels.{label}", f"no service reads this label; did you mean `{close}`?")
+            yield Unused(NAME, f"labels.{label}", f"no service reads this label, but one reads `{close}`")
 
 
 def _placement_rules(spec: ServiceSpec, nodes: list[NodeChanged], labels: set[str]) -> Iterator[tuple[str, str, str]]:
