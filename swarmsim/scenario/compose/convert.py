@@ -167,7 +167,7 @@ class Converter:
             _sorted(keys.get("driver_opts")),
             internal=bool(keys.get("internal")),
             attachable=bool(keys.get("attachable")),
-            ipam=tuple(IpamConfig(pool.get("subnet", "")) for pool in ipam.get("config") or ()),
+            ipam=tuple(IpamConfig(pool.get("subnet") or "") for pool in ipam.get("config") or ()),
             ipam_driver=ipam.get("driver") or "",
         )
 

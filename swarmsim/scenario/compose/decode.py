@@ -143,7 +143,7 @@ class Decoder:
         body["base"] = self.source.base  # the folder that `file` is relative to
         for key in ("labels", "driver_opts"):
             if key in body:
-                body[key] = self.try_decode(_PAIRS if key == "labels" else _options, body[key], (*path, key))
+                body[key] = self.try_decode(_PAIRS if key == "labels" else _options, body[key] or {}, (*path, key))
         external = body.pop("external", False)
         if external is not False and external is not None:
             body["external"] = True

@@ -191,7 +191,7 @@ class _SchemaChecker:
             self.report(path, f"{dotted(path)} must be a {_join_with_or(active.types)}; {hint}")
         elif isinstance(active, Fields) and isinstance(value, Mapping):
             self.fields(active, value, path)
-        elif isinstance(active, ListOf):
+        elif isinstance(active, ListOf) and value is not None:
             self.items(active, value, path)
         elif isinstance(active, Scalar):
             self.scalar(active, value, path)
@@ -597,13 +597,15 @@ _NETWORK = Fields(
     extensions=7,
     types=_MAPPING_OR_NULL,
 )
+_TEXT_OR_NULL = Scalar(("string", "null"))
+_ANY_SUBNETS = ListOf(Fields({"subnet": _TEXT_OR_NULL}, open=True), types=("list", "null"))
 #: The rule for a network whose name does not match the pattern. Docker's schema skips it, so only what Docker cannot
 #: decode is refused.
 _ANY_BODY = Fields(
     {
         "driver_opts": Fields(open=True, types=_MAPPING_OR_NULL),
-        "ipam": Fields({"config": ListOf(Fields({"subnet": _TEXT}, open=True))}, open=True, types=_MAPPING_OR_NULL),
-        "labels": Either((Fields(open=True), ListOf(_TEXT))),
+        "ipam": Fields({"config": _ANY_SUBNETS}, open=True, types=_MAPPING_OR_NULL),
+        "labels": Either((Fields(open=True, types=_MAPPING_OR_NULL), ListOf(_TEXT))),
     },
     open=True,
     types=_MAPPING_OR_NULL,

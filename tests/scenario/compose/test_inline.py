@@ -300,6 +300,16 @@ def test_a_wrong_type_in_a_network_with_an_unusual_name_is_an_error(body: str) -
 
 
 @pytest.mark.parametrize(
+    "body",
+    ["labels: {a: b}", "labels: [a=b]", "labels: ~", "driver_opts: ~", "ipam: ~", "ipam: {config: ~}", "unknown: 1"],
+)
+def test_a_network_with_an_unusual_name_may_have_whatever_docker_can_decode(body: str) -> None:
+    stack = inline(f"services: {{web: {{image: a, networks: [a b]}}}}\nnetworks:\n  a b: {{{body}}}\n")
+
+    assert [network.name for network in stack.networks] == ["a b"]
+
+
+@pytest.mark.parametrize(
     ("label", "is_misspelt"), [("xsim", True), ("x-sym.like", True), ("x-sim.start", False), ("sim.card", False)]
 )
 def test_a_label_that_resembles_x_sim_gets_a_warning(label: str, is_misspelt: bool) -> None:
