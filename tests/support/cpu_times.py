@@ -9,6 +9,7 @@ folders in `PYTEST_ARGS`, it measures only those. The same times divide the test
 
 from __future__ import annotations
 
+import gc
 import json
 import os
 import time
@@ -38,9 +39,9 @@ MAIN_PATHS = (
     "tests/witness/test_comparison.py::test_both_judges_agree_on_the_first_scenarios",
 )
 #: The budget of a test function in CPU seconds, by the start of its ID. The first match counts.
-BUDGETS = {MAIN_PATHS: 15.0, ("tests/tools/suite/",): 0.6, CHANGING: 0.2, ("tests/",): 0.08}
+BUDGETS = {MAIN_PATHS: 15.0, ("tests/tools/suite/",): 0.5, CHANGING: 0.15, ("tests/",): 0.04}
 #: The assumed time of a function that is within its budget, or new.
-UNRECORDED_TIME = 0.05
+UNRECORDED_TIME = 0.02
 
 
 def function_of(test_id: str) -> str:
@@ -96,40 +97,44 @@ def write(seconds: dict[str, float]) -> None:
     FILE.write_text(json.dumps(by_file, indent=1) + "\n", encoding="utf-8")
 
 
-def _cpu_seconds() -> float:
-    times = os.times()
-    return time.process_time() + times.children_user + times.children_system
-
-
 class Recorder:
     """The plugin of `--record-times`. Each worker measures, and its reports carry the times to the main process.
 
     A fixture that several cases share is set up in each worker, but counts only once for a function. Its end, when a
-    browser's time becomes known, does not count.
+    browser's time becomes known, does not count. Nor does garbage collection, which mostly frees what other
+    tests left.
     """
 
     def __init__(self) -> None:
         self.own: Counter[str] = Counter()  # by function: the sum over its cases
         self.shared: Counter[str] = Counter()
-        self._started = self._in_shared_fixtures = 0.0
+        self._started = self._in_shared_fixtures = self._in_collector = 0.0
+        gc.callbacks.append(self._on_collection)
+
+    def _on_collection(self, phase: str, _: dict[str, int]) -> None:
+        self._in_collector += time.process_time() if phase == "stop" else -time.process_time()
+
+    def _cpu_seconds(self) -> float:
+        times = os.times()
+        return time.process_time() + times.children_user + times.children_system - self._in_collector
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self) -> None:
-        self._started, self._in_shared_fixtures = _cpu_seconds(), 0.0
+        self._started, self._in_shared_fixtures = self._cpu_seconds(), 0.0
 
     @pytest.hookimpl(wrapper=True)
     def pytest_fixture_setup(self, fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, object]:
-        started = _cpu_seconds()
+        started = self._cpu_seconds()
         value = yield
         if fixturedef.scope != "function":
-            self._in_shared_fixtures += _cpu_seconds() - started
+            self._in_shared_fixtures += self._cpu_seconds() - started
         return value
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
         if report.when == "call":
-            own = _cpu_seconds() - self._started - self._in_shared_fixtures
+            own = self._cpu_seconds() - self._started - self._in_shared_fixtures
             report.user_properties.append(("cpu", (own, self._in_shared_fixtures)))
         return report
 

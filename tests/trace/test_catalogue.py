@@ -41,12 +41,14 @@ def _made_by(call: ast.Call) -> list[str]:
     return names
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cls", EVENTS, ids=lambda cls: cls.__name__)
 def test_every_event_is_emitted_somewhere(cls: type) -> None:
     """A check that waits for an event that is never emitted can never fail."""
     assert cls.__name__ in emitted()
 
 
+@pytest.mark.slow
 def test_search_distinguishes_emitted_from_unused_events() -> None:
     assert "StoreRead" not in emitted()
     assert {"HostCrashed", "EndpointLearned"} <= set(emitted())
