@@ -151,6 +151,15 @@ def test_a_label_that_would_evict_another_service_is_no_remedy(ask: Ask) -> None
     assert "shop_archive loses replicas" in ran.text
 
 
+def test_a_label_that_would_evict_one_of_several_replicas_says_so(ask: Ask) -> None:
+    cluster = {"managers": 1, "workers": 1, "defaults": {"labels": {"disk": "hdd"}}}
+    archive = on("node.labels.disk == hdd")
+    archive["deploy"]["replicas"] = 2
+    save_dump({"db": on("node.labels.disk == ssd"), "archive": archive}, cluster=cluster)
+
+    assert "it stops a task of shop_archive" in ask("why dump.json db").text
+
+
 def test_every_filter_that_a_node_fails_is_named_with_its_holder(ask: Ask) -> None:
     proxy = {**host_port(8080), "deploy": {"mode": "global"}}
     admin = {**host_port(8080), **reserving("64g", "node.role == worker")}
