@@ -91,20 +91,19 @@ def quoted_number_error(value: Any) -> str:
 
 
 def closest_match(word: str, candidates: Iterable[str], cutoff: float = 0.6) -> str:
-    """Return the candidate that is most similar to `word`, or "" if none has a similarity of at least `cutoff`."""
-    matches = difflib.get_close_matches(word, list(candidates), n=1, cutoff=cutoff)
+    """Return the candidate that is most similar to `word`, or "" if none has a similarity of at least `cutoff`.
+
+    A candidate that differs from `word` only in case always matches, and is preferred.
+    """
+    candidates = list(candidates)
+    matches = [name for name in candidates if name.lower() == word.lower()]
+    matches = matches or difflib.get_close_matches(word, candidates, n=1, cutoff=cutoff)
     return matches[0] if matches else ""
-
-
-def closest_name(word: str, known: Iterable[str]) -> str:
-    """Like `closest_match`, but prefer a name that differs from `word` only in case."""
-    known = list(known)
-    return next((name for name in known if name.lower() == word.lower()), "") or closest_match(word, known)
 
 
 def suggest(word: str, known: Iterable[str], otherwise: str) -> str:
     """Return the hint "did you mean `X`?" for the closest name, or `otherwise` if none is close."""
-    name = closest_name(word, known)
+    name = closest_match(word, known)
     return f"did you mean `{name}`?" if name else otherwise
 
 

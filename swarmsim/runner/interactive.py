@@ -37,7 +37,7 @@ from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
 from swarmsim.scenario.steps.base import DirectStep
-from swarmsim.text import closest_name, describe_value, format_names
+from swarmsim.text import closest_match, describe_value, format_names
 from swarmsim.trace.events import StepSent
 from swarmsim.world.cluster import HostSpec
 from swarmsim.world.sim.links import Normal
@@ -116,7 +116,7 @@ class Cluster:
             raise AttributeError(name)
         if hasattr(self.simulation.cluster, name):
             return getattr(self.simulation.cluster, name)
-        suggestion = "" if name.startswith("_") else closest_name(name, dir(self))
+        suggestion = "" if name.startswith("_") else closest_match(name, dir(self))
         raise AttributeError(f"a cluster has no `{name}`" + (f"; did you mean `{suggestion}`?" if suggestion else ""))
 
     def __dir__(self) -> list[str]:

@@ -19,7 +19,7 @@ from swarmsim.scenario.compose.origin import used_variables
 from swarmsim.scenario.deployment.deploys import images_used, stacks
 from swarmsim.scenario.deployment.placement_check import NODE_LABEL_PREFIX, constraints_of
 from swarmsim.swarm.manager.scheduler.filters import FILTERS
-from swarmsim.text import closest_match, closest_name
+from swarmsim.text import closest_match
 from swarmsim.trace.events import NodeChanged
 from swarmsim.world.sim.registry import is_within, stored_name
 
@@ -74,7 +74,7 @@ def _variables(scenario: Scenario) -> Iterator[Unused]:
 
 
 def _hint(name: str, known: Iterable[str]) -> str:
-    close = closest_name(name, sorted(known))
+    close = closest_match(name, sorted(known))
     return f"; did you mean `{close}`?" if close else ""
 
 

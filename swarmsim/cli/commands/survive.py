@@ -15,7 +15,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
-from swarmsim.text import closest_name, join_and
+from swarmsim.text import closest_match, join_and
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option, safe_file_name
 from .parallelism import Dask, Jobs, runs_on
@@ -187,7 +187,7 @@ def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
         if not name or not role:
             raise SwarmsimError(f"--role: `{text}` is not SERVICE=ROLE; the services are {', '.join(names)}")
         if name not in names:
-            match = closest_name(name, names)
+            match = closest_match(name, names)
             hint = f"did you mean {match}?" if match else f"the services are {', '.join(names)}"
             raise SwarmsimError(f"--role: there is no service {name}; {hint}")
         try:

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
-from swarmsim.text import closest_name
+from swarmsim.text import closest_match
 from .output import echo
 
 if TYPE_CHECKING:
@@ -78,7 +78,7 @@ def _unused_variables(overrides: Overrides, scenarios: Sequence[Scenario]) -> It
     given = [text.partition("=")[0].strip() for text in overrides.env]
     for name in given:
         if name not in used:
-            close = closest_name(name, sorted(used.difference(given)))
+            close = closest_match(name, sorted(used.difference(given)))
             hint = f"did you mean {close}?" if close else f"it replaces ${{{name}}}, and sets no container's variable"
             yield f"--env {name}: the stack does not use this variable; {hint}"
 

@@ -10,7 +10,7 @@ from swarmsim.api.behaviour import dependency_cycles
 from swarmsim.api.health import health_check
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.errors import ScenarioError
-from swarmsim.text import closest_name, describe_value, format_names
+from swarmsim.text import closest_match, describe_value, format_names
 from ..compose import load_inline, load_stack
 from ..compose.reader import KeyPath
 from ..language.problems import ProblemCollector, unknown_key
@@ -144,7 +144,7 @@ def check_needs(stacks: Sequence[Any], problems: ProblemCollector) -> None:
 
 def _unknown_service_hint(name: str, stack: Any, known: Sequence[str]) -> str:
     elsewhere = [full for full in known if full.endswith(f"_{name}")]
-    close = elsewhere[0] if elsewhere else closest_name(name, [*map(stack.short_name, known), *known])
+    close = elsewhere[0] if elsewhere else closest_match(name, [*map(stack.short_name, known), *known])
     if close:
         return f"did you mean `{close}`?"
     services = format_names(list(dict.fromkeys(known)))

@@ -13,7 +13,7 @@ from typing import Any
 from pydantic import BaseModel, ValidationError
 
 from swarmsim.errors import Problem, ScenarioError
-from swarmsim.text import closest_name, describe_value, format_names, key_without_value, quoted_number_error
+from swarmsim.text import closest_match, describe_value, format_names, key_without_value, quoted_number_error
 from ..compose.reader import read_text
 from ..compose.yaml_hints import with_yaml_hint
 from .schema import comparison_hint
@@ -191,7 +191,7 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
         return f"{text}; write multiple values as a list: [{', '.join(items)}]" if items else ""
     if key in FUTURE_KEYS:
         return f"`{key}` is reserved but not supported yet; see docs/reference/scenario-keys.md#reserved-words"
-    close = closest_name(key, known)
+    close = closest_match(key, known)
     if close:
         return f"{text}; did you mean `{close}`?"
     return f"{text}; valid keys are {format_names(known)}"
@@ -202,7 +202,7 @@ def _intended_list(key: str, owner: Any, known: Sequence[str]) -> list[str] | No
 
     Return the intended list if `key` is its second item, [] for later items, and None if this is a different mistake.
     """
-    if not isinstance(owner, Mapping) or owner.get(key) is not None or closest_name(key, known):
+    if not isinstance(owner, Mapping) or owner.get(key) is not None or closest_match(key, known):
         return None
     keys = list(owner)
     position = keys.index(key)

@@ -13,7 +13,7 @@ from typing import Any, TypeGuard
 
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.records import dataclass
-from swarmsim.text import closest_name, format_names, suggest
+from swarmsim.text import closest_match, format_names, suggest
 from ..faults.loss import parse_percentage
 from .properties import PER_NODE
 from .vocabulary import GROUPS, VERBS
@@ -200,7 +200,7 @@ class KnownNames:
     def node(self, text: str) -> str:
         if text in self.names:
             return text
-        close = closest_name(text, [*GROUPS, "leader"])
+        close = closest_match(text, [*GROUPS, "leader"])
         if close and close not in self.names and text not in VERBS:
             raise ValueError(f"unknown node `{text}`; did you mean `{close}`?")
         raise ValueError(f"unknown node `{text}`; the cluster has {format_names(self.names)}")
@@ -209,7 +209,7 @@ class KnownNames:
         """Validate the value of `per`. If `nodes` are given, one of them must have the label."""
         keys = dict.fromkeys([*(key for labels in self.labels.values() for key in labels), *self.later_labels])
         if text != PER_NODE and text not in keys:
-            close = closest_name(text.removeprefix("node.labels."), [*keys, PER_NODE])
+            close = closest_match(text.removeprefix("node.labels."), [*keys, PER_NODE])
             hint = f"did you mean `{close}`?" if close else f"write {format_names([PER_NODE, *keys])}"
             raise ValueError(f"no node has the label `{text}`; {hint}")
         is_on_nodes = not nodes or any(text in self.labels.get(node, {}) for node in nodes)
@@ -312,7 +312,7 @@ def _parse_count_of(count: str, group: str, known: KnownNames) -> CountOf:
     n = _parse_count(count)
     selected = known.group(group)
     if selected is None:
-        close = closest_name(group, GROUPS)
+        close = closest_match(group, GROUPS)
         groups = "groups are nodes, managers, workers, followers, LABEL=VALUE"
         hint = f"did you mean `{count} of {close}`?" if close else groups
         raise ValueError(f"`{group}` is not a group; {hint}")

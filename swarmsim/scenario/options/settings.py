@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.api.behaviour import has_similar_name
 from swarmsim.errors import ScenarioError, SwarmsimError
-from swarmsim.text import closest_name, shell_quote
+from swarmsim.text import closest_match, shell_quote
 from ..compose.edits import TEXT_MAPS, edited, keys_of, paths_in
 from ..compose.reader import KeyPath, parse_yaml
 from ..compose.source import LineLookup
@@ -173,7 +173,7 @@ def _unknown_path_message(keys: Sequence[str], data: Mapping[str, Any]) -> str:
         return f"`{keys[0]}` has no effect, because anchors are resolved first; set the key where it is used"
     known = [*paths_in(data), *(("cluster", key) for key in ClusterConfig.model_fields)]
     inner = next((path for path in known if path[-1] == keys[0]), None)
-    close = ".".join(map(str, inner)) if inner else closest_name(keys[0], TOP_KEYS)
+    close = ".".join(map(str, inner)) if inner else closest_match(keys[0], TOP_KEYS)
     if close:
         return f"unknown key `{keys[0]}`; did you mean `{'.'.join([close, *keys[1:]])}`?"
     return f"unknown key `{keys[0]}`; a path begins at the top of the file, such as services.web.deploy.replicas"

@@ -15,7 +15,7 @@ from typing import Any
 
 from swarmsim.api.values import Micros, parse_duration_range
 from swarmsim.errors import ScenarioError
-from swarmsim.text import closest_name, describe_value
+from swarmsim.text import closest_match, describe_value
 from ..compose.reader import KeyPath
 from ..deployment.deploys import check_known_stack, stacks
 from ..faults.wipe import Wipe
@@ -125,7 +125,7 @@ def _parse_start(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: Pr
     """Parse `at:`, which defaults to 0s in an entry with `when`. Return None if it is invalid or missing."""
     if "at" in data or "when" in data:
         return problems.check_key((*path, "at"), partial(time_refs.parse, allow_range=True), data.get("at", "0s"))
-    is_misspelled = any(closest_name(str(key), ["at"]) or str(key).startswith("at:") for key in data)
+    is_misspelled = any(closest_match(str(key), ["at"]) or str(key).startswith("at:") for key in data)
     if not is_misspelled:
         problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
     return None
@@ -186,7 +186,7 @@ def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollecto
     others = [key for key in data if key not in ("at", "when", "wait", "name", "for", "via")]
     suspects = [key for key in others if key not in settings] or others
     for key in suspects:
-        if close := closest_name(str(key), VERBS):
+        if close := closest_match(str(key), VERBS):
             problems.add((*path, key), f"unknown verb `{key}`; did you mean `{close}`?")
             return None
     unknown_verb = next(iter(suspects), None)

@@ -12,7 +12,7 @@ from enum import Enum, EnumType
 from types import NoneType, UnionType
 from typing import Any, cast, get_args, get_type_hints
 
-from swarmsim.text import closest_name, describe_value, format_names, quoted_number_error, suggest
+from swarmsim.text import closest_match, describe_value, format_names, quoted_number_error, suggest
 from swarmsim.trace.events import EVENTS
 from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
@@ -98,7 +98,7 @@ def _impossible_value(field_type: Any, value: str) -> str:
             return ""  # a text or a list can have any value
     if value in allowed:
         return ""
-    close = closest_name(value, allowed) or closest_name(value.upper(), allowed)
+    close = closest_match(value, allowed) or closest_match(value.upper(), allowed)
     hint = f"did you mean `{close}`?" if close else f"write {format_names(allowed) or 'an integer'}"
     return f"`{value}` never occurs in this field; {hint}"
 
@@ -128,7 +128,7 @@ def _parse_expectation(
         return None
     # A recovery covers all services if no key is a subject or looks like a misspelled one.
     recovery_key = next((key for key in RECOVERY_KEYS if key in data), "")
-    covers_all = recovery_key and not any(closest_name(str(key), SUBJECTS) for key in data)
+    covers_all = recovery_key and not any(closest_match(str(key), SUBJECTS) for key in data)
     subject = "service" if covers_all else _find_subject(data, path, problems)
     if subject is None:
         return None
@@ -233,7 +233,7 @@ def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemColle
             problems.add((*path, key), f"unknown key `{key}` in `{prefix}`; a space is missing after the colon")
             return None
     for key in data:
-        close = closest_name(str(key), [*SUBJECTS, *RECOVERY_KEYS])
+        close = closest_match(str(key), [*SUBJECTS, *RECOVERY_KEYS])
         if close and key not in (*RECOVERY_KEYS, *TimingKeys.model_fields):
             problems.add((*path, key), f"unknown subject `{key}`; did you mean `{close}`?")
             return None

@@ -7,7 +7,7 @@ from typing import Any
 
 from swarmsim.api.values import Micros, is_integer, parse_duration
 from swarmsim.errors import ComponentError, Problem, ScenarioError
-from swarmsim.text import closest_name, describe_value, quoted_number_error, suggest
+from swarmsim.text import closest_match, describe_value, quoted_number_error, suggest
 from ..files.file_kinds import TOP_KEYS, describe_foreign_file
 from ..language.problems import ProblemCollector, unknown_key
 from ..language.schema import CHECK_SETS, MAX_SEED, TEN_YEARS
@@ -27,7 +27,7 @@ def check_keys(data: Any, problems: ProblemCollector) -> None:
         if key not in TOP_KEYS and not (isinstance(key, str) and key.startswith("x-")):
             problems.add((key,), unknown_key(key, data, TOP_KEYS, "the scenario"))
     if "cluster" not in data:
-        is_misspelled = any(closest_name(str(key), ["cluster"]) for key in data if key not in TOP_KEYS)
+        is_misspelled = any(closest_match(str(key), ["cluster"]) for key in data if key not in TOP_KEYS)
         if not is_misspelled:
             problems.add((), "`cluster` is missing; write cluster: {managers: 3, workers: 3}")
 

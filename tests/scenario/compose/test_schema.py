@@ -68,6 +68,8 @@ def test_unsupported_versions_are_rejected(version: str, tmp_path: Path) -> None
 ERRORS = [
     ("foo: 1", "", "services.a Additional property foo is not allowed", "so remove it"),
     ("imgae: i", "", "services.a Additional property imgae is not allowed", "did you mean image?"),
+    ("VOLUMES: []", "", "services.a Additional property VOLUMES is not allowed", "did you mean volumes?"),
+    ("X-SIM: {}", "", "services.a Additional property X-SIM is not allowed", "did you mean x-sim?"),
     ("scale: 3", "", "services.a Additional property scale is not allowed", "write deploy: {replicas: …}"),
     ("mem_reservation: 1g", "", "Additional property mem_reservation is not allowed", "reservations: {memory: 512M}"),
     ("profiles: [a]", "", "services.a Additional property profiles is not allowed", "docker stack does not support it"),
