@@ -7,7 +7,7 @@ from enum import StrEnum
 from functools import cache
 from typing import Any, NamedTuple
 
-from swarmsim.text import suggest
+from swarmsim.text import describe_value, suggest
 
 
 class Keeps(StrEnum):
@@ -85,5 +85,5 @@ def read_like(value: Any) -> str:
     if not rows_for(str(value)):
         names = [row.repository for row in catalogue()]
         hint = suggest(str(value), names, "`swarmsim docs findings` lists the images; or write `data` instead")
-        raise ValueError(f"`{value}` is not a well-known image without a tag; {hint}")
+        raise ValueError(f"{describe_value(value)} is not a well-known image without a tag; {hint}")
     return str(value)
