@@ -49,6 +49,7 @@ class Remedy(NamedTuple):
     leaves_finding: bool = False  # the symptom is still there in the kind of failure that showed it best
     means: tuple[Micros, Micros] | None = None  # the mean time down before and after, if they were compared
     elsewhere: Remedy | None = None  # the effect on the other shape, if the symptom is there too
+    loses_data: bool = False  # with the fixes, the service came back without its data in that kind of failure
 
     @property
     def is_written(self) -> bool:
@@ -69,7 +70,7 @@ def measure_remedy(fixes: tuple[Candidate, ...], symptom: Symptom, survey: Surve
         if all_judged and cause in _RESOLVED_TEXTS and not is_in_same_kind:
             # The symptom remains only in other kinds of failure, whose times would look like the fix's effect.
             return Remedy(fixes, before, f"{_RESOLVED_TEXTS[cause]}, except in {join_and(list(remaining.failures), 3)}")
-        return _with_unreachable(_symptom_remains(fixes, symptom, remaining, is_in_same_kind), service, trials)
+        return _with_other_effects(_symptom_remains(fixes, symptom, remaining, is_in_same_kind), service, trials)
     # If other services keep the stack from coming up, they have findings of their own.
     if survey.ready_after is None and (symptom.trial.failure or any(name == service for _, name in survey.symptoms)):
         return Remedy(fixes, before, "the stack does not come up", leaves_finding=True)
@@ -109,10 +110,13 @@ def _symptom_is_gone(fixes: tuple[Candidate, ...], symptom: Symptom, trials: Seq
     remedy = Remedy(fixes, symptom.problem.effect, after, removes=True, compares=compares, impact=worst)
     if compares and worst.is_permanent and worst.rank[:4] >= symptom.impact.rank[:4]:
         return remedy._replace(removes=False, leaves_finding=True)  # the outage only has another cause now
-    return _with_unreachable(remedy, service, trials)
+    return _with_other_effects(remedy, service, trials)
 
 
-def _with_unreachable(remedy: Remedy, service: str, trials: Sequence[Trial]) -> Remedy:
+def _with_other_effects(remedy: Remedy, service: str, trials: Sequence[Trial]) -> Remedy:
+    """Add what the time down does not show: data that is left behind, and a longer time unreachable."""
+    problems = {problem.key for trial in trials for problem in trial.problems}
+    remedy = remedy._replace(loses_data=(Cause.EMPTY_VOLUME, service) in problems)
     trial = most_unreachable(service, trials)
     if trial is None or remedy.impact is None or not trial.unreachable[service].outlasts(remedy.impact, NOTABLE):
         return remedy

@@ -282,9 +282,10 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
     """State the measured effect of a remedy on the service called `name`, or return "" if it was not tested."""
     if not remedy.after:
         return ""
+    data = ", but can be without its data" if remedy.loses_data else ""
     if remedy.means is not None:
         old, new = map(format_seconds, remedy.means)
-        return f"Then {name} is back after {new} instead of {old}, on average over several seeds."
+        return f"Then {name} is back after {new} instead of {old}, on average over several seeds{data}."
     if remedy.after == remedy.before:
         return "In the simulation, this alone did not help."
     cause, before, after = symptom.problem.cause, symptom.impact, remedy.impact
@@ -299,7 +300,7 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
         return f"{tested}." if remedy.removes else f"Result: {remedy.after}."
     if not after and cause in (Cause.PINNED, Cause.ONE_NODE):  # the task ran on a node that did not fail
         return f"Then {name} no longer depends on that node."
-    return f"Then {name} {_outage_after(before, after)}."
+    return f"Then {name} {_outage_after(before, after)}{data}."
 
 
 def _outage_after(before: Impact, after: Impact) -> str:

@@ -34,6 +34,16 @@ def test_then_states_the_effect_of_that_diff_alone(survive: Survive) -> None:
     assert fix["after"].startswith("down")  # only a second replica would keep it serving
 
 
+@pytest.mark.parametrize(("service", "loses_data"), [(DATABASE, True), (STATELESS, False)])
+def test_a_fix_says_if_the_service_can_come_back_without_its_data(
+    survive: Survive, service: Any, loses_data: bool
+) -> None:
+    text = " ".join(survive({"db": service}, "--managers 1 --workers 2 --failure gone:m1").text.split())
+
+    [effect] = re.findall(r"Run 3 managers instead of 1\. Then db is back after [\d.]+ s([^.]*)\.", text)
+    assert effect == (", but can be without its data" if loses_data else "")
+
+
 def test_start_first_is_never_offered_for_a_host_port(survive: Survive) -> None:
     out = survive({"proxy": HOST_PORT | STATELESS}, "--managers 3 --workers 3 --failure update --all --fix fix.yml")
 
