@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -14,16 +13,23 @@ from tests.support import cpu_times
 ROOT = Path(__file__).parents[2]
 
 
-def kept_cases(seconds: float | None, count: int, monkeypatch: pytest.MonkeyPatch, folder: Path) -> list[int]:
-    """Return the cases that stay in `make test`, of a function whose budget is one second."""
-    monkeypatch.setattr(cpu_times, "FILE", folder / "times.json")
-    monkeypatch.setattr(cpu_times, "BUDGETS", {("tests/",): 1.0})
-    cpu_times.write({"tests/a.py::test_a": seconds} if seconds else {})
+@pytest.fixture
+def file(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
+    """Provide the only test file of a project in which the budget is one second."""
+    monkeypatch.setattr(cpu_times, "ROOT", tmp_path)
+    monkeypatch.setattr(cpu_times, "FILE", tmp_path / "times.json")
+    monkeypatch.setattr(cpu_times, "BUDGETS", {("a.py",): 1.0})
+    (tmp_path / "a.py").write_text("def test_a(): ...")
+    return tmp_path / "a.py"
+
+
+def kept_cases(count: int, parameter: str = "text") -> list[int]:
+    """Return the cases of `test_a` that stay in `make test`."""
     slow: list[int] = []
     items: list[Any] = [
         SimpleNamespace(
-            nodeid=f"tests/a.py::test_a[{case}]",
-            stash=pytest.Stash(),
+            nodeid=f"a.py::test_a[{case}]",
+            callspec=SimpleNamespace(params={parameter: case}),
             get_closest_marker=lambda name: None,
             add_marker=lambda marker, case=case: slow.append(case),
         )
@@ -33,13 +39,32 @@ def kept_cases(seconds: float | None, count: int, monkeypatch: pytest.MonkeyPatc
     return [case for case in range(count) if case not in slow]
 
 
-@pytest.mark.parametrize(
-    ("seconds", "count", "kept"), [(None, 3, [0, 1, 2]), (0.9, 3, [0, 1, 2]), (3.0, 9, [0, 3, 6]), (1.5, 1, [])]
-)
-def test_a_function_keeps_the_cases_that_fit_its_budget(
-    seconds: float | None, count: int, kept: list[int], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
-    assert kept_cases(seconds, count, monkeypatch, tmp_path) == kept
+@pytest.mark.parametrize(("seconds", "kept"), [(0.9, [0, 1, 2]), (2.9, [0, 1, 2]), (3.1, [])])
+def test_a_handwritten_table_runs_whole_or_not_at_all(seconds: float, kept: list[int], file: Path) -> None:
+    cpu_times.write({"a.py::test_a": seconds})
+
+    assert kept_cases(3) == kept
+
+
+def test_seeds_are_sampled_to_fit_the_budget(file: Path) -> None:
+    cpu_times.write({"a.py::test_a": 3.0})
+
+    assert kept_cases(9, "seed") == [0, 3, 6]
+
+
+def test_a_file_that_has_changed_runs_whole(file: Path) -> None:
+    cpu_times.write({"a.py::test_a": 30.0})
+
+    file.write_text("def test_a(): pass")
+
+    assert kept_cases(3) == [0, 1, 2]
+
+
+def test_a_guard_runs_whatever_it_costs(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    cpu_times.write({"a.py::test_a": 30.0})
+    monkeypatch.setattr(cpu_times, "ALWAYS", ("a.py",))
+
+    assert kept_cases(3) == [0, 1, 2]
 
 
 def test_the_shards_have_every_test_once_and_about_the_same_time(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -53,9 +78,8 @@ def test_the_shards_have_every_test_once_and_about_the_same_time(monkeypatch: py
     assert second == ["b", "c"]
 
 
-@pytest.mark.parametrize("test", cpu_times.MAIN_PATHS)
-def test_each_main_path_names_a_test_that_exists_and_fits_its_budget(test: str) -> None:
-    file, _, name = test.partition("::")
+@pytest.mark.parametrize("test", cpu_times.ALWAYS)
+def test_each_test_that_always_runs_exists(test: str) -> None:
+    path, _, name = test.partition("::")
 
-    assert f"def {name}" in (ROOT / file).read_text(encoding="utf-8")
-    assert name not in json.loads(cpu_times.FILE.read_text(encoding="utf-8")).get(file, {})
+    assert (ROOT / path).is_dir() or f"def {name}" in (ROOT / path).read_text(encoding="utf-8")

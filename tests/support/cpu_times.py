@@ -1,7 +1,12 @@
 """Chooses the tests of `make test` from their recorded CPU times, so that it is the same selection on every machine.
 
-Each test function has a budget. If it costs more, only an evenly spaced sample of its cases stays in `make test`, which
-may be empty. The others are marked `slow`, so CI still runs them. A test without a recorded time stays.
+A test that is not marked `slow` in its source is in `make test` if any of these holds:
+
+- Its file has changed since its times were recorded, so a case that was just written always runs.
+- It is listed in `ALWAYS`.
+- Its average case fits the budget. A handwritten table then runs whole; only a list of seeds is sampled.
+
+The other tests are marked `slow` here, so CI still runs them.
 
 `make test-times` measures all tests again, and writes those that exceed their budget to cpu_times.json. With files or
 folders in `PYTEST_ARGS`, it measures only those. The same times divide the tests among the jobs of CI.
@@ -10,6 +15,7 @@ folders in `PYTEST_ARGS`, it measures only those. The same times divide the test
 from __future__ import annotations
 
 import gc
+import hashlib
 import json
 import os
 import time
@@ -19,16 +25,17 @@ from pathlib import Path
 
 import pytest
 
+ROOT = Path(__file__).parents[2]
 FILE = Path(__file__).with_suffix(".json")
 #: The tests of the code that changes most often.
-CHANGING = ("tests/advice/", "tests/analysis/checks/", "tests/analysis/report/", "tests/tools/play/")
-#: These always run whole. They have a case for each command, each rule of the advice and each verdict, and the witness.
+CHANGING = ("tests/advice/", "tests/analysis/report/", "tests/tools/play/")
+#: These have a case for each command, each rule of the advice and each verdict, and the witness.
 MAIN_PATHS = (
     "tests/advice/plan/test_each_rule.py",
     "tests/advice/survive/test_each_rule.py",
     "tests/advice/why/test_each_rule.py",
     "tests/analysis/test_each_verdict.py",
-    "tests/analysis/checks/test_task_transitions.py",
+    "tests/analysis/checks/",
     "tests/world/node/test_secrets.py::test_a_node_loses_a_secret_with_its_last_task",
     "tests/cli/commands/test_every_command.py::test_the_main_path_of_a_command_works",
     "tests/cli/commands/test_whole_outputs.py",
@@ -38,8 +45,23 @@ MAIN_PATHS = (
     "tests/tools/serve/test_routes.py",
     "tests/witness/test_comparison.py::test_both_judges_agree_on_the_first_scenarios",
 )
-#: The budget of a test function in CPU seconds, by the start of its ID. The first match counts.
-BUDGETS = {MAIN_PATHS: 15.0, ("tests/tools/suite/",): 0.5, CHANGING: 0.15, ("tests/",): 0.04}
+#: These check rules that any change can break.
+GUARDS = (
+    "tests/project/test_architecture.py",
+    "tests/project/test_determinism.py",
+    "tests/project/test_imports.py",
+    "tests/project/test_public_api.py",
+    "tests/project/test_slips.py",
+    "tests/project/test_vocabulary.py",
+    "tests/releases/test_interface.py",
+    "tests/scenario/test_action_reference.py",
+    "tests/tools/explore/test_both_ways.py::test_generators_cover_every_verb_except_the_listed_ones",
+    "tests/trace/test_disturbs.py",
+    "tests/witness/test_coverage.py",
+)
+ALWAYS = MAIN_PATHS + GUARDS
+#: The budget in CPU seconds of one case, or of all seeds of a function, by the start of its ID. The first match counts.
+BUDGETS = {("tests/tools/suite/",): 0.5, CHANGING: 0.15, ("tests/",): 0.04}
 #: The assumed time of a function that is within its budget, or new.
 UNRECORDED_TIME = 0.02
 
@@ -52,11 +74,16 @@ def budget_of(function: str) -> float:
     return next(seconds for prefixes, seconds in BUDGETS.items() if function.startswith(prefixes))
 
 
+def hash_of(file: str) -> str:
+    return hashlib.sha256((ROOT / file).read_text(encoding="utf-8").encode()).hexdigest()[:12]
+
+
 def read() -> dict[str, float]:
-    """Return the recorded time of each function."""
+    """Return the recorded time of each function whose file has not changed since."""
     seconds = {}
-    for file, costs in json.loads(FILE.read_text(encoding="utf-8")).items():
-        seconds |= {f"{file}::{name}": cost for name, cost in costs.items()}
+    for file, record in json.loads(FILE.read_text(encoding="utf-8")).items():
+        if (ROOT / file).exists() and hash_of(file) == record["hash"]:
+            seconds |= {f"{file}::{name}": cost for name, cost in record["seconds"].items()}
     return seconds
 
 
@@ -79,13 +106,19 @@ def mark_slow_cases(items: Sequence[pytest.Item]) -> None:
         if not item.get_closest_marker("slow"):
             cases[function_of(item.nodeid)].append(item)
     for function, own in cases.items():
-        count = len(own)
-        if function in seconds:
-            count = int(len(own) * budget_of(function) / seconds[function])
+        if function not in seconds or function.startswith(ALWAYS):
+            continue
+        count = int(len(own) * budget_of(function) / seconds[function])
+        if count > 0 and not _varies_only_the_seed(own[0]):
+            continue
         kept = {position * len(own) // count for position in range(count)}
         for position, item in enumerate(own):
             if position not in kept:
                 item.add_marker(pytest.mark.slow)
+
+
+def _varies_only_the_seed(item: pytest.Item) -> bool:
+    return hasattr(item, "callspec") and list(item.callspec.params) == ["seed"]
 
 
 def write(seconds: dict[str, float]) -> None:
@@ -94,7 +127,8 @@ def write(seconds: dict[str, float]) -> None:
         if round(cost, 2) > budget_of(function):
             file, _, name = function.partition("::")
             by_file[file][name] = round(cost, 2)
-    FILE.write_text(json.dumps(by_file, indent=1) + "\n", encoding="utf-8")
+    records = {file: {"hash": hash_of(file), "seconds": costs} for file, costs in by_file.items()}
+    FILE.write_text(json.dumps(records, indent=1) + "\n", encoding="utf-8")
 
 
 class Recorder:

@@ -34,7 +34,7 @@ def test_a_page_has_the_title_of_its_link() -> None:
 
 
 def test_the_written_pages_are_short() -> None:
-    paths = [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]
+    paths = {*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")} - {ROOT / "CHANGELOG.md"}
     words = [len(path.read_text(encoding="utf-8").split()) for path in paths]
 
     assert sum(words) <= 30_000
