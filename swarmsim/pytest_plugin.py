@@ -109,7 +109,7 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 
 def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
     """Warn about input that had no effect with any seed. This reads the test reports, so it works with xdist too."""
-    from .analysis.report.unused import Unused, unused_in_all
+    from swarmsim.analysis.checks.warnings import Unused, unused_in_all
     from .text import printable
 
     files: dict[str, list[list[Unused]]] = {}

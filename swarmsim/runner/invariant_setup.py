@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from swarmsim.analysis.checks.limits import TimeLimits
-from swarmsim.analysis.checks.slots import NEVER_RESTS
+from swarmsim.analysis.checks.convergence.limits import TimeLimits
+from swarmsim.analysis.checks.convergence.slots import NEVER_RESTS
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.loader import Scenario
 

@@ -18,13 +18,13 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks import BoundExpectation, ScenarioBinding, Verdict
-from swarmsim.analysis.checks.counters import why_requests_prove_nothing
-from swarmsim.analysis.checks.restored import REACHABLE_WITHIN
+from swarmsim.analysis.checks.expectations.counters import why_requests_prove_nothing
+from swarmsim.analysis.checks.expectations.recoveries import REACHABLE_WITHIN
 from swarmsim.analysis.checks.verdict import format_seconds
+from swarmsim.analysis.checks.warnings import CONDITION, EXPECTATION, TARGET, Unused
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.entries import TimelineAction
 from swarmsim.analysis.history.traffic import service_of
-from swarmsim.analysis.report.unused import CONDITION, EXPECTATION, TARGET, Unused
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import format_duration

@@ -15,8 +15,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, ConvergenceBound, ScenarioBinding
-from swarmsim.analysis.checks.expectations import evaluate
-from swarmsim.analysis.checks.restored import REACHABLE_WITHIN, deadline_of, recoveries
+from swarmsim.analysis.checks.expectations.evaluation import evaluate
+from swarmsim.analysis.checks.expectations.recoveries import REACHABLE_WITHIN, deadline_of, recoveries
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.step_function import FOREVER

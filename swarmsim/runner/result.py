@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.analysis.report.unused import COMPONENT, FAULT, Unused, unread
+from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, Unused, unread
 from swarmsim.api.values import Micros, parse_duration
 from swarmsim.errors import SwarmsimError, import_pandas
 from swarmsim.scenario.files.stamp import SESSION, Stamp
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
     import networkx
 
-    from swarmsim.analysis.checks.limits import TimeLimits
+    from swarmsim.analysis.checks.convergence.limits import TimeLimits
     from swarmsim.analysis.checks.outcome import Judgement, Outcome
     from swarmsim.analysis.checks.verdict import Verdict
     from swarmsim.analysis.checks.violation import Violation

@@ -21,7 +21,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from swarmsim.analysis.report.unused import COMPONENT, CONDITION, FAULT, LOOP, METHOD, X_SIM, Unused
+from swarmsim.analysis.checks.warnings import COMPONENT, CONDITION, FAULT, LOOP, METHOD, X_SIM, Unused
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within

@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
+from swarmsim.analysis.checks.warnings import COMMAND, EXPECTATION, FAULT, NAME, TARGET, Unused
 from swarmsim.analysis.history.needed_nodes import meets
-from swarmsim.analysis.report.unused import COMMAND, EXPECTATION, FAULT, NAME, TARGET, Unused
 from swarmsim.api.behaviour import is_misspelled_x_sim
 from swarmsim.api.constraints import parse_constraints
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ServiceSpec

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from pydantic import BaseModel
 
-from swarmsim.analysis.report.unused import SETTING, Unused
+from swarmsim.analysis.checks.warnings import SETTING, Unused
 from swarmsim.api.states import UpdateState
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.language.schema import COMPOSE_KEYS

@@ -1,7 +1,8 @@
 """Defines what a fault or step can disturb. Each verb declares that, and the trace records it with each entry.
 
 Checks read the declaration instead of guessing from the verb's name. It decides which entries are related to an
-expectation (`analysis/checks/related.py`), and which parts the bound of convergence has (`analysis/checks/bound.py`).
+expectation (`analysis/checks/related.py`), and which parts the bound of convergence has
+(`analysis/checks/convergence/bound.py`).
 """
 
 from enum import StrEnum

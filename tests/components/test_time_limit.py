@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.analysis.checks.activity import MAX_ACTIVE_TIME, MAX_COMMANDS
+from swarmsim.analysis.checks.convergence.activity import MAX_ACTIVE_TIME, MAX_COMMANDS
 from swarmsim.components import Orchestrator, Service
 from swarmsim.runner.result import Result
 from .test_commands import SECOND, acting, commands, drain, run, scale, update

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.checks.failed_attempts import MAX_ATTEMPTS
+from swarmsim.analysis.checks.convergence.failed_attempts import MAX_ATTEMPTS
 from swarmsim.api.states import TaskState
 from swarmsim.errors import ScenarioError
 from swarmsim.runner.result import Result

@@ -20,7 +20,7 @@ from matplotlib.collections import PolyCollection
 from matplotlib.colors import to_hex
 
 import swarmsim
-from swarmsim.analysis.checks.leadership import LeaderTracker
+from swarmsim.analysis.checks.convergence.leadership import LeaderTracker
 from swarmsim.analysis.checks.verdict import format_length as duration
 from swarmsim.analysis.history.step_function import joint_spans
 from swarmsim.analysis.plots import lanes, replicas

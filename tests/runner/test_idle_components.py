@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.report.unused import COMPONENT
+from swarmsim.analysis.checks.warnings import COMPONENT
 from swarmsim.cli.app import main
 from swarmsim.components import RestartSupervisor
 from swarmsim.scenario.files.writer import as_file

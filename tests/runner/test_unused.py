@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.report.unused import Unused, unused_in_all
+from swarmsim.analysis.checks.warnings import Unused, unused_in_all
 from swarmsim.api.specs import ContainerBehaviour
 from swarmsim.cli.app import main
 from swarmsim.components import Placement, RestartSupervisor, Updater

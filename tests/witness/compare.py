@@ -14,7 +14,7 @@ from math import isnan
 from typing import Any, NamedTuple
 
 import swarmsim
-from swarmsim.analysis.checks.caveats import UNREACHABLE
+from swarmsim.analysis.checks.expectations.caveats import UNREACHABLE
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.trace.events import RouteAssumed
 from . import counting, judge, outages, promises, triggers

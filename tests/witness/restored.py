@@ -1,4 +1,4 @@
-"""Judges `restored_within` and `reachable_within`, following the docstring of `analysis.checks.restored`."""
+"""Judges `restored_within` and `reachable_within`, following the docstring of `checks.expectations.restored`."""
 
 from __future__ import annotations
 

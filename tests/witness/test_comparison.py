@@ -10,7 +10,8 @@ from typing import Any
 
 import pytest
 
-from swarmsim.analysis.checks import related, restored
+from swarmsim.analysis.checks import related
+from swarmsim.analysis.checks.expectations import recoveries, restored
 from swarmsim.analysis.history import History, View, leaderless, replicas
 from swarmsim.analysis.history.crash_loops import CrashLoops
 from swarmsim.analysis.history.routes import ClientRoutes
@@ -146,9 +147,9 @@ def always_disturbed(history: History, _relation: Any, _since: int, change: int)
         (ClientRoutes, "missing_route", lambda *_: None, 3),
         (Routes, "gossip_obstacle", lambda *_: None, 3),
         (Routes, "_lost_announcement", lambda *_: None, 59),
-        (restored, "view_of", lambda _: View.AVAILABLE, 23),
+        (recoveries, "view_of", lambda _: View.AVAILABLE, 23),
         (restored.RestoredWithin, "judge", lambda _, *arguments: restored._judge(*arguments), 25),
-        (restored, "deadline_of", lambda recovery, e: max(recovery.since, e.from_) + e.restored_within, 7),
+        (recoveries, "deadline_of", lambda recovery, e: max(recovery.since, e.from_) + e.restored_within, 7),
         (replicas, "MIN_PERIODIC_DELAY", 0, 32),
     ],
     ids=[

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from swarmsim.analysis.checks import levels, restored
+from swarmsim.analysis.checks.expectations import levels, recoveries
 from swarmsim.analysis.history import downtime, needed_nodes, starts
 from swarmsim.analysis.history.replicas import Replicas
 from swarmsim.runner.triggers import Triggers
@@ -14,7 +14,7 @@ from .compare import answers, disagreements
 #: Each mistake, with the first seed that shows it. That seed is tried first, which only saves time.
 MISTAKES = {
     "a recovery at the deadline is late": (
-        Slip(restored, "_is_late", "deadline < recovery.until", "deadline <= recovery.until"),
+        Slip(recoveries, "is_late", "deadline < recovery.until", "deadline <= recovery.until"),
         1,
     ),
     "a node that is down is no longer needed": (

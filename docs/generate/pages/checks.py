@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from swarmsim.analysis.checks.bound import PARTS
+from swarmsim.analysis.checks.convergence.bound import PARTS
 from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.checks.violation import JSON_KEYS
 from swarmsim.analysis.invariants.end_conditions import end_problems, is_healed

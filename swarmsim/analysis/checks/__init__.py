@@ -7,7 +7,7 @@ An *expectation* is an item of a scenario's `expect`. Take `{service: web, runni
 
 1. `scenario/sections/expectations.py` parses it into an `Expectation`, in which `crash.end` is still a name.
 2. After the run, `binding` looks up such names in the run's `History`, and returns a `BoundExpectation`.
-3. `expectations.evaluate` finds the judge of `running` in the table `properties.JUDGES`.
+3. `evaluation.evaluate` finds the judge of `running` in the table `properties.JUDGES`.
 4. The judge reads the `History`, and returns an `Answer`: a state and a text. There are three families of judges:
    `levels` for a value at every instant, such as `running`; `restored` for the length of outages, as in
    `restored_within`; and `counters` for numbers of events. The first two ask `related` which entries explain a change.
@@ -16,21 +16,16 @@ An *expectation* is an item of a scenario's `expect`. Take `{service: web, runni
    `analysis/judging` adds or removes some if the run has invariants, components, `--strict` or a failed user's command.
 
 A *check* is a built-in property that runs must have. It is a listener whose `handlers` map event classes to methods, so
-one pass over the trace serves all checks. Then `verdict(end)` returns its `Verdict`. Read `task_transitions` first.
+one pass over the trace serves all checks. Then `verdict(end)` returns its `Verdict`.
 
-    raft_safety, task_transitions     checks that every run gets (docs/checks.md)
-    timeline, convergence             two more of them; the runner also follows a live run with `ConvergenceWatch`
-    secrets_stay, nothing_in_clear    checks for runs with a secret, and with an eavesdropper
-    applications                      a check for runs in which a container fails, runs out of memory or crashes
-    placement                         the judge of `running` and `serving` with `nodes` or `per`
-    slots, roles, leadership          the state that *convergence* tracks; `problems` turns it into violations
-    bound, limits                     the time allowed for convergence; `retries` and others compute its parts
-    caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
-    explanations                      a verdict that did not pass in whole sentences, for every report
-    expectation_texts, state_texts    its sentences for each kind of expectation, and on the state at one time
-    outage_texts, leader_texts        its sentences on an outage, and on a time without a leader
-    outage_summary, heading           the numbers of one outage, and the text above the figure
-    verdict, violation, outcome       the results, as plain data
+    expectations/                 steps 2 to 5
+    safety/                       the checks of Raft, of task transitions and of secrets
+    convergence/, timeline        the checks that the swarm recovers, and that every entry took place
+    applications                  a check for runs in which a container fails, runs out of memory or crashes
+    related                       which timeline entries concern a service, a node or the leader
+    explanations, heading         a verdict that did not pass in whole sentences, and the text above the figure
+    verdict, violation, outcome   the results, as plain data
+    warnings, reservations        input that had no effect, and what the summary of a PASS must mention
 
 Two kinds of expectation are about a check, and skip steps 3 to 5. `violates: CHECK` passes if that check fails, and
 turns the check's FAIL into PASS. `convergence: 90s` and `convergence: waived` configure that check, and add no verdict.
@@ -48,17 +43,17 @@ from swarmsim.trace.recorder import Recorded, Trace
 from ..history import History
 from ..history.step_function import Period
 from .applications import Applications, FailingContainers
-from .binding import ScenarioBinding, ScenarioLike
-from .bound import ConvergenceBound
-from .cause_texts import describe_stalled_leader
-from .caveats import NO_COMMIT
-from .convergence import Convergence, ConvergenceWatch
-from .expectations import evaluate, holds_now
-from .limits import SWARMKIT_LIMITS, TimeLimits
-from .nothing_in_clear import NothingInClear
-from .raft_safety import RaftSafety
-from .secrets_stay import SecretsStay
-from .task_transitions import TaskTransitions
+from .convergence.bound import ConvergenceBound
+from .convergence.check import Convergence, ConvergenceWatch
+from .convergence.limits import SWARMKIT_LIMITS, TimeLimits
+from .expectations.binding import ScenarioBinding, ScenarioLike
+from .expectations.cause_texts import describe_stalled_leader
+from .expectations.caveats import NO_COMMIT
+from .expectations.evaluation import evaluate, holds_now
+from .safety.nothing_in_clear import NothingInClear
+from .safety.raft_safety import RaftSafety
+from .safety.secrets_stay import SecretsStay
+from .safety.task_transitions import TaskTransitions
 from .timeline import TimelineCheck
 from .verdict import (
     FAIL,

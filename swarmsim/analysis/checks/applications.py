@@ -12,8 +12,8 @@ from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState, Up
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from .bound import ConvergenceBound
-from .problems import MAX_REASONS
+from .convergence.bound import ConvergenceBound
+from .convergence.problems import MAX_REASONS
 from .verdict import FAIL, PASS, UNKNOWN, Broken, EntryToCheck, Handlers, Verdict, format_seconds, merge_handlers
 from .violation import Violation, violation
 

@@ -14,13 +14,8 @@ from swarmsim.trace.events import (
 )
 from ..history import History, View
 from ..history.downtime import MIN_UPTIME
-from .problems import first_reasons
-from .state_texts import (
-    MAX_ENTRIES,
-    explain_leader,
-    explain_shortfall,
-    last_entries,
-)
+from .convergence.problems import first_reasons
+from .expectations.state_texts import MAX_ENTRIES, explain_leader, explain_shortfall, last_entries
 from .timeline import TimelineCheck
 from .verdict import (
     STRICT,

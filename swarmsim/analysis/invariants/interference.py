@@ -10,9 +10,9 @@ from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import LeadershipGained, NodeChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from ..checks import slots
-from ..checks.activity import MAX_ACTIVE_TIME
-from ..checks.limits import MAX_COMPONENT_WAIT
+from ..checks.convergence import slots
+from ..checks.convergence.activity import MAX_ACTIVE_TIME
+from ..checks.convergence.limits import MAX_COMPONENT_WAIT
 from ..checks.violation import Violation, violation
 from .fit import nodes_that_fit
 from .snapshot import TRANSITION_TIME, RunSnapshot

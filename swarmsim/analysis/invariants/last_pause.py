@@ -12,8 +12,8 @@ from swarmsim.api.states import NodeState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..checks import slots
-from ..checks.limits import allowed_grace, detection_time
+from ..checks.convergence import slots
+from ..checks.convergence.limits import allowed_grace, detection_time
 from ..checks.violation import Violation, violation
 from .active_faults import Disturbance
 from .result import FinishedRun

@@ -12,7 +12,7 @@ from swarmsim.world.cluster import Cluster
 from ..checks.result import RunResult
 from ..checks.verdict import Verdict
 from ..checks.violation import Violation
-from ..report.unused import Unused
+from ..checks.warnings import Unused
 
 
 class ObserverLike(Protocol):

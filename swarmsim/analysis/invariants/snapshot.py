@@ -35,10 +35,10 @@ from swarmsim.trace.events import (
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.node.swarm_node import SwarmNode
 from ..checks import ConvergenceWatch
-from ..checks.failed_attempts import FailedAttempts
-from ..checks.limits import MAX_COMPONENT_WAIT
-from ..checks.network_syncs import NetworkSyncs
-from ..checks.slots import NOT_RUNNING
+from ..checks.convergence.failed_attempts import FailedAttempts
+from ..checks.convergence.limits import MAX_COMPONENT_WAIT
+from ..checks.convergence.network_syncs import NetworkSyncs
+from ..checks.convergence.slots import NOT_RUNNING
 from ..checks.violation import SlotKey, Violation
 from .active_faults import ActiveFaults, Disturbance
 from .fit import takes_tasks

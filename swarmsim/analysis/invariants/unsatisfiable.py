@@ -27,7 +27,7 @@ from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace import events
-from ..checks import slots
+from ..checks.convergence import slots
 from ..checks.violation import Violation
 from .fit import nodes_that_fit
 from .interference import withheld_node

@@ -39,15 +39,15 @@ from swarmsim.swarm.manager.scheduler.spread import Spread
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
-from ..checks.expectations import EXPECTATION
+from ..checks.expectations.evaluation import EXPECTATION
 from ..checks.outcome import DIFFERS, EXPECTED, WORSE, Finding, Outcome
 from ..checks.violation import Violation
+from ..checks.warnings import METHOD
 from ..invariants.limitations.updates import PAUSED_UPDATE
 from ..invariants.monitors.commands import UNDONE
 from ..invariants.result import FinishedRun
 from ..invariants.scope import machine_of, swarm_components
 from ..invariants.time_limits import TIME_MARGIN
-from ..report.unused import METHOD
 from .decisions import describe_decision
 from .evidence import RUNS, Evidence
 

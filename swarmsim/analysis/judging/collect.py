@@ -12,11 +12,12 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from swarmsim.trace.events import StepSent, TaskChanged
-from ..checks import PASS, UNKNOWN, TimelineCheck, Verdict, slots
-from ..checks.activity import services_left_at_zero
-from ..checks.limits import MAX_COMPONENT_WAIT
+from ..checks import PASS, UNKNOWN, TimelineCheck, Verdict
+from ..checks.convergence import slots
+from ..checks.convergence.activity import services_left_at_zero
+from ..checks.convergence.limits import MAX_COMPONENT_WAIT
+from ..checks.convergence.roles import MANAGER_NOT_MEMBER, WRONG_ROLE
 from ..checks.outcome import Outcome
-from ..checks.roles import MANAGER_NOT_MEMBER, WRONG_ROLE
 from ..checks.verdict import format_seconds
 from ..checks.violation import Violation, violation
 from ..invariants.end_conditions import NODE_DOWN, absent_nodes, end_problems, is_healed

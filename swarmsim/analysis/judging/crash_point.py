@@ -17,7 +17,7 @@ from swarmsim.api.states import UPDATE_PAUSED, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from ..checks import PASS, UNKNOWN, Applications, Convergence, TimelineCheck, Verdict
-from ..checks.expectations import EXPECTATION
+from ..checks.expectations.evaluation import EXPECTATION
 from ..checks.outcome import Finding, Outcome
 from ..checks.verdict import SAME_END
 from ..history.step_function import FOREVER

@@ -20,7 +20,7 @@ from swarmsim.components.invariant import Invariant
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
 from swarmsim.world.sim import rng
-from ..checks.expectations import EXPECTATION
+from ..checks.expectations.evaluation import EXPECTATION
 from ..checks.outcome import Finding, Outcome
 from ..invariants.result import FinishedRun
 from .collect import NOT_REQUIRED

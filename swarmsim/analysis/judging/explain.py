@@ -11,9 +11,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from swarmsim.api.states import TaskState
-from ..checks import Verdict, slots
-from ..checks.expectations import EXPECTATION
-from ..checks.limits import MAX_COMPONENT_WAIT
+from ..checks import Verdict
+from ..checks.convergence import slots
+from ..checks.convergence.limits import MAX_COMPONENT_WAIT
+from ..checks.expectations.evaluation import EXPECTATION
 from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.violation import Violation
 from ..invariants.end_conditions import NODE_DOWN

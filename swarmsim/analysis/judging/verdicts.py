@@ -6,18 +6,18 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
-from ..checks.cause_texts import because_of
-from ..checks.caveats import UNREACHABLE
+from ..checks.convergence.problems import first_reasons
+from ..checks.expectations.cause_texts import because_of
+from ..checks.expectations.caveats import UNREACHABLE
 from ..checks.outcome import EXPECTED, Outcome
-from ..checks.problems import first_reasons
 from ..checks.verdict import INVARIANTS, STRICT, Broken, format_seconds
 from ..checks.violation import Violation, violation
+from ..checks.warnings import MISSED, NORMAL_IF_GENERATED
 from ..history import View
 from ..history.missing import describe_missing
 from ..history.outage_causes import entry_of_loss
 from ..history.services import ServiceHistory
 from ..invariants.result import FinishedRun
-from ..report.unused import MISSED, NORMAL_IF_GENERATED
 from .collect import STOPPED_EARLY
 from .explain import is_excused
 

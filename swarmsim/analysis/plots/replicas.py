@@ -16,7 +16,7 @@ from matplotlib.collections import PolyCollection
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of
 from swarmsim.trace.recorder import Trace
-from ..checks.outage_summary import OutageSummary
+from ..checks.expectations.outage_summary import OutageSummary
 from ..checks.verdict import format_length
 from ..history import History, ServiceOutage, StepFunction, read
 from ..history.downtime import Downtime, read_downtime

@@ -16,8 +16,8 @@ from swarmsim.text import count_of, format_names, join_and, suggest, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import ConvergenceWatch, FailingContainers, dispatch_events
-from ..checks.cause_texts import because_of, describe_duplicates_at
-from ..checks.outage_texts import explain_outage
+from ..checks.expectations.cause_texts import because_of, describe_duplicates_at
+from ..checks.expectations.outage_texts import explain_outage
 from ..checks.verdict import INVARIANTS, Verdict, format_seconds
 from ..history import History, View
 from ..history.downtime import outage_periods

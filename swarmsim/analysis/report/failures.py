@@ -10,7 +10,7 @@ from swarmsim.blocks import Excerpt, block_lines, join_sections, paragraph
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.swarm.ablation import RULES
 from swarmsim.text import capitalize_first, join_and
-from ..checks.convergence import Convergence
+from ..checks.convergence.check import Convergence
 from ..checks.explanations import explain_all
 from ..checks.outcome import Finding, Outcome
 from ..checks.result import RunResult

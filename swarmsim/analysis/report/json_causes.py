@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from swarmsim.trace.events import ContainerNotKilled, HostCrashed
-from ..checks.cause_texts import describe_blocker, describe_duplicate, describe_loss
-from ..checks.outage_summary import OutageSummary
+from ..checks.expectations.cause_texts import describe_blocker, describe_duplicate, describe_loss
+from ..checks.expectations.outage_summary import OutageSummary
 from ..checks.result import RunResult
 from ..history import History, View
 from ..history.constraints import explain_unplaced_services

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from swarmsim.api.grouping import group_by
-from ..checks.expectations import EXPECTATION
+from ..checks.expectations.evaluation import EXPECTATION
 from ..checks.outcome import Finding, Judgement, Outcome, OutcomeTally
 from ..checks.verdict import Verdict
 

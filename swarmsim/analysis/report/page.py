@@ -16,7 +16,7 @@ from swarmsim.scenario.compose.origin import has_measured_times
 from swarmsim.scenario.run_spec import describe_assumed_cluster
 from swarmsim.terminal import Line, print_lines
 from swarmsim.text import align_table, capitalize_first, count_of, join_and, last_line, wrap
-from ..checks.outage_summary import OutageSummary
+from ..checks.expectations.outage_summary import OutageSummary
 from ..checks.outcome import Outcome
 from ..checks.reservations import find_reservations
 from ..checks.result import RunResult

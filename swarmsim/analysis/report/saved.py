@@ -10,10 +10,10 @@ from swarmsim.trace.recorder import Trace
 from swarmsim.trace.saved import SavedTrace, file_lines
 from swarmsim.version import __version__
 from ..checks import verdicts_of
-from ..checks.raft_safety import RaftSafety
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
-from ..checks.task_transitions import TaskTransitions
+from ..checks.safety.raft_safety import RaftSafety
+from ..checks.safety.task_transitions import TaskTransitions
 from ..checks.verdict import FAIL, UNKNOWN, Broken, Explanation, State, Verdict, format_seconds
 from ..checks.violation import Violation
 from .page import facts, remarks

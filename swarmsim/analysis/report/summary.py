@@ -14,7 +14,7 @@ from swarmsim.api.values import Micros
 from swarmsim.terminal import Line
 from swarmsim.text import count_of, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
-from ..checks.cause_texts import describe_duplicate
+from ..checks.expectations.cause_texts import describe_duplicate
 from ..checks.verdict import format_seconds
 from ..history import Downtime, History
 from ..history.missing import describe_missing, outage_phases, shortfall

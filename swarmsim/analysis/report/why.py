@@ -17,7 +17,7 @@ from swarmsim.blocks import block_lines
 from swarmsim.text import count_of
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Recorded, Trace
-from ..checks.expectations import EXPECTATION
+from ..checks.expectations.evaluation import EXPECTATION
 from ..checks.verdict import Explanation, Verdict
 from ..history import History
 from ..history.constraints import explain_for_service, explain_for_task

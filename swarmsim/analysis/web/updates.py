@@ -11,7 +11,7 @@ from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
 from swarmsim.trace.routes import ROUTE_EVENTS
 from ..checks import dispatch_events
-from ..checks.raft_safety import RaftSafety
+from ..checks.safety.raft_safety import RaftSafety
 from ..history import Downtime, History, StepFunction
 from ..history.downtime import read_downtime
 from ..history.elections import read_timeouts

@@ -105,8 +105,8 @@ def explore(
     --strict, and --matrix cannot be combined with --json, --log, --strict, --first, --for or --compare.
     """
     from swarmsim.analysis.checks.outcome import OutcomeTally
+    from swarmsim.analysis.checks.warnings import Unused, unused_in_all
     from swarmsim.analysis.report.outcomes import tally_lines
-    from swarmsim.analysis.report.unused import Unused, unused_in_all
     from swarmsim.scenario.run_spec import script_suffix
     from swarmsim.tools.explore.component_counts import ComponentCounts
     from swarmsim.tools.explore.search import open_log, search, with_comparison

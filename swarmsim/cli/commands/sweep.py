@@ -224,7 +224,7 @@ def _warnings(grid: SweepGrid) -> Iterator[str]:
 
     A setting without effect in some variants is normal, because one value of a `--set` is often the file's own.
     """
-    from swarmsim.analysis.report.unused import SETTING, unused_in_all
+    from swarmsim.analysis.checks.warnings import SETTING, unused_in_all
 
     common = unused_in_all(variant.unused for variant in grid.variants)
     labels_by_warning: dict[str, list[str]] = {}

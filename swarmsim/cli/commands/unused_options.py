@@ -28,7 +28,7 @@ def warn_of_unused(
 
     With `has_report`, the command prints the warnings of its runs, which name the stack files that were not read.
     """
-    from swarmsim.analysis.report.unused import unread
+    from swarmsim.analysis.checks.warnings import unread
 
     warnings = list(_replaced_sizes(overrides))
     if not has_report:

@@ -40,7 +40,7 @@ def validate(
 ) -> int:
     """Check files without running them, and report up to ten errors in each."""
     from swarmsim import __version__
-    from swarmsim.analysis.report.unused import unread
+    from swarmsim.analysis.checks.warnings import unread
     from swarmsim.runner.batch.record import NamedRecord, exit_code
     from swarmsim.scenario.files.discovery import collect_files
     from swarmsim.scenario.run_spec import RunSpec, names_by_path

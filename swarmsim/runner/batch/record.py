@@ -13,7 +13,7 @@ from swarmsim.errors import ScenarioError, SwarmsimError
 if TYPE_CHECKING:
     from swarmsim.analysis.checks.outcome import Judgement
     from swarmsim.analysis.checks.verdict import Verdict
-    from swarmsim.analysis.report.unused import Unused
+    from swarmsim.analysis.checks.warnings import Unused
     from swarmsim.scenario.run_spec import RunSpec
     from ..result import Result
 

@@ -1,6 +1,6 @@
 """The `eavesdrop` fault: an attacker reads the traffic on some links.
 
-The check *nothing in clear* (`checks.nothing_in_clear`) works out what the attacker could read.
+The check *nothing in clear* (`checks.safety.nothing_in_clear`) works out what the attacker could read.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Lists what a scenario can name under `expect`: the properties of services, nodes and the leader, and the checks.
 
-`PROPERTIES` is the only list of properties. The schema takes its keys from it, and `analysis/checks/properties.py` has
-one judge for each `PropertyKind`.
+`PROPERTIES` is the only list of properties. The schema takes its keys from it, and
+`analysis/checks/expectations/properties.py` has one judge for each `PropertyKind`.
 """
 
 from enum import Enum, auto

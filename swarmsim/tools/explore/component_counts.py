@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from swarmsim.analysis.report.unused import COMPONENT, Unused
+from swarmsim.analysis.checks.warnings import COMPONENT, Unused
 from swarmsim.runner.batch.record import NamedRecord
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import count_of, format_names, join_and, natural_key

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import Any
 
-from swarmsim.analysis.checks.slots import LEFT_EMPTY
+from swarmsim.analysis.checks.convergence.slots import LEFT_EMPTY
 from swarmsim.runner.batch.interruptions import Interruption, run_interrupted
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.runner.result import Result

@@ -28,12 +28,12 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
+from swarmsim.analysis.checks.convergence.limits import MAX_COMPONENT_WAIT
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
 from swarmsim.analysis.checks.violation import violation
+from swarmsim.analysis.checks.warnings import METHOD, Unused
 from swarmsim.analysis.invariants.scope import swarm_components
 from swarmsim.analysis.report.page import full_lines
-from swarmsim.analysis.report.unused import METHOD, Unused
 from swarmsim.bugs import describe_bug
 from swarmsim.components.loader import attribute_errors_to
 from swarmsim.errors import ComponentMisuse, ScenarioError, SwarmsimError

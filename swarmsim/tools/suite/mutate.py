@@ -11,7 +11,7 @@ from collections.abc import Generator
 from typing import Any
 
 from swarmsim.analysis.checks import FAIL
-from swarmsim.analysis.report.unused import EXPECTATION, Unused
+from swarmsim.analysis.checks.warnings import EXPECTATION, Unused
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.description import needs_gossip
 from swarmsim.runner.live import Simulation

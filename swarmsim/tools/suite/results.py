@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.checks.reservations import CAVEAT, WARNING
-from swarmsim.analysis.report.unused import EXPECTATION, Unused, unused_in_all
+from swarmsim.analysis.checks.warnings import EXPECTATION, Unused, unused_in_all
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
 from swarmsim.text import count_of, join_and
 

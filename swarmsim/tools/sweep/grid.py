@@ -26,8 +26,8 @@ from math import inf, isnan, nan, prod
 from typing import Any, NamedTuple, SupportsFloat
 from uuid import uuid4
 
+from swarmsim.analysis.checks.warnings import Unused
 from swarmsim.analysis.history.metrics import METRICS, Reading, has_recovered
-from swarmsim.analysis.report.unused import Unused
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.runner.batch.log import RunLog

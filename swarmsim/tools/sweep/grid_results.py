@@ -29,8 +29,8 @@ from functools import cached_property
 from math import inf, isinf, isnan, nan
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
+from swarmsim.analysis.checks.warnings import Unused, unused_in_all
 from swarmsim.analysis.history.metrics import METRICS
-from swarmsim.analysis.report.unused import Unused, unused_in_all
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.options.settings import Setting
 from swarmsim.text import count_of, spreadsheet_text

@@ -11,7 +11,7 @@ import pytest
 
 import swarmsim
 from swarmsim.advice.survive.runs import verdicts_of_survive
-from swarmsim.analysis.checks.bound import PARTS, ConvergenceBound
+from swarmsim.analysis.checks.convergence.bound import PARTS, ConvergenceBound
 from swarmsim.analysis.checks.violation import JSON_KEYS, Violation
 from swarmsim.analysis.invariants import monitors
 from swarmsim.analysis.judging.catalog import describe_checks, describe_invariants, invariant_groups

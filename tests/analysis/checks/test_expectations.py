@@ -10,8 +10,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, History, Verdict
-from swarmsim.analysis.checks.counters import count_between
-from swarmsim.analysis.checks.expectations import evaluate, holds_now
+from swarmsim.analysis.checks.expectations.counters import count_between
+from swarmsim.analysis.checks.expectations.evaluation import evaluate, holds_now
 from swarmsim.analysis.history import StepFunction
 from swarmsim.api.states import NodeState, UpdateState
 from swarmsim.trace.events import BecameLeader, HostCrashed, SteppedDown

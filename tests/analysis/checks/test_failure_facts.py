@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from swarmsim.analysis.checks import BoundExpectation, History, Verdict
-from swarmsim.analysis.checks.expectations import evaluate
-from swarmsim.analysis.checks.outage_texts import explain_outage, explain_shortage, lowest_share
-from swarmsim.analysis.checks.placement import deciding_placement, describe_places, explain_place
+from swarmsim.analysis.checks.expectations.evaluation import evaluate
+from swarmsim.analysis.checks.expectations.outage_texts import explain_outage, explain_shortage, lowest_share
+from swarmsim.analysis.checks.expectations.placement import deciding_placement, describe_places, explain_place
 from swarmsim.analysis.history import View
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.states import Availability, UpdateState

@@ -50,15 +50,12 @@ def state_of(verdicts: list[Verdict], name: str) -> str:
 def test_every_check_in_the_package_is_registered() -> None:
     """A class with a `name` and a `verdict` is a check, and must be in CHECKS."""
     defined = []
-    for module in pkgutil.iter_modules(checks.__path__):
-        members = vars(importlib.import_module(f"swarmsim.analysis.checks.{module.name}")).values()
+    for module in pkgutil.walk_packages(checks.__path__, f"{checks.__name__}."):
+        members = vars(importlib.import_module(module.name)).values()
         defined += [
             m
             for m in members
-            if isinstance(m, type)
-            and m.__module__.endswith(f".{module.name}")
-            and "name" in vars(m)
-            and "verdict" in vars(m)
+            if isinstance(m, type) and m.__module__ == module.name and "name" in vars(m) and "verdict" in vars(m)
         ]
 
     assert sorted(map(repr, defined)) == sorted(map(repr, CHECKS))

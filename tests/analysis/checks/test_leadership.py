@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from swarmsim.analysis.checks import dispatch_events
-from swarmsim.analysis.checks.leadership import LeaderTracker
+from swarmsim.analysis.checks.convergence.leadership import LeaderTracker
 from swarmsim.trace.events import (
     BecameCandidate,
     BecameFollower,

@@ -11,8 +11,9 @@ from typing import Any
 
 import pytest
 
-from swarmsim.analysis.checks import FAIL, PASS, RaftSafety, dispatch_events, raft_safety
-from swarmsim.analysis.checks.raft_safety import MAX_VIOLATIONS, CommitFrontier, LinkedEntry
+from swarmsim.analysis.checks import FAIL, PASS, RaftSafety, dispatch_events
+from swarmsim.analysis.checks.safety import raft_safety
+from swarmsim.analysis.checks.safety.raft_safety import MAX_VIOLATIONS, CommitFrontier, LinkedEntry
 from swarmsim.trace.events import (
     BecameCandidate,
     BecameFollower,

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.checks.retries import MAX_RETRIES
+from swarmsim.analysis.checks.convergence.retries import MAX_RETRIES
 
 NEVER_HEALTHY = {"healthcheck": {"test": ["CMD", "true"], "interval": "10s"}, "x-sim": {"health": "1h"}}
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from swarmsim.analysis.checks import FAIL, PASS, TaskTransitions, Verdict, dispatch_events
-from swarmsim.analysis.checks.task_transitions import MAX_VIOLATIONS
+from swarmsim.analysis.checks.safety.task_transitions import MAX_VIOLATIONS
 from swarmsim.api.states import TRANSITIONS, Component, TaskState
 from tests.analysis.checks.story import Story
 

@@ -13,7 +13,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import swarmsim
-from swarmsim.analysis.checks import problems
+from swarmsim.analysis.checks.convergence import problems
 from swarmsim.analysis.checks.outcome import Judgement, Outcome
 from swarmsim.api.specs import Global, Replicated
 from swarmsim.api.states import Availability, NodeState

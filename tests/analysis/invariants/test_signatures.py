@@ -23,11 +23,11 @@ from tests.analysis.invariants.test_evidence import KILL, SECOND, Canary, Idle, 
 OBJECT_NAME = re.compile(r"\b(web|db|probe|[mwt]\d+)\b|#")
 #: The variants that are not literals, by file. Each has been checked to be a rule, a state or a kind of object.
 COMPUTED_VARIANTS = {
-    "checks/expectations.py": {"answer.variant"},
-    "checks/problems.py": {"task.now.name", "variant"},
-    "checks/raft_safety.py": {"rule"},
-    "checks/roles.py": {"role.name"},
-    "checks/task_transitions.py": {"rule"},
+    "expectations/evaluation.py": {"answer.variant"},
+    "convergence/problems.py": {"task.now.name", "variant"},
+    "safety/raft_safety.py": {"rule"},
+    "convergence/roles.py": {"role.name"},
+    "safety/task_transitions.py": {"rule"},
     "checks/timeline.py": {"verb"},
     "checks/verdict.py": {"rule or check"},
     "explore/search.py": {"variant"},

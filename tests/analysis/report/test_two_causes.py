@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.checks.outage_summary import OutageSummary
+from swarmsim.analysis.checks.expectations.outage_summary import OutageSummary
 from swarmsim.analysis.history.downtime import time_at_lowest
 from swarmsim.analysis.history.missing import main_phase
 from swarmsim.analysis.report.json_causes import causes_to_json

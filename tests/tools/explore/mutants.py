@@ -25,7 +25,7 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.checks import ConvergenceWatch
-from swarmsim.analysis.checks.raft_safety import RaftSafety
+from swarmsim.analysis.checks.safety.raft_safety import RaftSafety
 from swarmsim.analysis.history import downtime
 from swarmsim.analysis.history.nodes import NodeHistories
 from swarmsim.analysis.report.page import full_lines

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from itertools import pairwise
 
-from swarmsim.analysis.checks import roles, slots
+from swarmsim.analysis.checks.convergence import roles, slots
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.api.states import NodeRole, NodeState
 from swarmsim.api.values import Micros

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from swarmsim.analysis.checks import slots
+from swarmsim.analysis.checks.convergence import slots
 from swarmsim.analysis.checks.violation import SlotKey, Violation
 from swarmsim.api.objects import Task
 from swarmsim.api.states import UPDATE_IN_PROGRESS, Availability, TaskState

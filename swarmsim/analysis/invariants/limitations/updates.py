@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from swarmsim.analysis.checks import slots
+from swarmsim.analysis.checks.convergence import slots
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.api.specs import UpdateOrder
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState, UpdateState

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
+from swarmsim.analysis.checks.convergence.limits import MAX_COMPONENT_WAIT
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.states import NodeRole, TaskState
 from swarmsim.api.values import Micros

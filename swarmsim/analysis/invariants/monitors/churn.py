@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import ClassVar
 
-from swarmsim.analysis.checks.activity import MAX_REPEATS, MAX_UPDATES, ComponentActivity
-from swarmsim.analysis.checks.limits import MAX_COMPONENT_WAIT
-from swarmsim.analysis.checks.slots import NEVER_RESTS
+from swarmsim.analysis.checks.convergence.activity import MAX_REPEATS, MAX_UPDATES, ComponentActivity
+from swarmsim.analysis.checks.convergence.limits import MAX_COMPONENT_WAIT
+from swarmsim.analysis.checks.convergence.slots import NEVER_RESTS
 from swarmsim.api.objects import Node, Service
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from swarmsim.analysis.checks.limits import allowed_grace, detection_time
+from swarmsim.analysis.checks.convergence.limits import allowed_grace, detection_time
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from swarmsim.analysis.checks.activity import STOPPED_UNDER_LOAD
+from swarmsim.analysis.checks.convergence.activity import STOPPED_UNDER_LOAD
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.specs import Replicated, UpdateConfig

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from swarmsim.analysis.checks.convergence import describe_loop
+from swarmsim.analysis.checks.convergence.check import describe_loop
 from swarmsim.analysis.checks.verdict import Broken, format_exact, format_seconds
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.entries import describe_command, format_step, format_targets

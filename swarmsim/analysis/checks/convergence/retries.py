@@ -1,0 +1,48 @@
+"""Follows the retries that a restart policy with `max_attempts` grants to a slot whose tasks keep failing.
+
+Until they are used up, the swarm is doing what it was asked to do. Without that limit, it would never converge.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from swarmsim.api import task_state
+from swarmsim.api.values import Micros
+from swarmsim.trace import events
+from swarmsim.trace.recorder import Recorded
+from ..verdict import Handlers
+
+#: A higher `max_attempts` counts as no limit, so that a run without a duration ends soon.
+MAX_RETRIES = 100
+
+
+class Retries:
+    """A listener that counts the failures of each slot since the last disturbance."""
+
+    def __init__(self) -> None:
+        self.until: Micros = 0  # one restart delay after the last failure that the policy allows for
+        self.failures: Counter[str] = Counter()  # by task name
+        self._limited: dict[str, events.ServiceChanged] = {}  # the services whose attempts are limited
+        self.handlers: Handlers = {
+            events.ServiceChanged: self._on_service_changed,
+            events.TaskChanged: self._on_task_changed,
+        }
+
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        e: events.ServiceChanged = recorded.event
+        if 0 < e.max_attempts <= MAX_RETRIES and e.condition != "none":
+            self._limited[e.service] = e
+        else:
+            self._limited.pop(e.service, None)
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        e: events.TaskChanged = recorded.event
+        if e.service not in self._limited or e.now is e.was or e.now not in (task_state.FAILED, task_state.REJECTED):
+            return
+        spec = self._limited[e.service]
+        self.failures[e.name] += 1
+        if e.was is task_state.RUNNING and e.iteration is None and (spec.ends_alone or self.failures[e.name] == 1):
+            return  # convergence does not wait for such a service, and the bound always allows for one restart
+        if self.failures[e.name] <= spec.max_attempts + 1:
+            self.until = max(self.until, recorded.at + spec.restart_delay)

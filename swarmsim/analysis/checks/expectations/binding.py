@@ -1,0 +1,225 @@
+"""Resolves a scenario's expectations against a run: anchors become microseconds, and selectors become node names.
+
+An anchor such as `crash` or `crash.end` names the start or end of a timeline entry. An entry starts when its fault
+starts or its step is sent. An entry that is repeated, or applied to a few nodes at a time, has several *batches*.
+
+The protocols only list the fields of the scenario's own classes; nothing is converted to them. Those classes import the
+simulated cluster, which checks must not import.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any, Protocol
+
+from swarmsim.analysis.history import History
+from swarmsim.api.values import Micros
+from ..verdict import Batch, BoundExpectation, Counts, EntryToCheck
+
+_NEED_ROUTES = ("reachable_within", "serving", "lost")
+#: Routes and requests are computed from the trace, which has the faults but not the settings of the network.
+_DEAD_LINK = "routes ignore a loss of 100% under `cluster.network.links`; write it as a `loss` fault at 0s"
+
+
+class TimeRefLike(Protocol):
+    """The fields of `scenario.language.time_refs.TimeRef`."""
+
+    anchor: str | None
+    low: Micros
+    entry: str | None
+    at_end: bool
+
+
+class ExpectationLike(Protocol):
+    """The fields of `scenario.language.resolved.Expectation`."""
+
+    line: int
+    text: str
+    subject: str
+    target: Any
+    aspect: str
+    counts: Counts | None
+    state: str
+    error: str
+    within: tuple[Micros, Micros] | None
+    after: TimeRefLike | None
+    from_: TimeRefLike | None
+    until: TimeRefLike | None
+    bound: Micros | None
+    waived: bool
+    check: str
+    nothing_happens: bool
+    must_last: bool
+    restored_within: Micros | None
+    batches: tuple[TimeRefLike, ...]
+    nodes: Any
+    per: str
+
+
+class ScenarioLike(Protocol):
+    """The fields of `scenario.loader.Scenario` that checks need."""
+
+    expect: list[Any]
+    timeline: list[Any]
+    anchors: Any
+    services: dict[str, Any]
+    command: Any
+    by_invariants: bool
+    link_overrides: tuple[Any, ...]
+
+
+class ScenarioBinding:
+    """A resolver of a scenario's names and times. Call `expectations` and `entries` only after the run."""
+
+    def __init__(self, scenario: ScenarioLike, history: History) -> None:
+        self.scenario = scenario
+        self.entry_history = history.entries
+        self.history = history
+
+    def entries(self) -> list[EntryToCheck]:
+        entries = []
+        for entry in self.scenario.timeline:
+            refused = getattr(entry.action, "refused", None) or ""  # only steps have this key
+            entries.append(EntryToCheck(entry.label, entry.line, refused, is_request=entry.verb == "api"))
+        return entries
+
+    def expectations(self) -> list[BoundExpectation]:
+        expectations = [replace(self._bind(source), batches=self._batches(source)) for source in self.scenario.expect]
+        if any(link.loss == 1 for link in self.scenario.link_overrides):
+            return [replace(e, not_measured=_DEAD_LINK) if e.property in _NEED_ROUTES else e for e in expectations]
+        return expectations
+
+    def _batches(self, source: ExpectationLike) -> tuple[Batch, ...]:
+        """Bind the expectation once per batch. Each batch leaves out the nodes that only other batches affected."""
+        batches = []
+        for anchor in source.batches:
+            assert anchor.entry is not None, f"`{source.text}`: the batch at {anchor} belongs to no entry"
+            batches.append(Batch(anchor.entry, self._bind(source, anchor)))
+        if source.subject != "node":
+            return tuple(batches)
+        affected_by = self.entry_history.affected_nodes
+        all_affected = {name for batch in batches for name in affected_by.get(batch.label, ())}
+        narrowed = []
+        for label, e in batches:
+            skipped = all_affected.difference(affected_by.get(label, ()))
+            names = tuple(name for name in e.names if name not in skipped)
+            if names or e.missing:
+                narrowed.append(Batch(label, replace(e, names=names)))
+        return tuple(narrowed)
+
+    def condition(self, source: Any) -> BoundExpectation:
+        """Bind a trigger's condition, using the names that can be resolved so far."""
+        return self._bind(source)
+
+    def _bind(self, source: ExpectationLike, batch: TimeRefLike | None = None) -> BoundExpectation:
+        """Resolve one expectation. `batch` replaces `after`, including in a `.target` that names the same entry."""
+        missing: list[str] = []  # the reasons why a time or a name could not be resolved
+        anchor = batch or source.after
+        names = self._resolve_names(source, batch, missing)
+        nodes = None if source.nodes is None else self._resolve_nodes(source.nodes, source, batch, missing)
+        after = self._resolve_time(anchor, missing)
+        from_ = self._resolve_time(source.from_, missing)
+        until = self._resolve_time(source.until, missing)
+        if source.restored_within is not None and anchor is not None and anchor.entry:
+            # Outages count from the beginning of the entry, even if the deadline counts from its end.
+            from_ = self.entry_history.began.get(self._label(anchor.entry))
+        return BoundExpectation(
+            subject=source.subject,
+            names=names,
+            property=source.aspect,
+            expected=source.counts or source.state or source.check,
+            text=source.text,
+            line=source.line,
+            within=source.within,
+            after=after,
+            from_=from_ or 0,
+            until=until,
+            at_end=source.after is None and source.from_ is None and source.until is None,
+            error=source.error,
+            bound=source.bound,
+            waived=source.waived,
+            missing=missing[0] if missing else "",
+            state=source.state,
+            nothing_happens=source.nothing_happens,
+            must_last=source.must_last,
+            restored_within=source.restored_within,
+            nodes=nodes,
+            per=source.per,
+        )
+
+    def _resolve_time(self, point: TimeRefLike | None, missing: list[str]) -> Micros | None:
+        """Return the time in microseconds. If its anchor never occurred, add the reason to `missing` instead."""
+        if point is None:
+            return None
+        if point.anchor is None:
+            return point.low
+        if point.entry is None:
+            at = self.entry_history.steady_at
+        elif point.at_end:
+            at = self.entry_history.ended.get(self._label(point.entry))
+        else:
+            at = self.entry_history.began.get(self._label(point.entry))
+        if at is None:
+            missing.append(self._why_unresolved(point))
+            return None
+        return at + point.low
+
+    def _why_unresolved(self, point: TimeRefLike) -> str:
+        if point.entry is None:
+            return "`steady` was never reached"
+        label = self._label(point.entry)
+        if point.at_end and label not in self.entry_history.not_fired:
+            return f"`{label}` did not end before the run did"
+        return self._did_not_fire(label)
+
+    def _resolve_names(self, source: ExpectationLike, batch: TimeRefLike | None, missing: list[str]) -> tuple[str, ...]:
+        """Return the service or the nodes that the expectation is about."""
+        if source.target is None:
+            return ()
+        if source.subject == "service":
+            return (self._resolve_service(source.target),)
+        if isinstance(source.target, str):
+            return (source.target,)  # `leader: any` or `leader: none`
+        return self._resolve_nodes(source.target, source, batch, missing)
+
+    def _resolve_nodes(
+        self, selector: Any, source: ExpectationLike, batch: TimeRefLike | None, missing: list[str]
+    ) -> tuple[str, ...]:
+        """Return the selected nodes. For a `.target` whose entry did not fire, add the reason to `missing`."""
+        names: list[str] = []
+        for part in _flatten(selector):
+            if not hasattr(part, "entry"):  # only `NAME.target` has an entry
+                names += part.names
+                continue
+            label = self._label(part.entry)
+            if batch is not None and label == source.batches[0].entry:
+                assert batch.entry is not None, f"`{source.text}`: the batch at {batch} belongs to no entry"
+                label = batch.entry
+            if label in self.entry_history.affected_nodes:
+                names += self.entry_history.affected_nodes[label]
+            else:
+                missing.append(self._did_not_fire(label))
+        return tuple(dict.fromkeys(names))
+
+    def _resolve_service(self, name: str) -> str:
+        """Expand a short name (web) to the full one (shop_web), if the user's command has created that service."""
+        created = self.history.services.by_name
+        if self.scenario.command is None or name in self.scenario.services or name in created:
+            return name
+        matches = [full for full in created if full.endswith(f"_{name}")]
+        return matches[0] if len(matches) == 1 else name
+
+    def _label(self, entry: str) -> str:
+        """Return the label under which the trace records the entry that an anchor names."""
+        return str(self.scenario.anchors.find(entry).label)
+
+    def _did_not_fire(self, label: str) -> str:
+        reason = self.entry_history.not_fired.get(label)
+        return f"`{label}` did not fire: {reason}" if reason is not None else f"`{label}` did not fire"
+
+
+def _flatten(selector: Any) -> list[Any]:
+    """Return the simple selectors in a selector, which may be a list of lists."""
+    if not hasattr(selector, "parts"):
+        return [selector]
+    return [leaf for part in selector.parts for leaf in _flatten(part)]

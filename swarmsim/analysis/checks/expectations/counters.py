@@ -1,0 +1,120 @@
+"""Judges the properties that count events: between `from` and `until`, or in the whole run."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+
+from swarmsim.analysis.history import History, ServiceOutage
+from swarmsim.analysis.history.requests import ClientRequests
+from swarmsim.analysis.history.step_function import merge_periods, period_at
+from swarmsim.analysis.history.traffic import SERVED
+from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Disturbs
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_counts, format_seconds, in_counts
+from .answer import Answer, Property, counts_of, empty_period, service_in
+
+
+class EventCount(Property):
+    """The number of events of one kind for a service, whose history has their times in ascending order."""
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        return _judge_count(e, getattr(service_in(e, history), e.property), end)
+
+
+class LeaderChanges(Property):
+    """The number of times that a manager became leader."""
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        answer = _judge_count(e, history.nodes.elected, end)
+        # If it passed without any election, describe who led instead of printing the count.
+        stop = end + 1 if e.until is None else e.until
+        if answer.state is not PASS or count_between(history.nodes.elected, e.from_, stop):
+            return answer
+        leaders = [value for _, _, value in history.nodes.leader.spans(e.from_, stop)]
+        if len(leaders) == 1 and leaders[0]:
+            return Answer(PASS, f"{leaders[0]} led throughout")
+        return Answer(PASS, "no other manager became leader")
+
+
+class LostRequests(Property):
+    """The number of requests to a service that were not served, summed over all clients."""
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        clients = [client for client in history.clients if client.event.service == e.names[0]]
+        sent = sum(client.sent for client in clients)
+        if not sent:
+            return Answer(UNKNOWN, "no requests were sent")
+        lost = sent - sum(client.counts[SERVED] for client in clients)
+        seen = f"{lost} of {sent}"
+        if lost:
+            first_losses = [client.lost[0].since for client in clients if client.lost]
+            seen += f", the first at {format_seconds(min(first_losses, default=0))}"
+        if in_counts(lost, counts_of(e)):
+            is_untested = not lost and not e.nothing_happens and bool(why_requests_prove_nothing(e.names[0], history))
+            return Answer(PASS, seen, undisturbed=is_untested)
+        return Answer(FAIL, seen, failed_at=end, variant="count")
+
+
+def why_requests_prove_nothing(service: str, history: History) -> str:
+    """Return the reason why the requests to the service did not test the timeline, or "" if they did.
+
+    A client must go on until the last outage is over, and send a request in the longest. It must also meet something:
+    an outage, a fault, a command, or the start or stop of one of the service's containers after the first entry.
+    """
+    entries = [a for a in history.entries.actions if getattr(a.event, "disturbs", None) is not Disturbs.NOTHING]
+    clients = [client for client in history.clients if client.event.service == service]
+    sending = merge_periods(period for client in clients for period in client.sending)
+    if not entries or not sending or service not in history.services.by_name:
+        return ""
+    outages = [outage for outage in history.unreachable[service].outages if outage.until > entries[0].at]
+    for outage in (outage for outage in outages if outage.until > sending[0].since):
+        period = period_at(sending, max(outage.since, sending[0].since))
+        if period is None or period.until < min(outage.until, history.end):
+            last = period or [earlier for earlier in sending if earlier.since <= outage.since][-1]
+            stop, began = f"the client stopped at {format_seconds(last.until)}", format_seconds(outage.since)
+            return f"{stop}, and missed {'part of ' if period else ''}the outage that began at {began}"
+    longest = max(outages, key=lambda outage: outage.length, default=None)
+    if longest is not None and longest.since > sending[0].since and not any(_sends_in(c, longest) for c in clients):
+        return f"no request was sent in the outage that began at {format_seconds(longest.since)}"
+    if sending[-1].until <= entries[0].at:
+        stopped_at, began = format_seconds(sending[-1].until), format_seconds(entries[0].at)
+        return f"the client stopped at {stopped_at}, before the first fault or command at {began}"
+    changes = [at for at in history.services.by_name[service].running.times if at >= entries[0].at]
+    for period in sending:
+        meets_outage = any(outage.since < period.until and period.since < outage.until for outage in outages)
+        meets_change = count_between(changes, *period) > 0
+        if meets_outage or meets_change or any(entry.is_active_in(period) for entry in entries):
+            return ""
+    return "nothing happened while the client was sending"
+
+
+def _sends_in(client: ClientRequests, outage: ServiceOutage) -> bool:
+    since, until = max(client.since, outage.since), min(client.until, outage.until)
+    return since < until and client.sent_before(until) > client.sent_before(since)
+
+
+def count_between(times: list[Micros], start: Micros, end: Micros) -> int:
+    """Count the times in [start, end). `times` must be in ascending order."""
+    return bisect_left(times, end) - bisect_left(times, start)
+
+
+def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answer:
+    if (unknown := empty_period(e, end)) is not None:
+        return unknown
+    counts = counts_of(e)
+    start = e.from_
+    stop = end + 1 if e.until is None else e.until
+    n = count_between(times, start, min(stop, end + 1))
+    seen = f"{n}, not {format_counts(counts)}"
+    _, maximum = counts
+    if maximum is not None and n > maximum:
+        exceeded_at = times[count_between(times, 0, start) + maximum]
+        seen += f"; the limit was exceeded at {format_seconds(exceeded_at)}"
+        return Answer(FAIL, seen, failed_at=end, variant="count")
+    if stop > end + 1:
+        return Answer(UNKNOWN, f"{n} when the run ended at {format_seconds(end)}, before {format_seconds(stop)}")
+    if not in_counts(n, counts):
+        return Answer(FAIL, seen, failed_at=end, variant="count")
+    if start == 0 and stop > end:
+        return Answer(PASS, f"{n} in all")
+    return Answer(PASS, f"{n} between {format_seconds(start)} and {format_seconds(min(stop, end))}")

@@ -1,0 +1,118 @@
+"""Turns a `BoundExpectation` and the `History` of a run into a `Verdict` (docs/scenarios.md#expectations).
+
+The table in `properties` says how each property is judged. The verdict is UNKNOWN if a time that the expectation refers
+to never occurred, or if the run ended before the answer was certain.
+
+Expectations see the state at the end of a microsecond, so `from: crash` includes the crash and `until: crash` does not.
+
+If `after` names a repeated entry, the expectation must pass for each repetition or batch, and `NAME.target` means the
+nodes of that one. A node that only some of them hit is judged only after those, and after any that did not fire.
+A node that none of them hit is judged after all of them.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from swarmsim.analysis.history import History
+from swarmsim.api.values import Micros
+from swarmsim.trace.events import RouteAssumed
+from ..applications import describe_assumed_route
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
+from ..violation import Violation, violation
+from .answer import Answer
+from .caveats import UNREACHABLE
+from .levels import LevelProperty
+from .properties import judge_of
+
+EXPECTATION = "expectation"
+
+
+def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
+    """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
+    answer = _judge_batches(e, history, end) if e.batches else _judge(e, history, end)
+    if answer.state is PASS and e.not_measured:
+        answer = Answer(UNKNOWN, f"not judged: {e.not_measured}")
+    if answer.state is PASS and (assumed := _assumed_route(e, history)):
+        answer = Answer(UNKNOWN, describe_assumed_route(assumed))
+    verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)
+    if answer.state is FAIL:
+        from .expectation_texts import explain_failure
+
+        failed = [batch.expectation for batch in e.batches if _judge(batch.expectation, history, end).state is FAIL]
+        explanation = explain_failure(failed[0] if failed else e, answer, history)
+        if len(e.batches) > 1:
+            count = f"It failed in {len(failed)} of {len(e.batches)} repetitions; this is the first."
+            explanation = explanation._replace(facts=(*explanation.facts, count))
+        return replace(
+            verdict, at=answer.failed_at, violations=(_violation_of(e, answer, history),), explanation=explanation
+        )
+    return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
+
+
+def _violation_of(e: BoundExpectation, answer: Answer, history: History) -> Violation:
+    """Describe a failed expectation as data. It names the service or node that failed first."""
+    assert answer.variant, f"`{e.text}` failed without a variant, by which failures are grouped: {answer.seen}"
+    facts: dict[str, Any] = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
+    if e.subject in ("service", "node") and len(e.names) == 1:
+        facts[e.subject] = e.names[0]
+    elif answer.culprit:
+        facts[e.subject] = answer.culprit
+    if answer.decision:
+        placed = history.trace[answer.decision].event
+        facts |= {"cause": answer.decision, "task": placed.task, "node": placed.node}
+    return violation(EXPECTATION, "{wanted}: {seen}", lacks_replicas=answer.lacks_replicas, **facts)
+
+
+def _assumed_route(e: BoundExpectation, history: History) -> RouteAssumed | None:
+    """Return the first route that was not simulated, and on which a service of the expectation relied in time."""
+    if e.subject != "service":
+        return None
+    for recorded in history.trace.of(RouteAssumed):
+        assumed: RouteAssumed = recorded.event
+        is_in_time = e.until is None or recorded.at <= e.until
+        is_affected = not e.names or not set(e.names).isdisjoint(assumed.affected)  # no names means all services
+        if is_in_time and is_affected:
+            return assumed
+    return None
+
+
+def holds_now(e: BoundExpectation, history: History) -> bool:
+    """Return whether the condition is true after the history's latest event. Triggers use this during a run."""
+    level = judge_of(e)
+    assert isinstance(level, LevelProperty), f"`{e.text}` has no value at one time"
+    return not e.missing and level.holds_now(e, history)
+
+
+def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
+    if e.missing:
+        return Answer(UNKNOWN, e.missing)
+    answer = judge_of(e).judge(e, history, end)
+    if answer.state is FAIL:
+        assert answer.failed_at <= end, f"`{e.text}` failed at {answer.failed_at}, after the run ended at {end}"
+    if answer.state is not PASS:
+        assert not answer.caveat, f"`{e.text}` is {answer.state}, but has the caveat of a PASS: {answer.caveat}"
+        assert not answer.undisturbed, f"`{e.text}` is {answer.state}, but is marked as an undisturbed PASS"
+    return answer
+
+
+def _judge_batches(e: BoundExpectation, history: History, end: Micros) -> Answer:
+    """Judge the expectation after each batch or repetition of its anchor. The first failure decides."""
+    answers = []
+    for batch in e.batches:
+        answer = _judge(batch.expectation, history, end)
+        answer = answer._replace(seen=f"`{batch.label}`: {answer.seen}")
+        if answer.state is FAIL:
+            return answer
+        answers.append(answer)
+    for answer in answers:
+        if answer.state is UNKNOWN:
+            return answer
+    if len(answers) == 1:
+        return answers[0]
+    # All have passed. Show the first one that has a caveat, or else the last one. Unreachable replicas come first.
+    with_caveat = (answer for answer in answers if answer.caveat)
+    shown = min(with_caveat, key=lambda answer: answer.caveat_kind != UNREACHABLE, default=answers[-1])
+    undisturbed = all(answer.undisturbed for answer in answers)
+    return shown._replace(seen=f"each of {len(answers)} times; {shown.seen}", undisturbed=undisturbed)

@@ -1,0 +1,374 @@
+"""Judges the properties that have a value at every instant, such as `running` (docs/scenarios.md#expectations).
+
+An expectation says when its condition on the value must hold, in one of four ways:
+
+    within, after           it becomes true by the deadline, and stays so until a related entry or the end of the run
+    reached_within, after   it becomes true by the deadline, however briefly
+    from, until             it is true at every instant of [from, until)
+    none of these           it is true at the end of the run
+
+A *related entry* is a fault or step that can explain a change of the value (see `related`).
+
+The condition of a `within` may end early only if a related entry began, or a related fault ended, after it was reached.
+No entry explains the loss of a replica whose recorded causes lead to an earlier one. If the condition held both at
+`after` and just before, and then becomes false until the deadline, it fails whatever entries come in between. If it is
+never false, it is UNKNOWN if it has missed an outage (see `_missed_outage`).
+
+If the run ends before the deadline, a `within` is decided only if the condition was reached anew, and then ended after
+a related entry. If the run ends before `until`, the expectation is decided only if it has already failed. A `within` on
+`running` or `serving` is also UNKNOWN if, at the end, it depends on containers of a version that has crashed (see
+`crash_loops`).
+"""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Callable, Sequence
+from itertools import takewhile
+from typing import Any, NamedTuple
+
+from swarmsim.analysis.history import History, StepFunction, View
+from swarmsim.analysis.history.crash_loops import TimedContainer
+from swarmsim.analysis.history.step_function import Period
+from swarmsim.api.values import Micros
+from .. import related
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
+from .answer import Answer, Property, empty_period
+
+#: The most values that a verdict lists for a period in which its condition is false.
+MAX_VALUES = 5
+
+
+class Quantity(NamedTuple):
+    """A value over time, with the expectation's condition on it and a function that formats it."""
+
+    steps: StepFunction[Any]
+    is_met: Callable[[Any], bool]
+    format_value: Callable[[Any], str]
+    relation: related.Relation  # decides which entries can explain a change of the value
+    node: str = ""  # the node's name, if the value belongs to a node
+    #: Set if the value is a number of containers. Returns whether a container is among those counted.
+    includes: Callable[[TimedContainer], bool] | None = None
+    service: str = ""  # the service's name, if the value is a number of its containers
+    #: Set if the containers are counted by place. Returns whether the condition holds without one on each given node.
+    holds_without: Callable[[list[str]], bool] | None = None
+
+
+class Window(NamedTuple):
+    """The times of `within` or `reached_within`, since 0 s. The condition must become true by `deadline`."""
+
+    after: Micros
+    earliest: Micros  # later than `after` only for a range, such as `within: 10s..30s`
+    deadline: Micros
+
+
+class LevelProperty(Property):
+    """A property with a value at every instant. A subclass says how to read it, and may refine the answer."""
+
+    @abstractmethod
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        """Return one quantity, or one for each node that the expectation names."""
+
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
+        """Return the outages of the subject."""
+        return []
+
+    def holds_now(self, e: BoundExpectation, history: History) -> bool:
+        return all(q.is_met(q.steps.now) for q in self.quantities(e, history))
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        quantities = self.quantities(e, history)
+        answers = [self._judge_one(e, q, history, end) for q in quantities]
+        answer = _combine_answers(quantities, answers)
+        if answer.state is not FAIL:
+            return answer
+        if self.holds_now(e, history):
+            return answer._replace(variant="met-at-end")
+        return answer._replace(variant="not-met")
+
+    def _judge_one(self, e: BoundExpectation, q: Quantity, history: History, end: Micros) -> Answer:
+        """Choose among the four ways in which an expectation can say when its condition must hold."""
+        if e.at_end:
+            return _judge_at_end(q, end)
+        if e.within is None:
+            return empty_period(e, end) or _judge_throughout(e.from_, e.until, q, end)
+        assert e.after is not None, f"`{e.text}` has `within` but no `after` time"
+        if e.after > end:
+            return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before the `after` time")
+        low, high = e.within
+        window = Window(e.after, earliest=e.after + low, deadline=e.after + high)
+        if e.must_last:
+            answer = _judge_within(window, q, history, end)
+        else:
+            answer = _judge_reached(window, q, end, e.nothing_happens)
+        if answer.state is not PASS or e.nothing_happens:
+            return answer
+        if not _held(q, e.after - 1, min(window.deadline, end) + 1):
+            return answer
+        # The condition held from before `after` until the deadline, so the expectation may have tested nothing.
+        outage = _missed_outage(self.outages(e, history), e.after, q)
+        if outage is None:
+            return answer._replace(undisturbed=True)
+        seen = f"it was never false, so it says nothing about the outage that began at {format_seconds(outage.since)}"
+        return Answer(UNKNOWN, f"{seen}; to check the recovery, use `restored_within`")
+
+
+def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) -> Answer:
+    """Combine the answers for several nodes. The worst answer decides, and its node is named."""
+    if len(answers) == 1:
+        return answers[0]
+    named = []
+    for q, answer in zip(quantities, answers, strict=True):
+        named.append(answer._replace(seen=f"{q.node}: {answer.seen}", culprit=q.node))
+    for state in (FAIL, UNKNOWN):
+        worst = [answer for answer in named if answer.state is state]
+        if not worst:
+            continue
+        seen = worst[0].seen
+        if len(worst) > 1:
+            seen += f" (and {len(worst) - 1} more)"
+        failed_at = min(answer.failed_at for answer in worst)
+        first, *others = (answer.culprit for answer in worst)
+        return Answer(state, seen, failed_at, deadline=worst[0].deadline, culprit=first, other_culprits=tuple(others))
+    undisturbed = all(answer.undisturbed for answer in answers)
+    return Answer(PASS, f"each of {len(answers)}; {named[-1].seen}", undisturbed=undisturbed)
+
+
+def _judge_at_end(q: Quantity, end: Micros) -> Answer:
+    value = q.steps.at(end)
+    seen = f"{q.format_value(value)} at the end, {format_seconds(end)}"
+    if q.is_met(value):
+        return Answer(PASS, seen)
+    return Answer(FAIL, seen, failed_at=end)
+
+
+def _held(q: Quantity, start: Micros, stop: Micros) -> bool:
+    """Return whether the condition held at every instant of [start, stop)."""
+    return all(q.is_met(value) for _, _, value in q.steps.spans(start, stop))
+
+
+def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity) -> Period | None:
+    """Return the first outage that is not over at `after`. A condition that was never false says nothing about it.
+
+    An outage that is in progress at `after` counts only if the condition was already true before it began. Otherwise
+    the condition describes that outage, as `leader: none` does.
+    """
+    return next((outage for outage in outages if outage.until > after and _held(q, outage.since - 1, after)), None)
+
+
+class ConditionSpan(NamedTuple):
+    """A period in which the condition was either met or not. `until` is None if it lasts to the end of the run."""
+
+    since: Micros
+    until: Micros | None
+    is_met: bool
+    value: Any  # the first value if the condition is met, and otherwise the last
+
+
+def condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionSpan]:
+    """Split the time from `start` to `end`, inclusive, into spans in which the condition is alternately met and not."""
+    assert start <= end, f"the start {start} is after the end of the run, {end}"
+    spans: list[ConditionSpan] = []
+    for since, until, value in q.steps.spans(start, end + 1):
+        is_met = q.is_met(value)
+        if spans and spans[-1].is_met == is_met:
+            previous = spans.pop()
+            since = previous.since
+            if is_met:
+                value = previous.value
+        spans.append(ConditionSpan(since, None if until > end else until, is_met, value))
+    return spans
+
+
+def _judge_within(window: Window, q: Quantity, history: History, end: Micros) -> Answer:
+    """Judge `within`: the condition is met by the deadline, and lasts until a related entry or the end of the run."""
+    after, earliest, deadline = window
+    spans = condition_spans(q, after, end)
+    for span in spans:
+        if not span.is_met:
+            continue
+        if span.since > deadline:
+            break
+        if span.until is None and end < deadline:
+            break  # the condition could still become false before the deadline
+        held_already = span.since == after and _held_before(q, after)
+        if held_already and span.until is not None and span.until <= deadline:
+            continue  # it was left over from before `after`, and did not last until the deadline
+        ending = _describe_end(span, q, history)
+        if ending is None:
+            continue  # no related entry explains why the condition stopped being true
+        if span.since < earliest:
+            return Answer(FAIL, _describe_too_soon(span, window), failed_at=min(end, deadline))
+        if span.until is None and _is_about_to_break(q, history):
+            return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
+        if held_already:
+            return Answer(PASS, f"held throughout, {ending}")
+        return Answer(PASS, f"after {format_seconds(span.since - after)}, {ending}")
+    if end < deadline:
+        return _ended_early(q, after, end)
+    return Answer(FAIL, _describe_too_late(spans, window, q, history), failed_at=deadline, deadline=deadline)
+
+
+def is_counted(e: BoundExpectation, history: History, container: TimedContainer) -> bool:
+    """Return whether a service's `running` or `serving` counts a container that runs at the end."""
+    status = history.replicas.tasks[container.task].status.at(history.end)
+    is_serving = status is not None and status.reason in View.SERVING.value
+    return container.service == e.names[0] and (is_serving or e.property != "serving")
+
+
+def _is_about_to_break(q: Quantity, history: History) -> bool:
+    """Return whether the condition holds at the end only because of containers that are known to crash."""
+    if q.includes is None:
+        return False
+    containers = history.crash_loops.timed_containers()
+    crashing = [container.node for container in containers if container.will_crash and q.includes(container)]
+    if q.holds_without is not None:
+        return not q.holds_without(crashing)
+    return not q.is_met(max(0, q.steps.now - len(crashing)))
+
+
+def _judge_reached(window: Window, q: Quantity, end: Micros, nothing_happens: bool) -> Answer:
+    """Judge `reached_within`. As with `within`, a condition that already held before `after` proves nothing."""
+    after, earliest, deadline = window
+    spans = [span for span in condition_spans(q, after, end) if span.is_met]
+    held_already = _held_before(q, after) and not nothing_happens
+    if held_already:
+        spans = spans[1:]
+    if spans and spans[0].since <= deadline:
+        first = spans[0]
+        if first.since < earliest:
+            return Answer(FAIL, _describe_too_soon(first, window), failed_at=first.since)
+        return Answer(PASS, f"after {format_seconds(first.since - after)}")
+    if end < deadline:
+        return _ended_early(q, after, end)
+    if held_already:
+        return Answer(UNKNOWN, "it was already true before the `after` time, and did not become true again in time")
+    seen = _describe_deadline(q, deadline)
+    if spans:
+        seen += f"; true only after {format_seconds(spans[0].since - after)}"
+    return Answer(FAIL, seen, failed_at=deadline, deadline=deadline)
+
+
+def _describe_too_soon(span: ConditionSpan, window: Window) -> str:
+    minimum = format_seconds(window.earliest - window.after)
+    if span.since == window.after:
+        return f"already true at the `after` time, sooner than {minimum}"
+    return f"already after {format_seconds(span.since - window.after)}, sooner than {minimum}"
+
+
+def _ended_early(q: Quantity, after: Micros, end: Micros) -> Answer:
+    value = q.format_value(q.steps.at(end))
+    return Answer(UNKNOWN, f"the run ended {format_seconds(end - after)} into the `within` period: {value}")
+
+
+def _describe_deadline(q: Quantity, deadline: Micros) -> str:
+    return f"{q.format_value(q.steps.at(deadline))} at the deadline, {format_seconds(deadline)}"
+
+
+def _held_before(q: Quantity, after: Micros) -> bool:
+    """Return whether the condition held both just before `after` and at `after`, when a fault may have changed it."""
+    return q.is_met(q.steps.at(after - 1)) and q.is_met(q.steps.at(after))
+
+
+def _describe_end(span: ConditionSpan, q: Quantity, history: History) -> str | None:
+    """Describe how the span ended, if it ended with the run or after a related entry. Otherwise return None."""
+    assert span.is_met, f"the condition is false in the span from {span.since}"
+    if span.until is None:
+        return "to the end"
+    disturbance = related.last_related(history, q.relation, span.since, span.until)
+    if disturbance is None:
+        return None
+    if q.service and related.is_lost_to_earlier_entry(history, q.service, span.since, span.until):
+        return None
+    # If the span ended within a second of the entry, the time is left out.
+    if span.until - disturbance.at <= 1_000_000:
+        return f"until {disturbance}"
+    return f"until {format_seconds(span.until)}, after {disturbance}"
+
+
+def _describe_too_late(spans: Sequence[ConditionSpan], window: Window, q: Quantity, history: History) -> str:
+    """Explain why `within` failed, such as `only after 31.2 s` or `only temporarily, from 2.0 s to 3.1 s, then 0`."""
+    after, _, deadline = window
+    in_time = [span for span in spans if span.is_met and span.since <= deadline]
+    late = [span for span in spans if span.is_met and span.since > deadline]
+    if in_time:
+        return _describe_temporary(in_time[-1], late, window, q, history)
+    if late:
+        text = f"only after {format_seconds(late[0].since - after)}"
+        if cause := related.last_related(history, q.relation, deadline, late[0].since):
+            return f"{_describe_deadline(q, deadline)}; true {text}, after {cause}"
+        return text
+    last_change = max(after, q.steps.times[-1])
+    if last_change > deadline:
+        return _describe_deadline(q, deadline)
+    return f"{q.format_value(q.steps.now)} from {format_seconds(last_change)} to the end"
+
+
+def _describe_temporary(
+    span: ConditionSpan, late: Sequence[ConditionSpan], window: Window, q: Quantity, history: History
+) -> str:
+    """Describe a span that began in time but did not last. `late` has the true spans that began after the deadline."""
+    assert span.until is not None, f"the span from {span.since} lasts to the end, so it would have decided the verdict"
+    after, _, deadline = window
+    if _held_before(q, after) and span.until <= deadline:
+        text = f"{_describe_deadline(q, deadline)}; it held until {format_seconds(span.until)}"
+        if cause := related.last_related(history, q.relation, span.since, span.until):
+            text += f", after {cause}"
+        if late:
+            text += f", and again from {format_seconds(late[0].since)}"
+        return text
+    next_value = q.format_value(q.steps.at(span.until))
+    text = f"only temporarily, from {format_seconds(span.since)} to {format_seconds(span.until)}, then {next_value}"
+    if late:
+        return f"{text}; again after {format_seconds(late[0].since - after)}"
+    if q.includes is not None:
+        return text  # containers that run only briefly are a real problem, so suggest no weaker expectation
+    return f"{text}; if it need not last, use `reached_within`"
+
+
+def _judge_throughout(start: Micros, until: Micros | None, q: Quantity, end: Micros) -> Answer:
+    """Judge `from` and `until`: the condition is met at every instant of [start, until)."""
+    stop = end + 1 if until is None else until
+    assert start < min(stop, end + 1), f"a run that ended at {end} has no instant in [{start}, {stop})"
+    values: dict[str, None] = {}
+    for since, _, value in q.steps.spans(start, min(stop, end + 1)):
+        values[q.format_value(value)] = None
+        if not q.is_met(value):
+            return Answer(FAIL, _describe_false_period(q, since, min(stop, end + 1), end), failed_at=since)
+    if stop > end + 1:
+        seen = f"the run ended at {format_seconds(end)}, before {format_seconds(stop)}; it held until then"
+        return Answer(UNKNOWN, seen)
+    return Answer(PASS, _format_values(list(values)) + " throughout")
+
+
+def _describe_false_period(q: Quantity, since: Micros, stop: Micros, end: Micros) -> str:
+    """Describe the whole period in which the condition is false: `2 from 28.3 s to 44.6 s`, or with its worst count."""
+    spans = list(takewhile(lambda span: not q.is_met(span[2]), q.steps.spans(since, stop)))
+    first, until = spans[0][2], spans[-1][1]
+    ending = "to the end" if until > end else f"to {format_seconds(until)}"
+    values = [value for _, _, value in spans]
+    if type(first) is not int or len(set(values)) == 1:
+        texts = list(dict.fromkeys(map(q.format_value, values)))
+        texts[MAX_VALUES:] = ["others"] if len(texts) > MAX_VALUES else []
+        return f"{', then '.join(texts)} from {format_seconds(since)} {ending}"
+    worst = worst_value(q, Period(since, until))
+    extreme = f"{'up' if worst == max(values) else 'down'} to {worst}"
+    return f"false for {format_seconds(min(until, end) - since)}, from {format_seconds(since)} {ending}, and {extreme}"
+
+
+def worst_value(q: Quantity, period: Period) -> Any:
+    """Return the worst count in a period in which the condition is false. Of other values, return the first."""
+    values = [value for _, _, value in q.steps.spans(*period)]
+    if type(values[0]) is not int:
+        return values[0]
+    is_too_high = any(map(q.is_met, range(values[0])))
+    return max(values) if is_too_high else min(values)
+
+
+def _format_values(values: list[str]) -> str:
+    if len(values) == 1:
+        return values[0]
+    if all(v.isdigit() for v in values):
+        numbers = sorted(map(int, values))
+        return f"{numbers[0]} to {numbers[-1]}"
+    return ", ".join(values[:3])

@@ -1,0 +1,215 @@
+"""Judges each kind of property that an expectation can test. `scenario/language/properties.py` lists the properties.
+
+`JUDGES`, at the end of this file, has one entry for each kind. The rules that the judges share are in `levels`,
+`counters` and `restored`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from swarmsim.analysis.history import History, StepFunction, View
+from swarmsim.analysis.history.downtime import outage_periods
+from swarmsim.analysis.history.missing import describe_missing
+from swarmsim.analysis.history.nodes import NodeHistory
+from swarmsim.analysis.history.step_function import Period, period_at
+from swarmsim.api.states import NodeState, TaskState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
+from .. import related
+from ..verdict import FAIL, PASS, BoundExpectation, in_counts
+from .answer import Answer, Property, counts_of, service_in
+from .cause_texts import describe_duplicates_at, describe_further_causes, describe_stalled_leader
+from .caveats import NO_COMMIT
+from .counters import EventCount, LeaderChanges, LostRequests
+from .levels import LevelProperty, Quantity, is_counted
+from .restored import RestoredWithin
+
+
+class ServiceCount(LevelProperty):
+    """A number of a service's tasks or containers. `read` also gets the expectation, for keys such as `state`."""
+
+    def __init__(
+        self, read: Callable[[History, BoundExpectation], StepFunction[int]], view: View | None = None
+    ) -> None:
+        self._read = read
+        self._view = view  # set for a number of containers: the view in which replicas are missing if it is too low
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        name = e.names[0]
+        quantity = Quantity(self._read(history, e), partial(_has_count, e), str, partial(related.to_service, name))
+        if self._view is not None:
+            quantity = quantity._replace(includes=partial(is_counted, e, history), service=name)
+        return [quantity]
+
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
+        return outage_periods(history, e.names[0])
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        answer = super().judge(e, history, end)
+        if answer.state is not FAIL:
+            return answer
+        service, at, counts = service_in(e, history), answer.failed_at, counts_of(e)
+        value, desired = self._read(history, e).at(at), service.desired.at(at)
+        if in_counts(value, counts) or not desired or not in_counts(desired, counts):
+            return answer  # the expectation is not about all replicas, or they were there at that time
+        if value > desired:
+            return answer._replace(seen=answer.seen + self._explain_surplus(e, history, at))
+        view = View.REACHABLE if self._view is View.SERVING else View.AVAILABLE
+        outage = period_at(outage_periods(history, service.name, view), at)
+        seen = answer.seen
+        if reason := describe_missing(history, service.name, at, self._view or View.AVAILABLE):
+            seen += f"; missing replicas: {reason}"
+        if outage is not None:
+            seen += describe_further_causes(history, service.name, outage, view)
+        lasts = self._view is not None and outage is not None and outage.until > end
+        return answer._replace(seen=seen, lacks_replicas=lasts and answer.variant == "not-met")
+
+    def _explain_surplus(self, e: BoundExpectation, history: History, at: Micros) -> str:
+        duplicates = describe_duplicates_at(history, e.names[0], at) if self._view is not None else []
+        text = "".join(f"; {duplicate}" for duplicate in duplicates[:1])
+        if e.within is None:
+            return text
+        return f"{text}; old tasks count too, so to check that the replicas are restored, use `restored_within`"
+
+
+class UpdateStateProperty(LevelProperty):
+    """The state of a service's rolling update."""
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        expected = None if e.expected == "none" else UpdateState[str(e.expected).upper()]
+
+        def text(state: UpdateState | None) -> str:
+            return "no update" if state is None else state.name.lower()
+
+        relation = partial(related.to_service, e.names[0])
+        return [Quantity(service_in(e, history).update, lambda state: state is expected, text, relation)]
+
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
+        return outage_periods(history, e.names[0])
+
+
+class NodeStateProperty(LevelProperty):
+    """A node's state in the store."""
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        expected = NodeState[str(e.expected).upper()]
+
+        def text(state: NodeState | None) -> str:
+            return "not in the swarm" if state is None else state.name
+
+        quantities = []
+        for name, node in _nodes(e, history).items():
+            relation = partial(related.to_node_state, name)
+            quantities.append(Quantity(node.state, lambda state: state is expected, text, relation, node=name))
+        return quantities
+
+
+class NodeContainers(LevelProperty):
+    """The number of containers that run on a node."""
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        def quantity(name: str, node: NodeHistory) -> Quantity:
+            relation = partial(related.to_node_containers, name)
+            return Quantity(node.running, partial(_has_count, e), str, relation, name, lambda c: c.node == name)
+
+        return [quantity(name, node) for name, node in _nodes(e, history).items()]
+
+
+class LeaderProperty(LevelProperty):
+    """The manager that leads in the highest term, whether or not it can commit."""
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        def is_met(leader: str) -> bool:
+            if e.names == ("any",):
+                return leader != ""
+            if e.names == ("none",):
+                return leader == ""
+            return leader in e.names
+
+        def text(leader: str) -> str:
+            return f"{leader} leads" if leader else "no leader"
+
+        return [Quantity(history.nodes.leader, is_met, text, related.to_leader)]
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        """Say if a PASS rests on a leader that could not commit. For `any`, which asks for more, that is a caveat."""
+        answer = super().judge(e, history, end)
+        if answer.state is not PASS or e.names == ("none",) or not e.must_last:
+            return answer
+        if e.within is not None and e.after is not None:
+            since = min(end, e.after + e.within[1])
+            until = since + 1
+        else:
+            since, until = (end if e.at_end else e.from_), e.until or end + 1
+        remark = describe_stalled_leader(history, Period(since, until))
+        if not remark:
+            return answer
+        if e.names == ("any",):
+            return answer.with_caveat(NO_COMMIT, remark)
+        return answer._replace(seen=f"{answer.seen}, but {remark}")
+
+    def outages(self, e: BoundExpectation, history: History) -> list[Period]:
+        """Return the leaderless periods, except those after which the same leader commits again by the deadline."""
+        assert e.after is not None, f"`{e.text}` has no `after` time"
+        assert e.within is not None, f"`{e.text}` has no deadline"
+        leader = history.nodes.leader
+        _, latest = e.within
+        outages = []
+        for period in history.without_leader:
+            has_new_leader = leader.at(period.until) != leader.at(period.since)
+            if has_new_leader or period.until > e.after + latest:
+                outages.append(period)
+        return outages
+
+
+def _has_count(e: BoundExpectation, value: int) -> bool:
+    return in_counts(value, counts_of(e))
+
+
+def _nodes(e: BoundExpectation, history: History) -> dict[str, NodeHistory]:
+    """Return the expectation's nodes. A node that is not in the trace has no containers and no state."""
+    return {name: history.nodes.by_name.get(name) or NodeHistory(name) for name in e.names}
+
+
+def _tasks_in_state(history: History, e: BoundExpectation) -> StepFunction[int]:
+    return service_in(e, history).tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
+
+
+def _serving(history: History, e: BoundExpectation) -> StepFunction[int]:
+    return history.replicas.of(e.names[0]).counts[View.SERVING]
+
+
+def _named_by_property(history: History, e: BoundExpectation) -> Any:
+    """Return the service's attribute that has the name of the expectation's property, such as `running`."""
+    return getattr(service_in(e, history), e.property)
+
+
+JUDGES: dict[PropertyKind, Property] = {
+    PropertyKind.CONTAINER_COUNT: ServiceCount(_named_by_property, View.AVAILABLE),
+    PropertyKind.SERVING_TASKS: ServiceCount(_serving, View.SERVING),
+    PropertyKind.TASK_COUNT: ServiceCount(_named_by_property),
+    PropertyKind.EVENT_COUNT: EventCount(),
+    PropertyKind.PENDING_TASKS: ServiceCount(lambda history, e: service_in(e, history).pending(e.error)),
+    PropertyKind.TASKS_IN_STATE: ServiceCount(_tasks_in_state),
+    PropertyKind.LOST_REQUESTS: LostRequests(),
+    PropertyKind.UPDATE_STATE: UpdateStateProperty(),
+    PropertyKind.NODE_STATE: NodeStateProperty(),
+    PropertyKind.NODE_CONTAINERS: NodeContainers(),
+    PropertyKind.LEADER: LeaderProperty(),
+    PropertyKind.LEADER_CHANGES: LeaderChanges(),
+    PropertyKind.RECOVERY_TIME: RestoredWithin(),
+}
+
+
+def judge_of(e: BoundExpectation) -> Property:
+    assert e.subject in PROPERTIES, f"`{e.text}`: the subject `{e.subject}` has no properties"
+    kinds = PROPERTIES[e.subject]
+    assert e.property in kinds, f"`{e.text}`: `{e.subject}` has no property `{e.property}`"
+    if e.nodes is not None or e.per:
+        from .placement import PlacedContainers
+
+        return PlacedContainers()
+    return JUDGES[kinds[e.property]]

@@ -1,0 +1,180 @@
+"""Decides which outages a `restored_within` or `reachable_within` covers, and by when each must end.
+
+The outages come from `History`, so the verdicts agree with the measures "recovery" and "unreachable" of every report.
+For `reachable_within`, a period in which the run's own requests are lost is an outage too, unless they were sent to a
+node that is off or cut off.
+
+Without `after`, each outage is timed from its beginning. Timeline entries then appear only in the message. The verdict
+is UNKNOWN if an outage that began before `from` is still not over the allowed time after `from`.
+
+With `after`, there is one deadline. An outage that is under way then fails the expectation. So does one that begins
+later, unless it has a new cause. That needs a related entry (see `related`) after the `after` time, and the recorded
+causes of the outage must not lead to an earlier entry. If they lead to no entry, no network fault from before that time
+may still be active.
+
+An expectation on all services leaves out the time in which a global service lacks only the replicas of nodes that are
+off, cut off or frozen (see `history.absent_nodes`). When such a node is back, its replica gets the whole limit, even
+with `after`. The PASS has a caveat if it depends on that.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from functools import partial
+from typing import NamedTuple
+
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.absent_nodes import absent_nodes
+from swarmsim.analysis.history.downtime import outage_periods
+from swarmsim.analysis.history.missing import shortfall
+from swarmsim.analysis.history.requests import MAX_LOSS_GAP
+from swarmsim.analysis.history.step_function import FOREVER, Period, merge_periods, subtract_periods
+from swarmsim.api.values import Micros
+from .. import related
+from ..verdict import BoundExpectation
+
+REACHABLE_WITHIN = "reachable_within"
+
+
+class RecoveryPeriod(NamedTuple):
+    """The time that a subject took to recover: an outage, a whole crash loop, or a period without a leader.
+
+    This file calls it a *recovery*, even if it has not ended.
+    """
+
+    service: str  # "" for a period without a leader
+    since: Micros
+    until: Micros  # `FOREVER` if the subject is not restored when the run ends
+    is_crash_loop: bool = False
+    is_resumed: bool = False  # it is the rest of a global service's outage, after a node has come back
+
+    def length(self, end: Micros) -> Micros:
+        if self.until == FOREVER:
+            return end - self.since
+        return self.until - self.since
+
+    @property
+    def relation(self) -> related.Relation:
+        return partial(related.to_service, self.service) if self.service else related.to_leader
+
+
+def recoveries(e: BoundExpectation, history: History, in_full: bool = False) -> list[RecoveryPeriod]:
+    """Return the recoveries of the expectation's subject that overlap its period, in the order in which they begin.
+
+    With `in_full`, they include the time in which nodes were away, even if the expectation is on all services.
+    """
+    result = []
+    if e.subject == "leader":
+        leaderless = [RecoveryPeriod("", since, until) for since, until in history.without_leader]
+        result += _in_period(leaderless, e, history)
+    else:
+        for name in services_of(e, history):
+            result += _in_period(_of_service(name, view_of(e), history, in_full or bool(e.names)), e, history)
+    return sorted(result, key=lambda recovery: recovery.since)
+
+
+def _in_period(candidates: list[RecoveryPeriod], e: BoundExpectation, history: History) -> list[RecoveryPeriod]:
+    """Return those recoveries of one service, or of the leader, that overlap the expectation's period."""
+    until = FOREVER if e.until is None else e.until
+    overlapping = [recovery for recovery in candidates if e.from_ < recovery.until and recovery.since < until]
+    if e.after is None:
+        return overlapping
+    later = (recovery for recovery in overlapping if recovery.since > deadline_of(recovery, e))
+    excused = {recovery for recovery in later if _has_new_cause(recovery, e.after, view_of(e), history)}
+    return [recovery for recovery in overlapping if recovery not in excused]
+
+
+def is_covered(recovery: RecoveryPeriod, e: BoundExpectation) -> bool:
+    """Return whether the time limit applies to a recovery that overlaps the period."""
+    if e.after is not None:
+        return True
+    # A crash loop that began before `from` still has outages that begin in the period.
+    return recovery.since >= e.from_ or recovery.is_crash_loop
+
+
+def _has_new_cause(recovery: RecoveryPeriod, after: Micros, view: View, history: History) -> bool:
+    """Return whether an entry later than `after` explains the recovery, and no earlier one does."""
+    if related.last_related(history, recovery.relation, after, recovery.since) is None:
+        return False
+    if cause := recorded_cause(recovery, view, history):
+        return cause.at > after
+    if not recovery.service:
+        return True
+    faults = history.reachability.partitions.at(recovery.since).faults
+    return all(history.trace[fault.seq].at > after for fault in faults)
+
+
+def recorded_cause(recovery: RecoveryPeriod, view: View, history: History) -> related.Disturbance | None:
+    """Return the earliest entry to which the causes of the first missing replicas lead, if they lead to any."""
+    if related.reaches_run_time(recovery.service, history, recovery.since):
+        return None  # the entry that started the container did not make it exit
+    missing = shortfall(history, recovery.service, recovery.since, view)
+    if not missing:
+        return None
+    causes = [related.root_of(history, group.status.event.seq) for group in missing.groups]
+    return min(filter(None, causes), key=lambda cause: cause.at, default=None)
+
+
+def view_of(e: BoundExpectation) -> View:
+    return View.REACHABLE if e.property == REACHABLE_WITHIN else View.AVAILABLE
+
+
+def deadline_of(recovery: RecoveryPeriod, e: BoundExpectation) -> Micros:
+    """Return the time by which the recovery must end. If it is in progress at `from`, it is timed from there."""
+    assert e.restored_within is not None, f"`{e.text}` has no time limit"
+    if e.after is not None:
+        return max(e.after, recovery.since if recovery.is_resumed else 0) + e.restored_within
+    return max(recovery.since, e.from_) + e.restored_within
+
+
+def is_late(recovery: RecoveryPeriod, e: BoundExpectation, end: Micros) -> bool:
+    """Return whether the recovery is known to miss its deadline. A route may be known to return after the end."""
+    deadline = deadline_of(recovery, e)
+    if recovery.until == FOREVER:
+        return deadline <= end
+    return deadline < recovery.until
+
+
+def services_of(e: BoundExpectation, history: History) -> list[str]:
+    """Return the services that the expectation covers. Jobs have no outages."""
+    services = history.services.by_name
+    names = e.names or tuple(services)
+    return [name for name in names if name in services and not services[name].is_job]
+
+
+def _of_service(name: str, view: View, history: History, in_full: bool) -> list[RecoveryPeriod]:
+    """Return the service's crash loops, and its outages that are not part of a crash loop."""
+    loops, outages = history.crash_loops.of(name, view), outage_periods(history, name, view)
+    returns: set[Micros] = set()
+    if outages and not in_full:
+        away, returns = history.derived(absent_nodes, name, view)
+        outages = list(subtract_periods(outages, away))
+    if view is View.REACHABLE:
+        outages = merge_periods([*outages, *lost_requests(name, history)])
+    result = [RecoveryPeriod(name, since, until, is_crash_loop=True) for since, until in loops]
+    for since, until in outages:
+        earlier = bisect_right(loops, since, key=lambda loop: loop.since)
+        # Keep the outage unless it is inside the last loop that began by `since`.
+        if not earlier or loops[earlier - 1].until < until:
+            result.append(RecoveryPeriod(name, since, until, is_resumed=since in returns))
+    return result
+
+
+def lost_requests(name: str, history: History) -> list[Period]:
+    """Return the periods in which requests to the service were lost. Each begins when the first answer was due."""
+    periods = []
+    for client in history.clients:
+        if client.event.service != name:
+            continue
+        for unanswered in merge_periods(client.unanswered, MAX_LOSS_GAP):
+            since = unanswered.since + client.event.takes
+            until = FOREVER if unanswered.until == history.end else unanswered.until
+            if since < min(until, history.end):
+                periods.append(Period(since, until))
+    return periods
+
+
+def is_late_only_for_absent_nodes(e: BoundExpectation, name: str, history: History) -> bool:
+    """Return whether a service that failed the expectation would pass without the time in which nodes were away."""
+    parts = _in_period(_of_service(name, view_of(e), history, in_full=False), e, history)
+    return not any(is_late(part, e, history.end) for part in parts)

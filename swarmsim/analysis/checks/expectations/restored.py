@@ -1,0 +1,339 @@
+"""Judges `restored_within` and `reachable_within`: every outage ends in time (docs/measures.md).
+
+`recoveries.py` decides which outages count, and whether they are late.
+
+The verdict is UNKNOWN if the run ends before `after`, before `until`, during an outage that is not late yet, or
+before the deadline of `after` without any outage. So it is if an outage ended only because a new swarm lacks the
+service, or if a service never had a replica. A PASS gets a warning if no outage overlaps the period, unless
+`nothing_happens` is set. With `after`, the period starts when that entry began.
+
+A PASS of `reachable_within` has a caveat if a blocked port kept some nodes from being clients (see `history.routes`)
+for longer than the limit, because requests to them would have been lost. So it has if an update removed a published
+port, for good or for longer than the limit. Both expectations have one if an outage ended only because a command took
+the replica away (see `caveats`), if replicas are still starting at the deadline of `after`, or if a replica of a
+service that used to keep running counts as finished.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.constraints import explain_unplaced_services
+from swarmsim.analysis.history.downtime import first_loss, outage_periods
+from swarmsim.analysis.history.leaderless import faults_behind
+from swarmsim.analysis.history.members import quorum_size
+from swarmsim.analysis.history.missing import describe_missing
+from swarmsim.analysis.history.outage_causes import event_behind
+from swarmsim.analysis.history.starts import MAX_DISPATCH_TIME
+from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans
+from swarmsim.api.values import Micros
+from swarmsim.text import join_and
+from swarmsim.trace.events import FaultStarted, StoreTurnedBack
+from .. import related
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
+from .answer import Answer, Property, empty_period
+from .cause_texts import because_of, describe_further_causes
+from .caveats import NOT_DESIRED, UNREACHABLE, command_that_ended, excluded_clients, first_finish, removed_ports
+from .recoveries import (
+    REACHABLE_WITHIN,
+    RecoveryPeriod,
+    deadline_of,
+    is_covered,
+    is_late,
+    lost_requests,
+    recorded_cause,
+    recoveries,
+    services_of,
+    view_of,
+)
+
+
+class RestoredWithin(Property):
+    """`restored_within` or `reachable_within` for one service or for all, or `restored_within` for the leader."""
+
+    def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
+        answer = _judge(e, history, end)
+        if answer.state is not PASS:
+            return answer
+        remark = ""
+        if e.subject == "service" and e.property != REACHABLE_WITHIN:
+            other = _judge(replace(e, property=REACHABLE_WITHIN), history, end)
+            if other.state is FAIL:
+                return Answer(PASS, answer.seen, deadline=other.deadline).with_caveat(UNREACHABLE, other.seen)
+            if other.state is UNKNOWN:
+                remark = other.seen
+        elif e.subject == "service":
+            if caveat := _describe_excluded_clients(e, history, end) or _describe_removed_port(e, history, end):
+                return answer.with_caveat(UNREACHABLE, caveat)
+        if e.subject == "service":
+            caveat = _describe_absent_nodes(e, history, end) or _describe_ending_command(e, history)
+            if caveat := caveat or next(_describe_uncounted(e, history, end), ""):
+                return answer.with_caveat(NOT_DESIRED, caveat)
+        if remark:
+            return answer._replace(seen=f"{answer.seen}, but {remark}")
+        if answer.deadline is None:
+            return answer
+        return answer._replace(seen=f"{answer.seen}; the deadline was at {format_seconds(answer.deadline)}")
+
+
+def _describe_excluded_clients(e: BoundExpectation, history: History, end: Micros) -> str:
+    """Name the nodes that a blocked port kept from the overlay networks for too long, or return ""."""
+    replicas = history.replicas
+    if all(replicas.is_direct(task) for name in services_of(e, history) for task in replicas.of(name).tasks):
+        return ""
+    for period, nodes in sorted(excluded_clients(history).items()):
+        recovery = RecoveryPeriod("", *period)
+        is_in_period = e.from_ < period.until and period.since < (e.until or FOREVER)
+        if is_in_period and period.since <= deadline_of(recovery, e) and is_late(recovery, e, end):
+            time = f"for {format_seconds(min(period.until, end) - period.since)} from {format_seconds(period.since)}"
+            return f"clients on {join_and(nodes)} were left out {time}, because overlay traffic or gossip was blocked"
+    return ""
+
+
+def _describe_removed_port(e: BoundExpectation, history: History, end: Micros) -> str:
+    """Name a port that a service stopped publishing, for good or for too long, or return ""."""
+    for name in services_of(e, history):
+        for port, period in removed_ports(history, name):
+            if not (e.from_ < period.until and period.since < (e.until or FOREVER)):
+                continue
+            if period.until == FOREVER:
+                return f"{name} stopped publishing port {port} at {format_seconds(period.since)}"
+            if is_late(RecoveryPeriod(name, *period), e, end):
+                time = f"for {format_seconds(period.length)} from {format_seconds(period.since)}"
+                return f"{name} did not publish port {port} {time}"
+    return ""
+
+
+def _describe_absent_nodes(e: BoundExpectation, history: History, end: Micros) -> str:
+    """Describe an outage that passes only because the time in which nodes were away is left out, or return ""."""
+    for recovery in () if e.names else recoveries(e, history, in_full=True):
+        if recovery.until == FOREVER or is_late(recovery, e, end):
+            time = "to the end" if recovery.until == FOREVER else f"to {format_seconds(recovery.until)}"
+            replicas = history.replicas.of(recovery.service).replicas.values()
+            away = [
+                r.name for r in replicas if any(span[2] for span in r.is_away.spans(recovery.since, recovery.until))
+            ]
+            lack = f"the outage of {recovery.service} lasted from {format_seconds(recovery.since)} {time}"
+            return f"{lack}, and the node of {join_and(away)} was away"
+    return ""
+
+
+def _describe_ending_command(e: BoundExpectation, history: History) -> str:
+    """Name a command that ended an outage although the lost replica never came back, or return ""."""
+    for recovery in recoveries(e, history, in_full=True):
+        if is_covered(recovery, e) and (command := command_that_ended(history, recovery.service, recovery.until)):
+            return f"the outage that began at {format_seconds(recovery.since)} ended only because {command}"
+    return ""
+
+
+def _describe_uncounted(e: BoundExpectation, history: History, end: Micros) -> Iterator[str]:
+    """Describe the replicas that were missing without an outage, because they were starting or had finished."""
+    for name in services_of(e, history):
+        service, record = history.services.by_name[name], history.replicas.of(name)
+        if e.after is not None and (deadline := e.after + (e.restored_within or 0)) <= end:
+            if (count := record.counts[View.AVAILABLE].at(deadline)) < (desired := service.desired.at(deadline)):
+                yield f"{name} had only {count} of {desired} replicas at the deadline, because the others were starting"
+        if (at := first_finish(history, name, e.from_, e.until or FOREVER)) is not None:
+            yield f"{name} used to keep running, and by {format_seconds(at)} a replica had exited with code 0"
+
+
+def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
+    if e.after is not None and e.after > end:
+        return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before the `after` time")
+    if (unknown := empty_period(e, end)) is not None:
+        return unknown
+    overlapping = recoveries(e, history)
+    covered = [recovery for recovery in overlapping if is_covered(recovery, e)]
+    if late := [recovery for recovery in covered if is_late(recovery, e, end)]:
+        return _failure(late, e, history, end)
+    whole = overlapping if e.names else recoveries(e, history, in_full=True)
+    if reason := _why_undecided(e, overlapping, history, end, has_outage=bool(whole)):
+        return Answer(UNKNOWN, reason)
+    if covered:
+        return _success(covered, e, history, end)
+    if whole and not overlapping:
+        return Answer(PASS, "only the replicas of nodes that were away were missing")
+    undisturbed = not overlapping and not e.nothing_happens
+    if e.at_end or e.after is not None:
+        return Answer(PASS, "no outage", undisturbed=undisturbed)
+    return Answer(PASS, "no outage began in that period", undisturbed=undisturbed)
+
+
+def _why_undecided(
+    e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros, has_outage: bool
+) -> str:
+    """Return the reason why the run does not prove the expectation although no recovery was late, or else ""."""
+    for recovery in overlapping:
+        if is_late(recovery, e, end):
+            # The outage began too early to count, but it hides the period: no other outage can begin while it lasts.
+            text = f"{_describe(recovery, e, history)} is not covered, and is still under way at the deadline"
+            advice = "to judge it, set an earlier `from`, or write `after` instead of `from`"
+            return f"{text}, {format_seconds(deadline_of(recovery, e))}; {advice}"
+        if recovery.until == FOREVER:
+            return f"the run ended {format_seconds(recovery.length(end))} into {_describe(recovery, e, history)}"
+        if _is_lost_with_its_swarm(recovery, history):
+            return f"{_describe(recovery, e, history)} ended only because the new swarm has no {recovery.service}"
+    if e.until is not None and e.until > end + 1:
+        return f"the run ended at {format_seconds(end)}, before {format_seconds(e.until)}"
+    if e.after is not None and not has_outage and end < e.after + (e.restored_within or 0):
+        return f"the run ended at {format_seconds(end)}, before the deadline, and there was no outage until then"
+    if e.subject != "leader" and e.until is None:
+        for container in history.crash_loops.timed_containers():
+            if not container.has_precedent and container.service in services_of(e, history):
+                return f"the run ended before a container of {container.service} reached the end of its `run` time"
+    if not has_outage and history.why_not_measured:
+        return f"no outage was seen, but {history.why_not_measured}"
+    for name in services_of(e, history) if e.subject == "service" else ():
+        service, available = history.services.by_name[name], history.replicas.of(name).counts[View.AVAILABLE]
+        has_run = any(all(counts) for _, _, counts in joint_spans(0, FOREVER, available, service.desired))
+        # A service with `replicas: 0` is turned off on purpose, so it matters only if the expectation names it.
+        if not has_run and (e.names or (service.mode == "global" and not service.removed)):
+            cause = explain_unplaced_services(history).get(name)
+            return f"{name} never had a replica; {cause}" if cause else f"{name} never had a replica"
+    if e.subject == "leader" or services_of(e, history):
+        return ""
+    if not e.names:
+        return "there is no service to measure"
+    if e.names[0] in history.services.by_name:
+        return f"{e.names[0]} is a job, which has no outages; use `completed`"
+    return f"{e.names[0]} was never created"
+
+
+def _is_lost_with_its_swarm(recovery: RecoveryPeriod, history: History) -> bool:
+    """Return whether the recovery ends because `init_swarm` has replaced the store with one that lacks the service."""
+    resets = {reset.event.index for reset in history.trace.of(StoreTurnedBack) if reset.at == recovery.until}
+    writes = history.services.by_name[recovery.service].events if resets and recovery.service else ()
+    return any(write.event.action == "REMOVE" and write.event.index in resets for write in writes)
+
+
+def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> Answer:
+    """Return the PASS, which describes the recovery that came closest to its deadline."""
+    for recovery in covered:
+        assert recovery.until != FOREVER, f"`{e.text}` would pass although {recovery} is not over"
+        assert recovery.until <= deadline_of(recovery, e), f"`{e.text}` would pass although {recovery} is late"
+    if e.after is None:
+        rank = "longest"
+        worst = max(covered, key=lambda recovery: recovery.length(end))
+        seen = f"after {format_seconds(worst.length(end))}"
+    else:
+        rank = "last"
+        worst = max(covered, key=lambda recovery: recovery.until)
+        seen = f"after {format_seconds(worst.until - e.after)}"
+        if worst.until < e.after:
+            moment = describe_fault_end(history, e.after) or f"at {format_seconds(e.after)}"
+            seen = f"already back {moment}, since {format_seconds(worst.until)}"
+    if worst.service:
+        desired = history.services.by_name[worst.service].desired
+        if desired.at(worst.until) < desired.at(worst.until - 1):
+            seen += ", when fewer replicas were desired"
+        if not e.names:
+            seen = f"{worst.service} {seen}"
+    if len(covered) > 1:
+        seen += f", the {rank} of {len(covered)} outages"
+    return Answer(PASS, seen, deadline=deadline_of(worst, e))
+
+
+def describe_fault_end(history: History, at: Micros) -> str:
+    """Return a text such as `when the crash ended`, or "" if no fault ended at that time."""
+    for action in history.entries.actions:
+        if action.ended_at == at and isinstance(action.event, FaultStarted):
+            name = f"the {action.label}" if action.label == action.event.kind else f"`{action.label}`"
+            return f"when {name} ended"
+    return ""
+
+
+def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> Answer:
+    """Return the FAIL, which describes the first of the late recoveries and the state at its deadline."""
+    first, *others = late
+    deadline = deadline_of(first, e)
+    if first.since <= deadline:
+        at, when = deadline, "the deadline"
+    else:
+        at, when = first.since, "its start"
+    seen = _describe_length(first, at, e, history, end)
+    if first.since > deadline:
+        seen += "; it began after the deadline, but has no new cause"
+    if not first.service:
+        faults = faults_behind(history, [Period(first.since, first.until)])
+        seen += f"; at {when}, {_describe_managers(history, at)}{because_of(faults)}"
+    elif missing := describe_missing(history, first.service, at, view_of(e)):
+        seen += f"; replicas missing at {when}: {missing}"
+    elif not first.is_crash_loop and _loses_requests(first.service, at, history):
+        seen += f"; at {when}, all replicas answered some nodes, but requests through other nodes were lost"
+    if first.service:
+        seen += describe_further_causes(history, first.service, Period(first.since, first.until), view_of(e))
+    if others:
+        longest = max(recovery.length(end) for recovery in others)
+        seen += f"; {len(others)} more took too long, up to {format_seconds(longest)}"
+    periods = tuple((recovery.service, Period(recovery.since, recovery.until)) for recovery in late)
+    answer = Answer(FAIL, seen, failed_at=min(end, at), deadline=deadline, culprit=first.service, late=periods)
+    if first.until == FOREVER:
+        is_only_shortfall = bool(first.service) and not first.is_crash_loop and not others
+        return answer._replace(variant="not-met", lacks_replicas=is_only_shortfall)
+    return answer._replace(variant="met-at-end")
+
+
+def _loses_requests(name: str, at: Micros, history: History) -> bool:
+    return any(period.since <= at < period.until for period in lost_requests(name, history))
+
+
+def _describe(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> str:
+    """Name the recovery, and the entry that caused it."""
+    began = f"that began at {format_seconds(recovery.since)}"
+    if _is_loop(recovery, e, history):
+        return f"the crash loop of {recovery.service} {began} (its containers keep exiting)"
+    if not recovery.service:
+        return f"the period without a working leader {began}{_after_entry(recovery, e, history)}"
+    kind = "period in which clients could not reach" if view_of(e) is View.REACHABLE else "outage of"
+    return f"the {kind} {recovery.service} {began}{_after_entry(recovery, e, history)}"
+
+
+def _is_loop(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> bool:
+    """Return False for a crash loop that equals a single outage, because it may have had only one crash."""
+    period = recovery.since, recovery.until
+    return recovery.is_crash_loop and period not in outage_periods(history, recovery.service, view_of(e))
+
+
+def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> str:
+    """Name the entry that took the first replica, or else the last one that can explain the recovery."""
+    cause = None
+    if recovery.service and not related.reaches_run_time(recovery.service, history, recovery.since):
+        interrupted_by = min(recovery.until - 1, recovery.since + MAX_DISPATCH_TIME)  # if it never got a replica
+        loss = first_loss(history, recovery.service, view_of(e), Period(recovery.since, interrupted_by + 1))
+        blocks = history.reachability.blocks.at(recovery.since)
+        blocks = blocks or history.reachability.partitions.at(recovery.since).faults  # these include a partial `loss`
+        if loss is not None:
+            cause = related.root_of(history, event_behind(history, loss).seq)
+        elif blocks and _loses_requests(recovery.service, recovery.since, history):
+            cause = related.root_of(history, blocks[-1].seq)
+        cause = cause or recorded_cause(recovery, view_of(e), history)
+    cause = cause or related.last_related(history, recovery.relation, -1, recovery.since)
+    return "" if cause is None else f" (after {cause})"
+
+
+def _describe_length(recovery: RecoveryPeriod, at: Micros, e: BoundExpectation, history: History, end: Micros) -> str:
+    """Say how long a late recovery took. `at` is the time at which it became late."""
+    length = format_seconds(recovery.length(end))
+    if view_of(e) is View.REACHABLE and not _is_loop(recovery, e, history):
+        serving = history.replicas.of(recovery.service).counts[View.SERVING].at(at)
+        verb = "could not always reach" if serving else "could not reach"
+        text = f"clients {verb} {recovery.service} for {length} from {format_seconds(recovery.since)}"
+        if recovery.until == FOREVER:
+            text += " to the end"
+        return text + _after_entry(recovery, e, history)
+    if recovery.until == FOREVER:
+        return f"{_describe(recovery, e, history)} is not over after {length}"
+    return f"{_describe(recovery, e, history)} lasted {length}"
+
+
+def _describe_managers(history: History, at: Micros) -> str:
+    leader = history.nodes.leader.at(at)
+    text = f"{leader} leads but cannot commit" if leader else "no manager leads"
+    members = history.reachability.membership.at(at).members
+    nodes = history.nodes.by_name
+    off = [name for name in members if name in nodes and not nodes[name].on.at(at)]
+    if len(members) > 1 and len(members) - len(off) < quorum_size(len(members)):
+        return f"{len(off)} of {len(members)} managers are off, and {text}"
+    return text

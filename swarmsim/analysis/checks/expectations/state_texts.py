@@ -1,0 +1,130 @@
+"""Explains in whole sentences why a service, a node or the leader was in some state at a given time."""
+
+from __future__ import annotations
+
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
+from swarmsim.analysis.history.entries import TimelineAction
+from swarmsim.analysis.history.missing import shortfall
+from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, period_at
+from swarmsim.analysis.history.traffic import service_of
+from swarmsim.api.states import NodeState, UpdateState
+from swarmsim.api.values import Micros
+from swarmsim.text import count_of
+from swarmsim.trace.events import (
+    HeartbeatExpired,
+    RestartRefused,
+    StepSent,
+    TaskNotPlaced,
+)
+from .. import related
+from ..verdict import format_length, format_run_time, format_seconds
+from .cause_texts import describe_entry, shorten_error
+from .leader_texts import explain_leaderless
+from .outage_texts import explain_outage, explain_shortage
+
+#: The most timeline entries that are named as possible causes, and how long after its end an entry may still be one.
+MAX_ENTRIES, MAX_ENTRY_AGE = 2, 60_000_000
+
+
+def explain_shortfall(history: History, service: str, at: Micros, view: View) -> list[str]:
+    """Explain the crash loop, outage or slow start because of which replicas are missing at that time, if any are."""
+    if service not in history.services.by_name or history.services.by_name[service].is_job:
+        return explain_failed_task(history, service, at)
+    period = period_at(history.crash_loops.of(service, view), at)
+    period = period or period_at(outage_periods(history, service, view), at)
+    if period is None and shortfall(history, service, at, view):
+        counts = history.replicas.of(service).counts[view], history.services.by_name[service].desired
+        spans = joint_spans(0, history.end + 1, *counts)
+        complete = [Period(since, until) for since, until, (count, desired) in spans if count >= desired]
+        since = max((span.until for span in complete if span.until <= at), default=0)
+        period = Period(since, min((span.since for span in complete if span.since > at), default=FOREVER))
+    return [] if period is None else explain_outage(history, service, period, view)
+
+
+def explain_desired(history: History, name: str, at: Micros) -> list[str]:
+    service = history.services.by_name[name]
+    if service.is_job:
+        return []
+    if not service.stored.at(at):
+        return [f"{name} did not exist at that time."]
+    if service.update.at(at) is UpdateState.UPDATING:
+        return [f"{name} was being updated."]
+    return [f"The desired number of replicas was {service.desired.at(at)} at that time."]
+
+
+def explain_update(history: History, name: str, at: Micros) -> list[str]:
+    state = history.services.by_name[name].update.at(at) if name in history.services.by_name else None
+    if state in (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED):
+        return ["Swarm paused it when a new task failed, and does not resume it by itself."]
+    waiting = [r.event for r in history.trace.of(TaskNotPlaced) if r.at <= at and service_of(r.event.name) == name]
+    if state is UpdateState.UPDATING and waiting and waiting[-1].holder:
+        shortage = explain_shortage(history, name, waiting[-1], at)
+        return [f"The new task cannot be placed: {waiting[-1].holder_explanation}.", *shortage]
+    if state is UpdateState.UPDATING and (spec := history.services.by_name[name].event) and spec.parallelism:
+        delay = f", {format_run_time(spec.update_delay)} apart" if spec.update_delay else ""
+        return [f"The update replaces {count_of(spec.parallelism, 'task')} at a time{delay}."]
+    return []
+
+
+def explain_failed_task(history: History, service: str, at: Micros) -> list[str]:
+    states = (task.at(at) for task in history.tasks.by_id.values() if task.last.service == service)
+    failed = [state for state in states if state is not None and state.error]
+    sentences = [
+        f'The last error of a task was "{shorten_error(state.error)}", for {state.name}.' for state in failed[-1:]
+    ]
+    refusals = [r.event for r in history.trace.of(RestartRefused) if r.at <= at and service_of(r.event.name) == service]
+    return [*sentences, *(f"The restart policy allowed no new task ({event.reason})." for event in refusals[-1:])]
+
+
+def explain_leader(history: History, at: Micros) -> list[str]:
+    period = period_at(history.without_leader, at)
+    return [] if period is None else explain_leaderless(history, period)
+
+
+def explain_election(history: History, at: Micros) -> list[str]:
+    """Explain the last election up to that time, if there was one."""
+    elected = max((time for time in history.nodes.elected if time <= at), default=None)
+    if elected is None:
+        return []
+    # The leader that is replaced may have been able to commit again for a moment.
+    periods = [period for period in history.without_leader if period.since < elected < period.until + MIN_UPTIME]
+    longest = max(periods, key=lambda period: period.length, default=None)
+    causes = explain_leaderless(history, longest)[:1] if longest else last_entries(history, elected)
+    return [*causes, f"{history.nodes.leader.at(elected) or 'A manager'} was elected at {format_seconds(elected)}."]
+
+
+def explain_heartbeats(history: History, node: str, since: Micros) -> list[str]:
+    """Say when the managers gave up on the node, which is the time that is closest to `since`."""
+    expiries = [expiry for expiry in history.trace.of(HeartbeatExpired) if expiry.event.node == node]
+    if not expiries:
+        was_down = node in history.nodes.by_name and NodeState.DOWN in history.nodes.by_name[node].state.values
+        return [] if was_down else [f"No leader missed the heartbeats of {node} for long enough to mark it Down."]
+    expiry = min(expiries, key=lambda expiry: abs(expiry.at - since))
+    silence = format_length(expiry.event.silent)
+    states = history.nodes.by_name[node].state.spans(expiry.at, history.end + 1)
+    marked_at = next((at for at, _, state in states if state is NodeState.DOWN), None)
+    if marked_at is None:
+        return []
+    text = f"The managers marked {node} Down at {format_seconds(marked_at)}, after {silence} without a heartbeat."
+    return [f"{text} One is due every {format_run_time(history.heartbeat.at(expiry.at))}."]
+
+
+def last_entries(history: History, at: Micros, relation: related.Relation | None = None) -> list[str]:
+    """Name the entries that may explain a state, for when the trace leads to no particular cause.
+
+    That is the last one that has the `relation` to it, or without a relation the last ones that are active or recent.
+    """
+    if relation is not None:
+        disturbance = related.last_related(history, relation, -1, at)
+        return [] if disturbance is None else [_describe_action(disturbance.action)]
+    recent = Period(at - MAX_ENTRY_AGE, at + 1)
+    actions = [action for action in history.entries.actions if action.is_active_in(recent)]
+    return [_describe_action(action) for action in actions[-MAX_ENTRIES:]]
+
+
+def _describe_action(action: TimelineAction) -> str:
+    name, time = describe_entry(action, in_full=True), format_seconds(action.at)
+    if isinstance(action.event, StepSent):
+        return f"{name} was {'refused' if action.error else 'sent'} at {time}."
+    return f"{name} began at {time}."
