@@ -9,8 +9,7 @@ from typing import Annotated, Any, NamedTuple, Union, get_args, get_origin
 from pydantic import BaseModel, TypeAdapter
 from pydantic.fields import FieldInfo
 
-from swarmsim.api.values import format_duration, format_size
-from swarmsim.scenario.faults.base import format_times
+from swarmsim.api.values import format_duration, format_size, format_times
 from .markdown import linked, table
 
 

@@ -68,6 +68,12 @@ def _parse_text(text: str) -> Micros:
     return int(micros)
 
 
+def format_times(times: tuple[Micros, Micros]) -> str:
+    """Format a time range as `1s..3s`, or as `30s` if both ends are equal."""
+    low, high = times
+    return format_duration(low) if low == high else f"{format_duration(low)}..{format_duration(high)}"
+
+
 def parse_duration_range(text: Any) -> tuple[Micros, Micros]:
     """Parse a duration or an inclusive range `A..B` into (low, high). Both ends of a range need a unit."""
     if not isinstance(text, str) or ".." not in text:

@@ -56,8 +56,8 @@ def in_the_schema() -> Iterator[str]:
         yield from (f"expectation: {subject} {key}" for key in keys)
         if subject != "all services":
             yield f"expectation: {subject}"
-    for subject, kinds in PROPERTIES.items():
-        yield from (f"when: {subject} {key}".strip() for key, kind in kinds.items() if kind.is_state)
+    for subject, rows in PROPERTIES.items():
+        yield from (f"when: {subject} {key}".strip() for key, row in rows.items() if row.kind.is_state)
     yield from ("when: event", "when: event count", "when: service nodes", "when: service per")
     yield from (f"entry: {key}" for key in set(_entry_keys("kill")) - {"kill"})
     yield from (f"at: {form}" for form in ("time", "range", "steady", "entry", "end of an entry"))

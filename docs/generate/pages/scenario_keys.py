@@ -6,10 +6,9 @@ from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR
-from swarmsim.api.values import format_size
+from swarmsim.api.values import format_size, format_times
 from swarmsim.scenario.compose.editor_schema import x_sim_keys
 from swarmsim.scenario.compose.reader import MAX_BYTES
-from swarmsim.scenario.faults.base import format_times
 from swarmsim.scenario.language.cluster_schema import ClusterConfig, HostConfig, NodeConfig, SwarmConfig
 from swarmsim.scenario.language.editor_schema import ENTRY_KEYS, STACK_KEYS, json_schema
 from swarmsim.scenario.language.network_and_raft import NETWORKS, LinkConfig, NetworkConfig, RaftSettings

@@ -129,7 +129,7 @@ class BoundExpectation:
     subject: str  # service, node, leader, leader_changes, convergence, violates
     names: tuple[str, ...] = ()  # the service or the nodes; for `leader` also ("any",) or ("none",)
     property: str = ""  # a key of `scenario.language.properties.PROPERTIES[subject]`
-    expected: Counts | str | None = None  # counts, a node's state, or the name of a check
+    expected: Any = None  # `Expectation.value`, such as counts, a duration, a state, or the name of a check
     text: str = ""
     line: int = 0
     within: tuple[Micros, Micros] | None = None

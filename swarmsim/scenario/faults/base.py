@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal, Self
 from pydantic import BeforeValidator, ConfigDict, Field, StrictBool, WithJsonSchema, model_validator
 
 from swarmsim.api.records import dataclass
-from swarmsim.api.values import Micros, format_duration, parse_duration_range
+from swarmsim.api.values import Micros, format_times, parse_duration_range
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
@@ -39,12 +39,6 @@ Times = Annotated[
 ]
 RawSelector = action.RawSelector
 Direction = Literal["both", "in", "out"]
-
-
-def format_times(times: tuple[Micros, Micros]) -> str:
-    """Format a time range as `1s..3s`, or as `30s` if both ends are equal."""
-    low, high = times
-    return format_duration(low) if low == high else f"{format_duration(low)}..{format_duration(high)}"
 
 
 @dataclass

@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, format_times
 from swarmsim.trace.disturbs import Disturbs
-from .base import Injection, LinkFault, LinkRule, RawSelector, Times, format_times
+from .base import Injection, LinkFault, LinkRule, RawSelector, Times
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, ClassVar, NamedTuple
 
 from pydantic import Field
 
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, format_times
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
-from .base import Fault, Injection, LinkRule, RawSelector, Times, format_times
+from .base import Fault, Injection, LinkRule, RawSelector, Times
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster

@@ -13,10 +13,10 @@ from typing import Annotated, Any, Literal, Self
 from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema, model_validator
 
 from swarmsim.api.specs import RaftSpec
-from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_duration_range
+from swarmsim.api.values import Micros, format_duration, format_times, is_integer, parse_duration, parse_duration_range
 from swarmsim.text import quoted_number_error
 from swarmsim.world.sim.links import Latency, LinkOverride, Normal
-from ..faults.base import Direction, Times, format_times
+from ..faults.base import Direction, Times
 from ..faults.loss import Percentage
 from . import selectors
 from .schema import DURATION_SCHEMA, ScenarioModel

@@ -5,6 +5,7 @@
 """
 
 from enum import Enum, auto
+from typing import Literal, NamedTuple
 
 
 class PropertyKind(Enum):
@@ -37,24 +38,84 @@ class PropertyKind(Enum):
         return not self.is_counter and self is not PropertyKind.RECOVERY_TIME
 
 
+class PropertyRow(NamedTuple):
+    """The declaration of one property."""
+
+    kind: PropertyKind
+    description: str = ""  # for the reference and for editors
+    noun: str = ""  # what it counts, in the singular; `{state}` stands for the expectation's `state`
+    value_type: Literal["counts", "duration", "update state", "node state", "nodes"] = "counts"
+
+
+_SERVICE_PROPERTIES = {
+    "running": PropertyRow(
+        PropertyKind.CONTAINER_COUNT,
+        "The containers that really run. `docker service ls` can differ, because it also counts the tasks of a dead "
+        "node.",
+        noun="running container",
+    ),
+    "serving": PropertyRow(
+        PropertyKind.SERVING_TASKS,
+        "The tasks that get traffic and can answer it: the container runs, accepts connections, is not failing, has "
+        "passed its health check if it has one, and a client on another node has a route to it.",
+        noun="serving task",
+    ),
+    "pending": PropertyRow(
+        PropertyKind.PENDING_TASKS,
+        "The tasks that should run but are still NEW or PENDING, including those of a global service.",
+        noun="pending task",
+    ),
+    "started": PropertyRow(PropertyKind.EVENT_COUNT, "Counts the containers that started to run.", "container start"),
+    "tasks": PropertyRow(
+        PropertyKind.TASKS_IN_STATE, "The tasks that the managers have stored with the given `state`.", "{state} task"
+    ),
+    "completed": PropertyRow(
+        PropertyKind.TASK_COUNT,
+        "The tasks of a job's current iteration that became COMPLETE, even if they were deleted later.",
+        noun="completed task",
+    ),
+    "lost": PropertyRow(
+        PropertyKind.LOST_REQUESTS,
+        "Counts the requests to the service that were not served, in the whole run.",
+        noun="lost request",
+    ),
+    "update": PropertyRow(
+        PropertyKind.UPDATE_STATE,
+        "The state of its rolling update. A removed service keeps its last state.",
+        value_type="update state",
+    ),
+    "restored_within": PropertyRow(
+        PropertyKind.RECOVERY_TIME,
+        "Every outage of the service ends within this time of its beginning.",
+        value_type="duration",
+    ),
+    "reachable_within": PropertyRow(
+        PropertyKind.RECOVERY_TIME,
+        "Like `restored_within`, but a replica counts only while a client on another node gets an answer from it.",
+        value_type="duration",
+    ),
+}
+_NODE_PROPERTIES = {
+    "state": PropertyRow(
+        PropertyKind.NODE_STATE, "The node's state, as the managers have stored it.", value_type="node state"
+    ),
+    "running": PropertyRow(PropertyKind.NODE_CONTAINERS, "The containers that run on the node.", "running container"),
+}
+_LEADER_PROPERTIES = {
+    "": PropertyRow(PropertyKind.LEADER, value_type="nodes"),
+    "restored_within": PropertyRow(
+        PropertyKind.RECOVERY_TIME,
+        "With `leader: any`, every period without a leader that can commit ends within this time.",
+        value_type="duration",
+    ),
+}
+
 #: By subject, and then by the property's key. The key is "" where the subject's own value is the condition.
-#: A property of a service takes COUNTS, unless `schema.py` declares another type for its key.
 PROPERTIES = {
-    "service": {
-        "running": PropertyKind.CONTAINER_COUNT,
-        "serving": PropertyKind.SERVING_TASKS,
-        "pending": PropertyKind.PENDING_TASKS,
-        "started": PropertyKind.EVENT_COUNT,
-        "tasks": PropertyKind.TASKS_IN_STATE,
-        "completed": PropertyKind.TASK_COUNT,
-        "lost": PropertyKind.LOST_REQUESTS,
-        "update": PropertyKind.UPDATE_STATE,
-        "restored_within": PropertyKind.RECOVERY_TIME,
-        "reachable_within": PropertyKind.RECOVERY_TIME,
-    },
-    "node": {"state": PropertyKind.NODE_STATE, "running": PropertyKind.NODE_CONTAINERS},
-    "leader": {"": PropertyKind.LEADER, "restored_within": PropertyKind.RECOVERY_TIME},
-    "leader_changes": {"": PropertyKind.LEADER_CHANGES},
+    "service": _SERVICE_PROPERTIES,
+    "node": _NODE_PROPERTIES,
+    "leader": _LEADER_PROPERTIES,
+    "leader_changes": {"": PropertyRow(PropertyKind.LEADER_CHANGES, noun="leader change")},
 }
 
 #: The properties that limit the length of outages. Without a subject, they cover all services.

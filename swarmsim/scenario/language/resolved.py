@@ -1,7 +1,6 @@
-"""Defines the timeline entries and expectations of a loaded scenario, in which all names are resolved.
+"""Defines the timeline entries of a loaded scenario, in which all names are resolved.
 
-`entries.py` and `expectations.py` build these objects. The runner executes the entries, and `analysis.checks` judges
-the expectations.
+`sections/entries.py` builds these objects, and the runner executes them.
 """
 
 from __future__ import annotations
@@ -15,42 +14,10 @@ from swarmsim.trace.recorder import to_json_value
 from swarmsim.world.sim.registry import pull_errors
 from ..faults.base import Fault
 from ..steps.base import Step
-from .properties import PROPERTIES, PropertyKind
-from .schema import Counts
+from .expectation import Expectation
 from .time_refs import TimeRef
 
-
-@dataclass(frozen=True)
-class Expectation:
-    """An item of `expect`, or the `when` condition of an entry (docs/scenarios.md#expectations)."""
-
-    index: int
-    line: int
-    text: str  # for reports, such as `web running 12 within 25s after crash`
-    subject: str  # service, node, leader, leader_changes, convergence, violates
-    target: Any = None  # a service's full name; a node selector; for `leader` a selector, "any" or "none"
-    aspect: str = ""  # the property to check, a key of `PROPERTIES[subject]`; "" if the subject needs none
-    counts: Counts | None = None
-    state: str = ""
-    error: str = ""
-    within: tuple[Micros, Micros] | None = None
-    after: TimeRef | None = None
-    from_: TimeRef | None = None
-    until: TimeRef | None = None
-    bound: Micros | None = None  # for `convergence`: replaces the default bound
-    waived: bool = False
-    check: str = ""  # for `violates`: the check that must fail
-    nothing_happens: bool = False  # the author confirms that the condition is never disturbed
-    must_last: bool = True  # False for `reached_within`, whose time is in `within`
-    restored_within: Micros | None = None  # or `reachable_within`; it covers all services if `target` is None
-    batches: tuple[TimeRef, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
-    nodes: Any = None  # a selector; only the containers on these nodes are counted
-    per: str = ""  # a label, or `node`; the condition must hold for each of its values
-
-    @property
-    def kind(self) -> PropertyKind | None:
-        """The kind of its property; None for `convergence` and `violates`, which modify a check."""
-        return PROPERTIES.get(self.subject, {}).get(self.aspect)
+__all__ = ["EventCondition", "Expectation", "TimelineEntry"]
 
 
 @dataclass(frozen=True)

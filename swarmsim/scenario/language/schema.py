@@ -179,20 +179,9 @@ class TimingKeys(PeriodKeys):
 
 
 class _ServiceKeys(TimingKeys):
-    """The keys of an expectation about a service, except for the properties that take COUNTS."""
+    """The keys of an expectation about a service, except for its properties."""
 
     service: ServiceField = Field(description="The name of the service.")
-    restored_within: DurationField | None = Field(
-        default=None, description="Every outage of the service ends within this time of its beginning."
-    )
-    reachable_within: DurationField | None = Field(
-        default=None,
-        description="Like `restored_within`, but a replica counts only while a client on another node gets an answer "
-        "from it.",
-    )
-    update: UpdateStateField | None = Field(
-        default=None, description="The state of its rolling update. A removed service keeps its last state."
-    )
     state: TaskStateField | None = Field(
         default=None, description="With `tasks`, the observed state of the tasks to count."
     )
@@ -212,29 +201,6 @@ class _ServiceKeys(TimingKeys):
     )
 
 
-_COUNT_DESCRIPTIONS = {
-    "running": (
-        "The containers that really run. `docker service ls` can differ, because it also counts the tasks of a dead "
-        "node."
-    ),
-    "serving": (
-        "The tasks that get traffic and can answer it: the container runs, accepts connections, is not failing, has "
-        "passed its health check if it has one, and a client on another node has a route to it."
-    ),
-    "pending": "The tasks that should run but are still NEW or PENDING, including those of a global service.",
-    "started": "Counts the containers that started to run.",
-    "tasks": "The tasks that the managers have stored with the given `state`.",
-    "completed": "The tasks of a job's current iteration that became COMPLETE, even if they were deleted later.",
-    "lost": "Counts the requests to the service that were not served, in the whole run.",
-}
-_COUNT_FIELDS: dict[str, Any] = {
-    key: (CountsField, Field(default=None, description=_COUNT_DESCRIPTIONS.get(key)))
-    for key in PROPERTIES["service"]
-    if key not in _ServiceKeys.model_fields
-}
-ServiceExpectation = create_model("ServiceExpectation", __base__=_ServiceKeys, **_COUNT_FIELDS)
-
-
 class AllServices(PeriodKeys):
     """An expectation with `restored_within` or `reachable_within` and no subject, which covers all services."""
 
@@ -247,20 +213,32 @@ class AllServices(PeriodKeys):
     after: TimeRefField | None = Field(default=None, description="The time from which the limit is measured.")
 
 
-class NodeExpectation(TimingKeys):
+class _NodeKeys(TimingKeys):
     node: NodesField = Field(description="One or several nodes. Each is judged separately and must pass.")
-    state: Literal["ready", "down", "unknown", "disconnected"] | None = Field(
-        default=None, description="The node's state, as the managers have stored it."
-    )
-    running: CountsField = Field(default=None, description="The containers that run on the node.")
 
 
-class LeaderExpectation(TimingKeys):
+class _LeaderKeys(TimingKeys):
     leader: NodesField = Field(description="The nodes of which one must be the leader, or `any`, or `none`.")
-    restored_within: DurationField | None = Field(
-        default=None,
-        description="With `leader: any`, every period without a leader that can commit ends within this time.",
-    )
+
+
+#: The type of a property's field, by `PropertyRow.value_type`.
+_VALUE_FIELDS = {
+    "counts": CountsField,
+    "duration": DurationField | None,
+    "update state": UpdateStateField | None,
+    "node state": Literal["ready", "down", "unknown", "disconnected"] | None,
+    "nodes": NodesField,
+}
+
+
+def _property_fields(subject: str) -> dict[str, Any]:
+    rows = PROPERTIES[subject].items()
+    return {key: (_VALUE_FIELDS[row.value_type], Field(None, description=row.description)) for key, row in rows if key}
+
+
+ServiceExpectation = create_model("ServiceExpectation", __base__=_ServiceKeys, **_property_fields("service"))
+NodeExpectation = create_model("NodeExpectation", __base__=_NodeKeys, **_property_fields("node"))
+LeaderExpectation = create_model("LeaderExpectation", __base__=_LeaderKeys, **_property_fields("leader"))
 
 
 class LeaderChangesExpectation(PeriodKeys):

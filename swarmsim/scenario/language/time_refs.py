@@ -15,9 +15,8 @@ from typing import Any, Protocol
 
 from swarmsim.api.grouping import group_by
 from swarmsim.api.records import dataclass
-from swarmsim.api.values import Micros, format_duration, is_integer, parse_duration, parse_duration_range
+from swarmsim.api.values import Micros, format_duration, format_times, is_integer, parse_duration, parse_duration_range
 from swarmsim.text import format_names, suggest
-from ..faults.base import format_times
 
 STEADY = "steady"
 _ANCHOR = re.compile(r"[A-Za-z][\w-]*(?:\.end)?")

@@ -12,11 +12,11 @@ from enum import Enum, EnumType
 from types import NoneType, UnionType
 from typing import Any, cast, get_args, get_type_hints
 
+from swarmsim.api.values import format_duration, format_times
 from swarmsim.text import closest_match, describe_value, format_names, quoted_number_error, suggest
 from swarmsim.trace.events import EVENTS
 from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
-from ..faults.base import format_times
 from ..language import selectors
 from ..language.problems import ProblemCollector
 from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS
@@ -148,10 +148,8 @@ def _parse_expectation(
     if len(problems.collected) > problems_before:
         return None
     _check_period(model, path, problems)
-    value = getattr(model, aspect or subject)
     after = getattr(model, "after", None)
     reached_within = getattr(model, "reached_within", None)
-    bound = getattr(model, "convergence", None)
     # An unknown anchor adds no problem if an earlier expectation on the same line has it too.
     batches = (
         problems.check_key((*path, "after"), known.entries.batches, after) if known and check_anchors and after else ()
@@ -163,19 +161,15 @@ def _parse_expectation(
         subject=subject,
         target=target,
         aspect=aspect,
-        counts=value if isinstance(value, tuple) and subject != "leader" else None,
-        state=getattr(model, "state", None) or (model.update if aspect == "update" else ""),
+        value=getattr(model, aspect or subject),
+        state=getattr(model, "state", None) or "",
         error=getattr(model, "error", None) or "",
         within=_within_range(getattr(model, "within", None) or reached_within),
         after=after,
         from_=getattr(model, "from_", None),
         until=getattr(model, "until", None),
-        bound=bound if isinstance(bound, int) else None,
-        waived=bound == "waived",
-        check=getattr(model, "violates", ""),
         nothing_happens=getattr(model, "nothing_happens", False),
         must_last=reached_within is None,
-        restored_within=getattr(model, recovery_key) if recovery_key else None,
         batches=batches or (),
         nodes=nodes,
         per=getattr(model, "per", None) or "",
@@ -288,7 +282,7 @@ def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems
     """Record a problem if the timing keys do not fit each other or the property."""
     present = {key for key in TimingKeys.model_fields if getattr(model, key, None) is not None} - {"nothing_happens"}
     within_key = "reached_within" if "reached_within" in present else "within"
-    kind = PROPERTIES.get(subject, {}).get(aspect)
+    row = PROPERTIES.get(subject, {}).get(aspect)
     if present >= {"within", "reached_within"}:
         problems.add((*path, within_key), "`within` and `reached_within` in one expectation; keep one of them")
     elif present & {within_key, "after"} and present & {"from_", "until"}:
@@ -302,7 +296,7 @@ def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems
         problems.add((*path, within_key), f"{text}; {_RESTORED_HINT}" if aspect in ("running", "serving") else text)
     elif "after" in present and within_key not in present and aspect not in RECOVERY_KEYS:
         problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
-    elif within_key in present and kind is not None and kind.is_counter:
+    elif within_key in present and row is not None and row.kind.is_counter:
         text = f"`{aspect}` is a counter and cannot be used with `{within_key}`; use from: and until: to set the period"
         problems.add((*path, within_key), text)
 
@@ -351,23 +345,13 @@ def _format_expectation(model: Any, subject: str, aspect: str) -> str:
     if subject in ("service", "node"):
         parts = [_format_target(getattr(model, subject, "all services"))]
     else:
-        value = getattr(model, subject)
-        if subject == "leader_changes":
-            value = format_counts(value)
-        elif isinstance(value, int):
-            value = format_times((value, value))
-        parts = [subject, _format_target(value)]
+        parts = [subject, _format_value(model, subject, "")]
     if aspect == "state":
         parts.append(model.state)
-    elif aspect == "update":
-        parts += [aspect, model.update]
-    elif aspect in RECOVERY_KEYS:
-        limit = getattr(model, aspect)
-        parts.append(f"{aspect.replace('_', ' ')} {format_times((limit, limit))}")
-        if model.after:
-            parts.append(f"after {model.after}")
     elif aspect:
-        parts += [aspect, format_counts(getattr(model, aspect))]
+        parts += [aspect.replace("_", " "), _format_value(model, subject, aspect)]
+    if aspect in RECOVERY_KEYS and model.after:
+        parts.append(f"after {model.after}")
     if aspect == "tasks":
         parts.append(str(model.state))
     if getattr(model, "nodes", None):
@@ -385,6 +369,13 @@ def _format_expectation(model: Any, subject: str, aspect: str) -> str:
     if getattr(model, "until", None):
         parts.append(f"until {model.until}")
     return " ".join(parts)
+
+
+def _format_value(model: Any, subject: str, aspect: str) -> str:
+    value = getattr(model, aspect or subject)
+    if subject in PROPERTIES and PROPERTIES[subject][aspect].value_type == "counts":
+        return format_counts(value)
+    return format_duration(value) if isinstance(value, int) else _format_target(value)
 
 
 def _format_target(value: Any) -> str:

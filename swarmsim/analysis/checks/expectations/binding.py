@@ -2,9 +2,6 @@
 
 An anchor such as `crash` or `crash.end` names the start or end of a timeline entry. An entry starts when its fault
 starts or its step is sent. An entry that is repeated, or applied to a few nodes at a time, has several *batches*.
-
-The protocols only list the fields of the scenario's own classes; nothing is converted to them. Those classes import the
-simulated cluster, which checks must not import.
 """
 
 from __future__ import annotations
@@ -14,52 +11,19 @@ from typing import Any, Protocol
 
 from swarmsim.analysis.history import History
 from swarmsim.api.values import Micros
-from ..verdict import Batch, BoundExpectation, Counts, EntryToCheck
+from swarmsim.scenario.language.expectation import Expectation
+from swarmsim.scenario.language.time_refs import TimeRef
+from ..verdict import Batch, BoundExpectation, EntryToCheck
 
 _NEED_ROUTES = ("reachable_within", "serving", "lost")
 #: Routes and requests are computed from the trace, which has the faults but not the settings of the network.
 _DEAD_LINK = "routes ignore a loss of 100% under `cluster.network.links`; write it as a `loss` fault at 0s"
 
 
-class TimeRefLike(Protocol):
-    """The fields of `scenario.language.time_refs.TimeRef`."""
-
-    anchor: str | None
-    low: Micros
-    entry: str | None
-    at_end: bool
-
-
-class ExpectationLike(Protocol):
-    """The fields of `scenario.language.resolved.Expectation`."""
-
-    line: int
-    text: str
-    subject: str
-    target: Any
-    aspect: str
-    counts: Counts | None
-    state: str
-    error: str
-    within: tuple[Micros, Micros] | None
-    after: TimeRefLike | None
-    from_: TimeRefLike | None
-    until: TimeRefLike | None
-    bound: Micros | None
-    waived: bool
-    check: str
-    nothing_happens: bool
-    must_last: bool
-    restored_within: Micros | None
-    batches: tuple[TimeRefLike, ...]
-    nodes: Any
-    per: str
-
-
 class ScenarioLike(Protocol):
-    """The fields of `scenario.loader.Scenario` that checks need."""
+    """The fields of `scenario.loader.Scenario` that checks need. That class imports the cluster, and they must not."""
 
-    expect: list[Any]
+    expect: list[Expectation]
     timeline: list[Any]
     anchors: Any
     services: dict[str, Any]
@@ -89,7 +53,7 @@ class ScenarioBinding:
             return [replace(e, not_measured=_DEAD_LINK) if e.property in _NEED_ROUTES else e for e in expectations]
         return expectations
 
-    def _batches(self, source: ExpectationLike) -> tuple[Batch, ...]:
+    def _batches(self, source: Expectation) -> tuple[Batch, ...]:
         """Bind the expectation once per batch. Each batch leaves out the nodes that only other batches affected."""
         batches = []
         for anchor in source.batches:
@@ -107,11 +71,11 @@ class ScenarioBinding:
                 narrowed.append(Batch(label, replace(e, names=names)))
         return tuple(narrowed)
 
-    def condition(self, source: Any) -> BoundExpectation:
+    def condition(self, source: Expectation) -> BoundExpectation:
         """Bind a trigger's condition, using the names that can be resolved so far."""
         return self._bind(source)
 
-    def _bind(self, source: ExpectationLike, batch: TimeRefLike | None = None) -> BoundExpectation:
+    def _bind(self, source: Expectation, batch: TimeRef | None = None) -> BoundExpectation:
         """Resolve one expectation. `batch` replaces `after`, including in a `.target` that names the same entry."""
         missing: list[str] = []  # the reasons why a time or a name could not be resolved
         anchor = batch or source.after
@@ -127,7 +91,7 @@ class ScenarioBinding:
             subject=source.subject,
             names=names,
             property=source.aspect,
-            expected=source.counts or source.state or source.check,
+            expected=source.value,
             text=source.text,
             line=source.line,
             within=source.within,
@@ -147,7 +111,7 @@ class ScenarioBinding:
             per=source.per,
         )
 
-    def _resolve_time(self, point: TimeRefLike | None, missing: list[str]) -> Micros | None:
+    def _resolve_time(self, point: TimeRef | None, missing: list[str]) -> Micros | None:
         """Return the time in microseconds. If its anchor never occurred, add the reason to `missing` instead."""
         if point is None:
             return None
@@ -164,7 +128,7 @@ class ScenarioBinding:
             return None
         return at + point.low
 
-    def _why_unresolved(self, point: TimeRefLike) -> str:
+    def _why_unresolved(self, point: TimeRef) -> str:
         if point.entry is None:
             return "`steady` was never reached"
         label = self._label(point.entry)
@@ -172,7 +136,7 @@ class ScenarioBinding:
             return f"`{label}` did not end before the run did"
         return self._did_not_fire(label)
 
-    def _resolve_names(self, source: ExpectationLike, batch: TimeRefLike | None, missing: list[str]) -> tuple[str, ...]:
+    def _resolve_names(self, source: Expectation, batch: TimeRef | None, missing: list[str]) -> tuple[str, ...]:
         """Return the service or the nodes that the expectation is about."""
         if source.target is None:
             return ()
@@ -183,7 +147,7 @@ class ScenarioBinding:
         return self._resolve_nodes(source.target, source, batch, missing)
 
     def _resolve_nodes(
-        self, selector: Any, source: ExpectationLike, batch: TimeRefLike | None, missing: list[str]
+        self, selector: Any, source: Expectation, batch: TimeRef | None, missing: list[str]
     ) -> tuple[str, ...]:
         """Return the selected nodes. For a `.target` whose entry did not fire, add the reason to `missing`."""
         names: list[str] = []

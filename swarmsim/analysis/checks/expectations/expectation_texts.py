@@ -12,7 +12,7 @@ from swarmsim.analysis.history.outage_causes import outage_causes
 from swarmsim.analysis.history.step_function import FOREVER, Period, period_at
 from swarmsim.analysis.history.traffic import SERVED, service_of
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.scenario.language.properties import RECOVERY_KEYS
+from swarmsim.scenario.language.properties import PROPERTIES, RECOVERY_KEYS
 from swarmsim.text import capitalize_first, count_of, join_and
 from swarmsim.trace.events import (
     ContainerStarted,
@@ -41,15 +41,6 @@ from .state_texts import (
     explain_update,
     last_entries,
 )
-
-#: What each property of a service or node counts.
-_NOUNS = {
-    "running": "running container",
-    "serving": "serving task",
-    "pending": "pending task",
-    "completed": "completed task",
-    "tasks": "{state} task",
-}
 
 
 def explain_failure(e: BoundExpectation, answer: Answer, history: History) -> Explanation:
@@ -201,7 +192,8 @@ def _describe_condition(e: BoundExpectation, q: Quantity) -> str:
         return f"{name} to be {str(e.expected).capitalize()}"
     error = f" with the error `{e.error}`" if e.error else ""
     places = f" {describe_places(e)}" if q.holds_without else ""
-    return f"{name} to have {_format_wanted(e, _NOUNS[e.property].format(state=e.state.lower()))}{places}{error}"
+    noun = PROPERTIES[e.subject][e.property].noun.format(state=e.state.lower())
+    return f"{name} to have {_format_wanted(e, noun)}{places}{error}"
 
 
 def _format_wanted(e: BoundExpectation, noun: str) -> str:

@@ -205,11 +205,8 @@ JUDGES: dict[PropertyKind, Property] = {
 
 
 def judge_of(e: BoundExpectation) -> Property:
-    assert e.subject in PROPERTIES, f"`{e.text}`: the subject `{e.subject}` has no properties"
-    kinds = PROPERTIES[e.subject]
-    assert e.property in kinds, f"`{e.text}`: `{e.subject}` has no property `{e.property}`"
     if e.nodes is not None or e.per:
         from .placement import PlacedContainers
 
         return PlacedContainers()
-    return JUDGES[kinds[e.property]]
+    return JUDGES[PROPERTIES[e.subject][e.property].kind]

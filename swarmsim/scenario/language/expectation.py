@@ -1,0 +1,57 @@
+"""Defines an expectation of a loaded scenario. The checks read it, so this module must not import faults or steps."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from swarmsim.api.records import dataclass
+from swarmsim.api.values import Micros
+from .properties import PROPERTIES, RECOVERY_KEYS, PropertyKind
+from .time_refs import TimeRef
+
+
+@dataclass(frozen=True)
+class Expectation:
+    """An item of `expect`, or the `when` condition of an entry (docs/scenarios.md#expectations)."""
+
+    index: int
+    line: int
+    text: str  # for reports, such as `web running 12 within 25s after crash`
+    subject: str  # service, node, leader, leader_changes, convergence, violates
+    target: Any = None  # a service's full name; a node selector; for `leader` a selector, "any" or "none"
+    aspect: str = ""  # the property to check, a key of `PROPERTIES[subject]`; "" if the subject needs none
+    value: Any = None  # the parsed value of the property's key, or of the subject's key if there is no property
+    state: str = ""  # for `tasks`: the task state to count
+    error: str = ""
+    within: tuple[Micros, Micros] | None = None
+    after: TimeRef | None = None
+    from_: TimeRef | None = None
+    until: TimeRef | None = None
+    nothing_happens: bool = False  # the author confirms that the condition is never disturbed
+    must_last: bool = True  # False for `reached_within`, whose time is in `within`
+    batches: tuple[TimeRef, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
+    nodes: Any = None  # a selector; only the containers on these nodes are counted
+    per: str = ""  # a label, or `node`; the condition must hold for each of its values
+
+    @property
+    def kind(self) -> PropertyKind | None:
+        """The kind of its property; None for `convergence` and `violates`, which modify a check."""
+        return PROPERTIES[self.subject][self.aspect].kind if self.subject in PROPERTIES else None
+
+    @property
+    def counts(self) -> tuple[int, int | None] | None:
+        return self.value if isinstance(self.value, tuple) and self.subject != "leader" else None
+
+    @property
+    def restored_within(self) -> Micros | None:
+        """The limit of `restored_within` or `reachable_within`. It covers all services if `target` is None."""
+        return self.value if self.aspect in RECOVERY_KEYS else None
+
+    @property
+    def waived(self) -> bool:
+        return self.subject == "convergence" and self.value == "waived"
+
+    @property
+    def bound(self) -> Micros | None:
+        """For `convergence`: the time that replaces the default bound."""
+        return self.value if self.subject == "convergence" and not self.waived else None
