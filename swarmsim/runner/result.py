@@ -71,6 +71,8 @@ class Result:
     counts_similar_runs: bool = True
     desired_only: bool = False  # if set, `history` is the one that `History.as_desired` describes
     known_undisturbed: Undisturbed | None = None  # saves the run that `undisturbed` would need
+    #: Gives more verdicts on a run whose other verdicts pass. It must not read `verdicts`.
+    further_judge: Callable[[Result], list[Verdict]] | None = None
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
@@ -116,13 +118,15 @@ class Result:
     def verdicts(self) -> list[Verdict]:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
         scenario = self.scenario
-        if not (
-            scenario.by_invariants or scenario.components or scenario.crash_point or self.is_strict or self.excused
-        ):
-            return self.standard_verdicts  # nothing would change, so save the time of importing the invariants
-        from swarmsim.analysis.judging.verdicts import final_verdicts
+        verdicts = self.standard_verdicts
+        # Otherwise nothing would change, so save the time of importing the invariants.
+        if scenario.by_invariants or scenario.components or scenario.crash_point or self.is_strict or self.excused:
+            from swarmsim.analysis.judging.verdicts import final_verdicts
 
-        return final_verdicts(self, self.is_strict)
+            verdicts = final_verdicts(self, self.is_strict)
+        if self.further_judge is not None and all(verdict.passed for verdict in verdicts):
+            return [*verdicts, *self.further_judge(self)]
+        return verdicts
 
     def _command_verdicts(self) -> list[Verdict]:
         from swarmsim.analysis.checks.verdict import UNKNOWN, Verdict

@@ -31,16 +31,7 @@ def run(
     components: Sequence[type | str] = (),
     gossip: bool = True,
 ) -> Result:
-    """Run a `Scenario`, or a file or example name that `load` accepts. `seed` defaults to the scenario's seed.
-
-    `components` are your own classes, which replace or extend SwarmKit's (see `swarmsim.components`).
-
-    `until` is called with each event, and ends the run by returning True, for example when a measurement is complete.
-    `on_event` is also called with each event but cannot end the run, which is useful for showing progress.
-
-    `gossip=False` skips the gossip about node health and endpoints unless the scenario depends on it. This saves a
-    third of the time, and changes neither the verdicts nor the digest. The time unreachable is then not measured.
-    """
+    """Run a scenario, and judge it by its own keys. `tools.judged_run.run` adds the options, and explains the rest."""
     if not isinstance(scenario, Scenario):
         scenario = load(scenario)
     if components:

@@ -7,4 +7,6 @@ experiments/   `swarmsim experiment`: reproduces published results
 play/          `swarmsim play`, `learn` and `site`: a live simulation in a browser
 serve/         `swarmsim serve`: a live simulation behind Docker's HTTP API
 scripts/       runs a user's command against `serve` on simulated time, and judges the result
+
+`judged_run.py` gives all of them, and the command line, the verdicts of a run.
 """

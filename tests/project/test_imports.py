@@ -73,8 +73,7 @@ print(*sys.modules, file=sys.stderr)
 """
     libraries = ("asyncio", "matplotlib", "multiprocessing", "networkx", "numpy", "rich")
     unused = (
-        "tools", "advice", "lab", "runner.batch", "cli.commands.explore", "analysis.report.timeline",
-        "analysis.report.why",
+        "advice", "lab", "runner.batch", "cli.commands.explore", "analysis.report.timeline", "analysis.report.why",
         "analysis.history.logs", "scenario.sections.assumed_cluster", "scenario.faults.partition",
         "scenario.steps.raft_steps",
     )  # fmt: skip
@@ -83,6 +82,7 @@ print(*sys.modules, file=sys.stderr)
     own = {name.removeprefix("swarmsim.") for name in loaded if name.startswith("swarmsim.")}
 
     assert "scenario.faults.crash" in own
+    assert {name for name in own if name.startswith("tools.")} == {"tools.judged_run"}
     assert not loaded.intersection(libraries)
     assert not own.intersection(unused)
 

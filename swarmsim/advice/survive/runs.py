@@ -85,10 +85,9 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
         trial.reasons = not_fired
 
 
-def verdicts_of_survive(result: Result, failure: str) -> list[Verdict]:
-    """For `run --failure`: return a failed check if the run passed, but the stricter `survive` would fail it."""
-    if not result.passed:
-        return []
+def verdicts_of_survive(result: Result) -> list[Verdict]:
+    """Return a failed check if the stricter `survive` would fail this run of a scenario with `--failure`."""
+    [failure] = result.scenario.origin.overrides.failure
     trial = Trial(RunSpec(result.scenario.file), result.seed, failure=failure)
     judge(trial, result, Policy(all_kinds_decide=True))
     if not trial.failing:

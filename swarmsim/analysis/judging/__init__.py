@@ -11,4 +11,25 @@ and the wording of `decisions.py`.
 For a run with a crash point, `same_end.py` compares its `end_state.py` with that of the undisturbed run, and
 `crash_point.py` explains the differences that are not the user's.
 `catalog.py` lists the kinds of verdict and the invariants.
+
+`runner.result.Result.verdicts` is the finished list, and every command gets its `Result` from `tools/judged_run.py`.
+
+Twelve mechanisms soften or qualify a verdict, in this order. Do not add another. Those in `explain.py` change only the
+outcome and the verdict *invariants*: a check or expectation that failed still fails, unless a script's excuse applies.
+
+    mechanism            applied in            effect                              a strict run
+    -------------------  --------------------  ----------------------------------  ----------------------------------
+    tolerated slot       checks/convergence    *convergence* allows the shortfall  fails if a service is left down
+    convergence: waived  checks/convergence    *convergence* passes                still judges the outcome
+    caveat               checks/expectations   a PASS says what it leaves out      fails
+    nothing_happens      checks/expectations   no warning that it was not tested   accepts it
+    violates             checks/__init__.py    the check's FAIL becomes PASS       still judges the outcome
+    unsatisfiable        explain.py            the problem is no violation         fails if a service is left down
+    limitation           explain.py            the problem is no violation         fails
+    not judged           explain.py            the problem is no violation         fails
+    component's waives   explain.py            it is dropped, or unsatisfiable     fails if a service is left down
+    script's excuse      explain.py            failed expectations, *convergence*  still fails for its own reasons
+                                               and *applications* are dropped
+    warning              checks/warnings.py    names input that had no effect      fails for the kinds in `MISSED`
+    reservation          checks/reservations   the summary of a PASS mentions it   has no rule for it
 """

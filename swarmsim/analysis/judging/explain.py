@@ -1,4 +1,4 @@
-"""Decides what each violation of a run means. This is the only place that applies limitations, waivers and excuses.
+"""Decides what each violation of a run means. The package's docstring lists the waivers that checks apply earlier.
 
 A violation is *unsatisfiable* if the service asks for the impossible, and a *limitation* if a real swarm would have it
 too. It is *not judged* if the run was too short to tell. Otherwise it remains a *violation*. A user's component can

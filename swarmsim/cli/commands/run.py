@@ -84,23 +84,18 @@ def run(
         figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
     paths = {"trace": trace, "recording": record, "html": html, "run json": json_, "junit": junit, "figure": figure}
     outputs = Outputs(paths, force)
-    from swarmsim.runner.run import run as run_scenario
+    from swarmsim.tools import judged_run
 
     if script:
         from swarmsim.tools.scripts.runs import run_command
 
         script_run = run_command(scenario, seed, script, capture=quiet)
-        result = script_run.result
+        result = judged_run.judged(script_run.result, strict)
         for note in script_run.notes:
             echo(note, sys.stderr)
     else:
         with run_progress(scenario.duration) as on_event:
-            result = run_scenario(scenario, seed, on_event=on_event)
-    result.strict = strict
-    if overrides.failure:
-        from swarmsim.advice.survive.runs import verdicts_of_survive
-
-        result.verdicts.extend(verdicts_of_survive(result, overrides.failure[0]))
+            result = judged_run.run(scenario, seed, on_event=on_event, strict=strict)
     if trace is not None:
         from swarmsim.analysis.report.saved import trace_lines
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shlex
 import sys
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -180,13 +181,13 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     """Print the report of a command, and save the run if it failed. Return the exit code."""
     from swarmsim.analysis.report import page
     from swarmsim.scenario.files.writer import with_recorded_command
+    from swarmsim.tools.judged_run import judged
     from swarmsim.tools.scripts.command_verdict import Judge
     from swarmsim.tools.scripts.report import command_run_of
     from swarmsim.tools.serve.control import report_lines, scenario_text
 
     script_run = command_run_of(Judge(finished_command, as_test=True), os.path.join(DEFAULT_FOLDER, FAILED_RUN_NAME))
-    result = script_run.result
-    result.strict = strict
+    result = judged(script_run.result, strict)
     for note in script_run.notes:
         echo(note, sys.stderr)
     if result.passed:
@@ -195,12 +196,12 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     images = {"images": finished_command.server.images} if finished_command.server.images else {}
     data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)
     path = os.path.join(folder_for_failures(), FAILED_RUN_NAME)
-    result.scenario = result.scenario.saved_as(write_numbered(path, scenario_text(result, data)))
+    result = replace(result, scenario=result.scenario.saved_as(write_numbered(path, scenario_text(result, data))))
     # Choose the subcommand for the `again:` line. `run` judges without `as_test`, so it accepts a failure that the
     # command itself reports. If `run` might pass, only `serve` repeats the failure.
     fails_as_test = script_run.returncode or finished_command.is_swarm_dissolved
     if fails_as_test and (finished_command.had_faults or not Judge(finished_command).violations()):
-        result.repeated_by = "serve"
+        result = replace(result, repeated_by="serve")
     exited = f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}"
     again = [*([exited] if script_run.returncode else []), *page.again_lines(result)]
     print_lines(page.report_lines(result, again=again), sys.stdout)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from swarmsim.analysis.checks.outcome import DIFFERS, WORSE
 from swarmsim.analysis.invariants.endpoints import MISSING, STALE
 from swarmsim.api.values import Micros
@@ -47,7 +49,7 @@ class CandidateRunner:
         )
         deadline = None if self._failed_at is None else deadline_for(self._failed_at)
         result = run(scenario, gossip=False, until=None if deadline is None else lambda event: event.at > deadline)
-        result.counts_similar_runs = False
+        result = replace(result, counts_similar_runs=False)
         assert result.observer is not None
         own = (problem for verdict in result.observer.verdicts() for problem in verdict.violations if problem.cause)
         first = next(iter([*result.observer.violations, *own]), None)

@@ -23,7 +23,7 @@ from __future__ import annotations
 import re
 import traceback
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -222,14 +222,14 @@ def judge_scenario(data: YamlDict, file: str, repairs: Repairs | None = None) ->
             with attribute_errors_to(scenario.components):
                 simulation = Simulation(scenario, seed, live=False)
                 result = simulation.run_to_end()
-            result.counts_similar_runs = False  # only the minimized scenario is worth that
+            result = replace(result, counts_similar_runs=False)  # only the minimized scenario is worth that
             if seed % REPORT_EVERY == 0:
                 full_lines(result)
             while repairs is not None and (longer := repairs.next_round(result)) is not None:
                 latest = longer
                 with attribute_errors_to(scenario.components):
                     result = simulation.prolong(result, _with_invariants(longer, file))
-                result.counts_similar_runs = False
+                result = replace(result, counts_similar_runs=False)
             record = _record_of_result(file, result)
     except Exception as error:
         record = record_of_error(file, seed, error)
@@ -281,8 +281,7 @@ def _failure(file: str, seed: int, kind: str, text: str, variant: str = "") -> G
 def run_with_invariants(scenario: Scenario, seed: int) -> Result:
     """Run a scenario with `checks: invariants`, whatever its file specifies."""
     result = run(scenario.copy_with(by_invariants=True), seed)
-    result.counts_similar_runs = False  # only the minimized scenario is worth that
-    return result
+    return replace(result, counts_similar_runs=False)  # only the minimized scenario is worth that
 
 
 def scenario_for_seed(seed: int, base: Scenario | None, has_load: bool = False) -> YamlDict:

@@ -23,6 +23,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
+from dataclasses import replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
@@ -432,11 +433,11 @@ class Session(Viewer):
     # -- results --
     def _result(self) -> Result:
         result = self.simulation.result(self.scenario.file)
-        result.scenario = result.scenario.saved_as(DOWNLOAD_NAME)
+        saved = result.scenario.saved_as(DOWNLOAD_NAME)
         # "Scenario" is the placeholder name of a scenario that has no file.
-        if result.scenario.file == "Scenario":
-            result.scenario.file = DOWNLOAD_NAME
-        return result
+        if saved.file == "Scenario":
+            saved.file = DOWNLOAD_NAME
+        return replace(result, scenario=saved)
 
     def _as_file(self, result: Result) -> str:
         """Format the scenario file with absolute paths, because the browser decides where it is saved."""

@@ -30,9 +30,8 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
     warnings = [*done.clock_problems, *_real_time_waits(judge), *(_not_judged(judge) if verdict.passed else ())]
     notes += [f"warning: {text}" for text in warnings]
     notes += [unused.warning for unused in unused_images(server.images, server.simulation.cluster)]
-    result.command, result.command_verdict = done.command, verdict
-    if done.exit_code and not judge.as_test:
-        result.excused = (Convergence.name, Applications.name)
+    excused = (Convergence.name, Applications.name) if done.exit_code and not judge.as_test else ()
+    result = replace(result, command=done.command, command_verdict=verdict, excused=excused)
     times = done.started_at, done.ended_at, done.requests
     return CommandRun(done.command, done.exit_code, result, *times, done.log.writes, done.may_have_escaped, notes)
 

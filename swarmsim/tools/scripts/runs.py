@@ -116,8 +116,8 @@ class CommandRunner:
         has_steps = any(not entry.is_fault and not isinstance(entry.action, ApiRequest) for entry in scenario.timeline)
         has_purpose = has_steps or scenario.data.get("expect") or (scenario.command and scenario.command.deploys)
         run = command_run_of(Judge(done, goal, must_deploy=not has_purpose), scenario.file)
-        run.result.scenario.origin, run.result.scenario.stamp = scenario.origin, scenario.stamp
-        run = replace(run, notes=[*notes, *run.notes], output=output)
+        recorded = run.result.scenario.copy_with(origin=scenario.origin, stamp=scenario.stamp)
+        run = replace(run, result=replace(run.result, scenario=recorded), notes=[*notes, *run.notes], output=output)
         if run.ends_search:
             raise SearchEnded(run)
         return run

@@ -180,9 +180,7 @@ def choose_points(points: dict[Micros, int], limit: int) -> list[Micros]:
 def _judge(undisturbed: Undisturbed, scenario: Scenario, seed: int) -> Effect:
     """Run one point. An exception in a component is a failure of that point, because the undisturbed run has none."""
     try:
-        result = run(scenario, seed, gossip=False)
-        result.known_undisturbed = undisturbed
-        return _effect(result)
+        return _effect(replace(run(scenario, seed, gossip=False), known_undisturbed=undisturbed))
     except Exception as error:
         entry = scenario.timeline[-1]
         how = f"The leader {'crashed' if entry.verb == 'crash' else 'was frozen'} at {entry.at.low / 1e6:.3f} s."

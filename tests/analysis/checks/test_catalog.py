@@ -18,6 +18,7 @@ from swarmsim.analysis.judging.catalog import describe_checks, describe_invarian
 from swarmsim.analysis.report.saved import _unknown_result
 from swarmsim.cli.app import main
 from swarmsim.components import Invariant, Swarm
+from swarmsim.scenario.run_spec import RunSpec
 
 
 class Holds(Invariant):
@@ -45,11 +46,11 @@ def test_the_listed_verdicts_are_those_of_real_runs() -> None:
     verdicts = [
         *result.verdicts,
         *(verdict for verdict in limited.verdicts if not verdict.line),
-        *verdicts_of_survive(swarmsim.run(fragile), "reboot:w1"),
+        *verdicts_of_survive(swarmsim.run(RunSpec("shop").adding(managers=1, workers=0, failure="gone:m1").load())),
         *swarmsim.run(interrupted).verdicts,
         *_unknown_result(result.trace, "it was cut off").verdicts,
     ]
-    varying = {"web running 1": "EXPECTATION", "Holds": "CLASS", "survives reboot:w1": "survives NAME"}
+    varying = {"web running 1": "EXPECTATION", "Holds": "CLASS", "survives gone:m1": "survives NAME"}
 
     assert {varying.get(verdict.name, verdict.name) for verdict in verdicts} == dict(describe_checks()).keys()
 

@@ -1,0 +1,56 @@
+"""Gives every command its verdicts, so that all ways to run a file agree.
+
+`runner` cannot import `advice`, so the judge of `--failure` is added here. A command passes on its options, and changes
+nothing in the `Result` that it gets.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from swarmsim._compat import accepts_old_names
+from swarmsim.runner import run as runner
+from swarmsim.runner.result import Result
+from swarmsim.scenario.loader import Scenario
+from swarmsim.trace.recorder import Recorded
+
+
+def judged(result: Result, strict: bool = False) -> Result:
+    """Return a finished run with the judges that `strict` and the options of its scenario ask for."""
+    if result.scenario.origin.overrides.failure:
+        from swarmsim.advice.survive.runs import verdicts_of_survive
+
+        result = replace(result, further_judge=verdicts_of_survive)
+    return replace(result, strict=True) if strict else result
+
+
+@accepts_old_names
+def run(
+    scenario: Scenario | str | os.PathLike[str],
+    seed: int | None = None,
+    *,
+    verbose: bool = False,
+    until: Callable[[Recorded], bool] | None = None,
+    on_event: Callable[[Recorded], None] | None = None,
+    components: Sequence[type | str] = (),
+    gossip: bool = True,
+    strict: bool = False,
+) -> Result:
+    """Run a `Scenario`, or a file or example name that `load` accepts. `seed` defaults to the scenario's seed.
+
+    `components` are your own classes, which replace or extend SwarmKit's (see `swarmsim.components`).
+
+    `until` is called with each event, and ends the run by returning True, for example when a measurement is complete.
+    `on_event` is also called with each event but cannot end the run, which is useful for showing progress.
+
+    `gossip=False` skips the gossip about node health and endpoints unless the scenario depends on it. This saves a
+    third of the time, and changes neither the verdicts nor the digest. The time unreachable is then not measured.
+
+    `strict=True` is the same as the option `--strict`.
+    """
+    result = runner.run(
+        scenario, seed, verbose=verbose, until=until, on_event=on_event, components=components, gossip=gossip
+    )
+    return judged(result, strict)
