@@ -37,10 +37,10 @@ if TYPE_CHECKING:
     from .runner.interactive import Cluster
     from .runner.live import Simulation
     from .runner.result import Result
-    from .runner.run import run
     from .scenario.loader import Scenario
     from .scenario.run_spec import load
     from .tools.explore.shrink import shrink
+    from .tools.judged_run import run
     from .tools.suite.crash_points import crash_points
     from .tools.sweep.grid import run_grid
     from .tools.sweep.measure import Measure, Span
@@ -63,7 +63,7 @@ _DEFINED_IN = {
     "SwarmsimError": "errors",
     "crash_points": "tools.suite.crash_points",
     "load": "scenario.run_spec",
-    "run": "runner.run",
+    "run": "tools.judged_run",
     "run_grid": "tools.sweep.grid",
     "shrink": "tools.explore.shrink",
     "story": "analysis.report.page",

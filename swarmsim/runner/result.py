@@ -71,6 +71,7 @@ class Result:
     counts_similar_runs: bool = True
     desired_only: bool = False  # if set, `history` is the one that `History.as_desired` describes
     known_undisturbed: Undisturbed | None = None  # saves the run that `undisturbed` would need
+    assumes_hit: bool = False  # a fault counts as a hit only because it might have affected gossip, which was skipped
     #: Gives more verdicts on a run whose other verdicts pass. It must not read `verdicts`.
     further_judge: Callable[[Result], list[Verdict]] | None = None
 

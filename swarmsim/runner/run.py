@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.components.loader import attribute_errors_to
+from swarmsim.scenario.faults.base import LinkRule
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
 from swarmsim.trace.recorder import Recorded
@@ -41,10 +43,19 @@ def run(
         if scenario.is_session:
             from .replay import replay
 
-            result = replay(scenario, lambda variant: Simulation(variant, seed, live=False, gossip=gossip).run_to_end())
+            result = replay(scenario, lambda variant: _run_to_end(Simulation(variant, seed, live=False, gossip=gossip)))
             if not (verbose or until or on_event):
                 return result
             # The final scenario runs once more, with the caller's callbacks and `verbose`.
             scenario = result.scenario
         simulation = Simulation(scenario, seed, live=False, verbose=verbose, on_event=on_event, gossip=gossip)
-        return simulation.run_to_end(until)
+        return _run_to_end(simulation, until)
+
+
+def _run_to_end(simulation: Simulation, until: Callable[[Recorded], bool] | None = None) -> Result:
+    result = simulation.run_to_end(until)
+    for state in simulation.timeline.states.values():
+        rule = state.injection.state if state.injection else None
+        if isinstance(rule, LinkRule) and rule.may_affect_skipped_gossip and not rule.effect_count:
+            return replace(result, assumes_hit=True)
+    return result

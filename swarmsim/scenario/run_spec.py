@@ -257,7 +257,8 @@ def repeat_command(scenario: Scenario, seed: int, strict: bool = False) -> str:
             return spec.command(seed, "--strict") if strict else spec.command(seed)
     is_plain_file = file != IN_PYTHON and not is_changed and overrides == Overrides(with_component=tuple(classes))
     components = f", components=[{', '.join(kind.__name__ for kind in classes)}]" if classes else ""
-    return f"swarmsim.run({repr(file) if is_plain_file else 'scenario'}, seed={seed}{components})"
+    strictly = ", strict=True" if strict else ""
+    return f"swarmsim.run({repr(file) if is_plain_file else 'scenario'}, seed={seed}{components}{strictly})"
 
 
 # ---- loading ---------------------------------------------------------------------------------------------

@@ -11,7 +11,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from swarmsim._compat import accepts_old_names
+from swarmsim.analysis.checks.warnings import FAULT, TARGET
 from swarmsim.runner import run as runner
+from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.recorder import Recorded
@@ -53,4 +55,14 @@ def run(
     result = runner.run(
         scenario, seed, verbose=verbose, until=until, on_event=on_event, components=components, gossip=gossip
     )
-    return judged(result, strict)
+    result = judged(result, strict)
+    if not gossip and until is None and _depends_on_skipped_gossip(result):
+        return run(scenario, seed, verbose=verbose, components=components, strict=strict)
+    return result
+
+
+def _depends_on_skipped_gossip(result: Result) -> bool:
+    """A strict run fails if a fault missed. Only gossip can show that for a fault that affected nothing else."""
+    if not result.is_strict or result.cluster.spec.gossip or not may_lose_routes(result.scenario):
+        return False
+    return result.assumes_hit or any(warning.kind in (FAULT, TARGET) for warning in result.unused)

@@ -13,6 +13,7 @@ from swarmsim.advice.impact.quorums import quorums
 from swarmsim.advice.impact.request_counts import client_path, count_requests
 from swarmsim.advice.impact.services import Impact, impacts, unreachable_impacts
 from swarmsim.analysis.checks.verdict import FAIL, Verdict
+from swarmsim.analysis.checks.violation import violation
 from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.analysis.report.summary import describe_left_behind
 from swarmsim.api.values import Micros
@@ -92,7 +93,12 @@ def verdicts_of_survive(result: Result) -> list[Verdict]:
     judge(trial, result, Policy(all_kinds_decide=True))
     if not trial.failing:
         return []
-    return [Verdict(f"survives {failure}", FAIL, trial.reasons[0], details=tuple(trial.reasons[1:]))]
+    first, *others = trial.reasons
+    problems = tuple(
+        violation("not-survived", "{text}", text=problem.effect, service=problem.service, variant=str(problem.cause))
+        for problem in trial.failing
+    )
+    return [Verdict(f"survives {failure}", FAIL, first, details=tuple(others), violations=problems)]
 
 
 def _record_requests(trial: Trial, result: Result) -> None:

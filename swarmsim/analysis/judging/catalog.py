@@ -13,7 +13,7 @@ from ..invariants.monitors.base import Monitor
 _OTHER_VERDICTS = {
     "command": "The exit code of the script after `--` tells the truth about its deployment.\n\nIt is UNKNOWN if the "
     "scenario names a command that was not run. For its rules and limits, see docs/scripts.md#the-verdict.",
-    "survives NAME": "The stack survives the failure case of `run --failure NAME`.\n\nIt appears only as a FAIL, when "
+    "survives NAME": "The stack survives the failure case of `--failure NAME`.\n\nIt appears only as a FAIL, when "
     "all other verdicts pass but the stricter rules of docs/survive.md find a problem.",
     "invariants": "No built-in invariant was violated.\n\nIt replaces `timeline` and `convergence` in `explore`, and "
     "with `checks: invariants` or `checks: compare`. It is UNKNOWN if `stop_at` ends the run before an entry has "

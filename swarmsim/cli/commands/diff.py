@@ -91,8 +91,8 @@ def _load_run(
     """Run a scenario or open a trace. Also return the run's command or file name, and its scenario."""
     from swarmsim.analysis.history import History
     from swarmsim.analysis.report.diff import ComparedRun
-    from swarmsim.runner.run import run
     from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.tools.judged_run import run
     from swarmsim.trace.reader import is_trace_file
 
     if not is_trace_file(file):

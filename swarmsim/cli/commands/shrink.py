@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -18,6 +18,9 @@ from .report_options import Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import seed_option
 from .unused_options import echo_assumed_cluster
+
+if TYPE_CHECKING:
+    from swarmsim.scenario.loader import Scenario
 
 #: The folder for scenarios that are kept as regression tests.
 REGRESSIONS_FOLDER = "scenarios/regressions"
@@ -53,7 +56,7 @@ def shrink(
     from swarmsim.analysis.checks.verdict import count_checks
     from swarmsim.scenario.files.writer import as_file, relocate_paths, with_recorded_command
     from swarmsim.scenario.run_spec import RunSpec, script_suffix
-    from swarmsim.tools.explore.shrink import describe_reduction
+    from swarmsim.tools.explore.shrink import describe_reduction, needed_failure
     from swarmsim.tools.explore.shrink import shrink as shrink_scenario
 
     script = script_of(ctx)
@@ -76,7 +79,11 @@ def shrink(
         )
     if minimal is None:
         raise SwarmsimError(f"{file}: does not fail with seed {seed}; use --seed to give a seed that fails")
-    summary = describe_reduction(scenario.data, minimal.data)
+    again = RunSpec(path).adding(failure=needed_failure(minimal.result))
+    if again.overrides.failure:
+        _check_failure_repeats(scenario.from_data(minimal.data, scenario.file), overrides.failure[0], save)
+    with_failure = minimal.result.scenario.data if again.overrides.failure else minimal.data
+    summary = describe_reduction(scenario.data, with_failure)
     question = [f"Question: {scenario.question}"] if scenario.question else []
     failure = next((str(verdict) for verdict in minimal.result.verdicts if not verdict.passed), "")
     source = " ".join([file, *RunSpec(file, overrides).arguments()])
@@ -90,10 +97,24 @@ def shrink(
     echo(f"{path} written after {minimal.runs} runs: {summary}")
     if {**minimal.data, "seed": seed} == {**scenario.data, "seed": seed}:
         echo(f"nothing was removed, because {file} is already minimal")
-    echo(f"again: {RunSpec(path).command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
+    echo(f"again: {again.command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
     state = minimal.result.state  # the verdict is the scenario's, whereas the exit code says that it was minimized
     echo(last_line(f"{state}: {count_checks(minimal.result.verdicts, state)} in {path}", code=0))
     return 0
+
+
+def _check_failure_repeats(minimal: Scenario, failure: str, is_regression: bool) -> None:
+    """Refuse to write a file that fails only with `--failure`, if it will not or cannot be run with that option."""
+    from swarmsim.scenario.survival.failure_cases import check_starting_state
+
+    problem = f"{minimal.file}: only the check `survives {failure}` fails, which needs --failure"
+    if is_regression:
+        raise SwarmsimError(f"{problem}, so a regression test would pass; use -o instead of --regression")
+    try:
+        check_starting_state(minimal)
+    except SwarmsimError:
+        advice = "leave out the options that add timeline entries, expectations or a duration"
+        raise SwarmsimError(f"{problem}, and the minimized scenario could not take that option; {advice}") from None
 
 
 def _regression_path(file: Path) -> str:

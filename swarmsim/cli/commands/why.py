@@ -98,9 +98,9 @@ def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str |
     from swarmsim.analysis.history import History
     from swarmsim.analysis.report.columns import wrap_each
     from swarmsim.analysis.report.why import full_name
-    from swarmsim.runner.run import run
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.swarm.manager.scheduler.obstacles import explain_pending
+    from swarmsim.tools.judged_run import run
     from swarmsim.trace.reader import is_trace_file
     from .explanations import explain_subject
 

@@ -9,6 +9,9 @@ single part of it can be removed.
 the same outcome. So a violation cannot turn into an unsatisfiable service. The random stream of an entry without a
 `name` depends on its verb and position (docs/scenarios.md#time), so removing one entry can change later ones. Every
 candidate is therefore run.
+
+No key of a scenario asks for the verdict *survives*. If that one fails, the scenario is minimized without the entries
+of `--failure`, and the option is applied to each candidate.
 """
 
 from __future__ import annotations
@@ -61,17 +64,15 @@ def shrink(
     `progress(runs, entries_left)` is called after each run. With `strict`, SwarmKit limitations and unjudged runs count
     as failures. `script` is a user's command to run each time; only the timeline is minimized then.
     """
-    from swarmsim.runner.run import run
+    from ..judged_run import judged, run
 
     if not script:
-        return _shrink(scenario, seed, progress, lambda variant: replace(run(variant, seed), strict=strict), False)
+        return _shrink(scenario, seed, progress, lambda variant: run(variant, seed, strict=strict), False)
     from ..scripts.runs import NOT_REPEATED, CommandRunner, SearchEnded
 
     runner = CommandRunner(tuple(script))
     try:
-        return _shrink(
-            scenario, seed, progress, lambda variant: replace(runner.run(variant, seed).result, strict=strict), True
-        )
+        return _shrink(scenario, seed, progress, lambda variant: judged(runner.run(variant, seed).result, strict), True)
     except SearchEnded as ended:
         raise SwarmsimError(f"{scenario.file}: the command {ended}\n{NOT_REPEATED}") from None
 
@@ -84,16 +85,23 @@ def _shrink(
     has_script: bool,
 ) -> Shrunk | None:
     from swarmsim.scenario.loader import Scenario
+    from swarmsim.scenario.run_spec import RunSpec
 
     result = replace(run_once(scenario), counts_similar_runs=False)
     expected, outcome = failure_signature(result), result.outcome
     if expected is None:
         return None
+    failure = needed_failure(result)
+
+    def load(data: YamlDict) -> Scenario:
+        if failure:
+            return RunSpec(scenario.file, keys=data).adding(failure=failure).load()
+        return Scenario.from_data(data, scenario.file)
 
     def fails(data: YamlDict) -> bool:
         nonlocal result
         try:
-            rerun = replace(run_once(Scenario.from_data(data, scenario.file)), counts_similar_runs=False)
+            rerun = replace(run_once(load(data)), counts_similar_runs=False)
         except SwarmsimError:  # the scenario refers to something that was removed
             return False
         is_same_failure = failure_signature(rerun) == expected and rerun.outcome is outcome
@@ -103,8 +111,22 @@ def _shrink(
 
     start = scenario if has_script else result.scenario  # a replay may have adjusted it
     reductions = (*FEWER_ENTRIES, with_rounded_times) if has_script else ALL_REDUCTIONS
-    data, runs = minimize({**start.data, "seed": seed}, fails, progress, reductions)
+    keys = _without_failure(start, failure) if failure else start.data
+    data, runs = minimize({**keys, "seed": seed}, fails, progress, reductions)
     return Shrunk(data, replace(result, counts_similar_runs=True), runs)
+
+
+def needed_failure(result: Result) -> tuple[str, ...]:
+    """Return the value of `--failure` if a failed run would pass without the judge of that option."""
+    failure = result.scenario.origin.overrides.failure
+    return failure if failure and replace(result, further_judge=None).passed else ()
+
+
+def _without_failure(scenario: Scenario, failure: Sequence[str]) -> YamlDict:
+    from swarmsim.scenario.survival.failure_cases import cases_by_name
+
+    added = [entry for case in cases_by_name(scenario, failure) for entry in case.entries]
+    return {**scenario.data, "timeline": [entry for entry in scenario.data["timeline"] if entry not in added]}
 
 
 def minimize(

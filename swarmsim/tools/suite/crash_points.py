@@ -23,7 +23,6 @@ from swarmsim.bugs import describe_bug
 from swarmsim.errors import ComponentError, SwarmsimError
 from swarmsim.runner.batch.interruptions import Interruption, run_interrupted
 from swarmsim.runner.result import Result
-from swarmsim.runner.run import run
 from swarmsim.scenario.language.resolved import Expectation
 from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.loader import Scenario
@@ -31,6 +30,7 @@ from swarmsim.scenario.run_spec import RunSpec, load
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.text import capitalize_first, count_of
 from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
+from ..judged_run import run
 from .crash_point_report import CrashPoints, Effect
 
 #: The ways to interrupt the leader. A crashed node is back before it is marked DOWN. A frozen one stays away for long
@@ -63,7 +63,7 @@ def crash_points(
     if max_points < 1:
         raise SwarmsimError(f"max_points must be at least 1, not {max_points}")
     scenario = scenario if isinstance(scenario, Scenario) else load(scenario)
-    result = replace(run(scenario, seed, components=components, gossip=False), strict=strict)
+    result = run(scenario, seed, components=components, gossip=False, strict=strict)
     report = CrashPoints(result.scenario.file, result.seed, result.is_strict)
     if result.scenario.crash_point is not None:
         raise SwarmsimError("the scenario has a crash point already; use swarmsim.run for it")

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import replace
 from functools import lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -20,10 +19,10 @@ from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.gc_tuning import collect_finished_run
 from swarmsim.runner.result import Result
-from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.scenario.run_spec import RunSpec, describe_assumed_cluster
+from ..judged_run import judged, run
 from .earlier_measures import longest_unmerged, longest_without_starts
 from .results import FileReport, SuiteRun
 
@@ -57,8 +56,8 @@ def run_one(
         if stop is not None:
             record = _run_with_script(spec, scenario, seed, strict, stop)
         else:
-            result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario))
-            record = _make_record(spec, replace(result, strict=strict), use_mutants, with_digest)
+            result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario), strict=strict)
+            record = _make_record(spec, result, use_mutants, with_digest)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
     record.seconds = time.perf_counter() - started
@@ -74,15 +73,15 @@ def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool,
     runner = _runner_for(spec.file, spec.script, stop)
     try:
         script_run = runner.run(scenario, seed)
-        record = _make_record(spec, replace(script_run.result, strict=strict), use_mutants=False)
+        record = _make_record(spec, judged(script_run.result, strict), use_mutants=False)
         if record.state != "PASS":
-            rerun = replace(runner.run(scenario, seed).result, strict=strict)
+            rerun = judged(runner.run(scenario, seed).result, strict)
             record.reasons += [*script_run.verdict.details, *script_run.notes, *script_run.last_lines]
             if rerun.digest != record.digest:
                 record.reasons.append(f"the command is not deterministic: a second run differed, and was {rerun.state}")
     except SearchEnded as ended:
         stop.touch()
-        record = _make_record(spec, replace(ended.run.result, strict=strict), use_mutants=False)
+        record = _make_record(spec, judged(ended.run.result, strict), use_mutants=False)
         record.seed, record.reasons = seed, [*record.reasons, *ended.run.last_lines, NOT_REPEATED]
     return record
 

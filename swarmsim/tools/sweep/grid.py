@@ -35,11 +35,11 @@ from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.processes import available_processors
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
-from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import format_names, suggest
+from ..judged_run import run
 from .axes import Axis
 from .grid_results import SweepGrid, SweepRun, Variant
 
@@ -65,7 +65,7 @@ def run_grid(
     `measures` are names of built-in measures, or functions of a `Result`. The default is all built-in ones. With
     `jobs=1` everything runs in this process, so a measure may be a lambda.
     """
-    spec = _spec_of(scenario) if isinstance(scenario, Scenario) else RunSpec(os.fspath(scenario))
+    spec = _spec_of(scenario, axes) if isinstance(scenario, Scenario) else RunSpec(os.fspath(scenario))
     # A string is one value.
     value_lists = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
     parsed_axes = [
@@ -76,10 +76,14 @@ def run_grid(
         return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool, raises=True)
 
 
-def _spec_of(scenario: Scenario) -> RunSpec:
+def _spec_of(scenario: Scenario, paths: Iterable[str]) -> RunSpec:
     """Return the spec to vary. A stack file is reloaded for each variant, so that its assumed nodes fit the variant."""
     options = scenario.origin.overrides
-    has_options = options.without or options.with_ or options.with_component or options.missing or options.failure
+    if options.failure:
+        # With these keys it becomes a scenario of its own, to which the option does not apply.
+        is_own = any(path.startswith(("timeline", "expect", "duration", "stop_at")) for path in paths)
+        return RunSpec(scenario.file, keys=scenario.data) if is_own else RunSpec.of(scenario)
+    has_options = options.without or options.with_ or options.with_component or options.missing
     if scenario.assumed and not has_options:
         return RunSpec.of(scenario)
     return RunSpec(scenario.file, keys=scenario.data)
