@@ -177,7 +177,7 @@ def _draw_heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPane
             size = style.NORMAL if columns <= 4 and not unfinished else SMALL
             axes.text(n % columns, n // columns, "\n".join(lines), ha="center", va="center", color=color, size=size)
     else:
-        note = " (orange: never, or not measured; ×: some runs never)" if panel.has_unfinished_runs else ""
+        note = " (orange: forever, or not measured; ×: some forever)" if panel.has_unfinished_runs else ""
         axes.figure.colorbar(image, ax=axes, label=f"median{note}")
         marked = [n for n, sample in enumerate(panel.samples) if inf in sample]
         axes.plot([n % columns for n in marked], [n // columns for n in marked], "x", color=VERMILLION, markersize=3)
@@ -205,7 +205,7 @@ def _format_number(value: float) -> str:
     if isnan(value):
         return ""
     if value == inf:
-        return "never"
+        return "forever"
     return f"{value:.0f}" if abs(value) >= 100 else f"{value:.3g}"
 
 

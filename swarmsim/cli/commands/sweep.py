@@ -265,7 +265,7 @@ def _format_number(value: float, sign: str = "") -> str:
     if isnan(value):
         return ""
     if isinf(value):
-        return "never" if value == inf and not sign else f"{value:+}"
+        return "forever" if value == inf and not sign else f"{value:+}"
     text = f"{abs(value):.0f}" if abs(value) >= 100 else f"{Decimal(f'{abs(value):.3g}'):f}"
     if value == 0:
         return text

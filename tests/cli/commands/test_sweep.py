@@ -93,7 +93,7 @@ def test_runs_that_never_recover_are_counted_and_shown(capsys: pytest.CaptureFix
     assert (recovered["measures"]["down"]["never"], recovered["pass"]["not_recovered"]) == (0, 0)
     assert (unrecovered["measures"]["down"]["never"], unrecovered["pass"]["not_recovered"]) == (2, 2)
     assert unrecovered["measures"]["down"]["median"]["value"] == "inf"
-    assert re.search(r"null +never ", capsys.readouterr().out)
+    assert re.search(r"null +forever ", capsys.readouterr().out)
     assert "2 not" in Path("out/crash-sweep.svg").read_text()
 
 
