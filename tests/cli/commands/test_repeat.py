@@ -127,6 +127,29 @@ def test_python_and_the_command_line_agree_on_each_option(command: Command, name
     assert digest_of(command, result.again) == result.digest
 
 
+@pytest.mark.parametrize("name", OVERRIDES)
+def test_run_test_and_shrink_agree_on_a_failure_with_each_option(
+    command: Command, monkeypatch: pytest.MonkeyPatch, name: str
+) -> None:
+    monkeypatch.setattr("swarmsim.tools.explore.shrink.MAX_RUNS", 1)  # the written file must then give the same run
+    if name == "failure":
+        spec = RunSpec("swarm.yaml").adding(failure="update", set="services.web.image=postgres:16")
+    else:
+        spec = RunSpec("swarm.yaml" if name in SCENARIO_OVERRIDES else "site.yml").adding(**OVERRIDES[name])
+        spec = spec.adding(set={"expect": [{"node": "m1", "state": "down"}]})
+    arguments = " ".join([spec.file, *spec.arguments()])
+
+    assert command(f"run {arguments} -q --json run.json").code == 1
+    assert command(f"test {arguments} --json test.json").code == 1
+    [again] = printed(command(f"shrink {arguments}").out)
+    assert command(f"{again.removeprefix('swarmsim ')} -q --json shrunk.json").code == 1
+
+    ran, suite, shrunk = (json.loads(Path(f"{way}.json").read_text()) for way in ("run", "test", "shrunk"))
+    [tested] = suite["runs"]
+    assert ran["lines"] == tested["lines"]
+    assert ran["digest"] == tested["digest"] == shrunk["digest"]
+
+
 @pytest.mark.parametrize("file", ["swarm.yaml", "site.yml"])
 @pytest.mark.parametrize("name", CHANGES)
 def test_a_change_made_in_python_is_in_the_command(command: Command, file: str, name: str) -> None:
