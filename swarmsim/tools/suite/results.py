@@ -7,16 +7,22 @@ counted separately, as expected.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.checks.reservations import CAVEAT, WARNING
 from swarmsim.analysis.checks.warnings import EXPECTATION, Unused, unused_in_all
+from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
 from swarmsim.text import count_of, join_and
 
 if TYPE_CHECKING:
     from .crash_point_report import CrashPoints
+
+#: The most timeline entries, and the most choices of nodes for each, that are listed for one cause.
+MAX_CHOICES = 4
 
 
 @dataclass(kw_only=True)
@@ -38,6 +44,8 @@ class SuiteRun(RunRecord):
     mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
     assumed_cluster: str = ""  # the sentence that names the nodes, if they were assumed
     ended_at: int = 0  # in microseconds
+    causes: frozenset[tuple[str, ...]] = frozenset()  # of the verdicts that did not pass; see `causes.py`
+    chosen_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)  # by the label of each timeline entry
     crash_points: CrashPoints | None = None  # set by `--crash-points` if the run itself passed
 
     def take_crash_points(self) -> None:
@@ -90,6 +98,11 @@ class FileReport:
         return worst_state(self.runs)
 
     @property
+    def _first_of_worst(self) -> SuiteRun:
+        state = self.state
+        return next(run for run in self.runs if run.state == state)
+
+    @property
     def unused(self) -> tuple[Unused, ...]:
         """The parts of the scenario that had no effect with any seed."""
         return unused_in_all(run.unused for run in self.runs)
@@ -123,9 +136,9 @@ class FileReport:
         """Return the text printed next to the state: the seeds and under-replicated times, or the error."""
         failed_seeds = [run.seed for run in self.runs if run.state != "PASS"]
         if self.state == "ERROR":
-            return self.runs[0].reasons[0]
+            return self._first_of_worst.reasons[0]
         if self.state == "SKIPPED":
-            return f"cannot be deployed by itself: {self.runs[0].reasons[0]}"
+            return f"cannot be deployed by itself: {self._first_of_worst.reasons[0]}"
         if self.runs[0].mutated_seeds:
             return f"has an expectation that cannot fail ({count_of(len(self.runs), 'seed')})"
         if not failed_seeds:
@@ -153,15 +166,31 @@ class FileReport:
         return f", under-replicated for {low}" + ("" if low == high else f" to {high}")
 
     def details(self) -> list[str]:
-        """Return the lines below the heading: the findings for the first failing seed, and how to repeat that run."""
+        """Return the lines below the heading: for each cause, the findings of its first seed and how to repeat it."""
         if self.state == "PASS":
             return [*self._not_recovered(), *self._notes_on_crash_points()]
         if self.state == "SKIPPED":
             return []
         if self.state == "ERROR":
-            return self.runs[0].reasons[1:]
-        first = next(run for run in self.runs if run.state == self.state)
-        return [*first.failure_lines(), *first.again_lines()]
+            return self._first_of_worst.reasons[1:]
+        state = self.state
+        groups = group_pairs(((run.state, run.causes), run) for run in self.runs if run.causes or run.state == state)
+        lines = []
+        for number, runs in enumerate(groups.values(), 1):
+            if len(groups) > 1:
+                lines += ["", f"cause {number} of {len(groups)}: {format_seeds([run.seed for run in runs])}"]
+            lines += [*islice(self._choices(runs), MAX_CHOICES), *runs[0].failure_lines(), *runs[0].again_lines()]
+        return lines
+
+    def _choices(self, runs: list[SuiteRun]) -> Iterator[str]:
+        """Name the nodes that these runs chose, for each timeline entry whose nodes depend on the seed."""
+        for label in runs[0].chosen_nodes:
+            if len({run.chosen_nodes[label] for run in self.runs if label in run.chosen_nodes}) > 1:
+                by_nodes = group_pairs((run.chosen_nodes.get(label, ()), run.seed) for run in runs)
+                texts = [f"{join_and(nodes, 5)} ({format_seeds(seeds)})" for nodes, seeds in by_nodes.items() if nodes]
+                if len(texts) > MAX_CHOICES:
+                    texts[MAX_CHOICES:] = [count_of(len(texts) - MAX_CHOICES, "other choice")]
+                yield f"`{label}` hit {'; '.join(texts) or 'no node'}"
 
     def _not_recovered(self) -> list[str]:
         """Describe the runs that passed without recovering, which a scenario may expect."""

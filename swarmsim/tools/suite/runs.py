@@ -23,6 +23,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.scenario.run_spec import RunSpec, describe_assumed_cluster
 from ..judged_run import judged, run
+from .causes import causes_of
 from .earlier_measures import longest_unmerged, longest_without_starts
 from .results import FileReport, SuiteRun
 
@@ -103,6 +104,9 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
     record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)
     record.reservations, record.is_strict = tuple(find_reservations(result)), result.is_strict
+    record.chosen_nodes = history.entries.affected_nodes
+    if not result.passed:
+        record.causes = frozenset(causes_of(result))
     history = history.as_desired
     downtimes = history.downtime.items()
     record.desired_outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
