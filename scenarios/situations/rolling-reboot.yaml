@@ -6,9 +6,9 @@ services:
   web: {image: "nginx:1.27", deploy: {replicas: 8}}
 timeline:
   - {at: steady + 5s, drain: workers, parallel: 1, every: 1m}
-  - {at: drain + 20s, stop_engine: workers, for: 20s, parallel: 1, every: 1m}
-  - {at: drain + 50s, activate: workers, parallel: 1, every: 1m}
+  - {at: drain-1 + 20s, stop_engine: workers, for: 20s, parallel: 1, every: 1m}
+  - {at: drain-1 + 50s, activate: workers, parallel: 1, every: 1m}
 expect:
-  - {service: web, running: 5.., from: drain}
+  - {service: web, running: 5.., from: drain-1}
   - {service: web, restored_within: 15s}
   - {node: workers, state: ready}

@@ -106,7 +106,7 @@ class LiveActions:
             is_active = state.fired_at is not None and not state.ended_at
             if not (is_active and state.entry.is_fault and state.entry.duration_range is None):
                 raise SwarmsimError(f"`{state.entry.label}` is not an active fault without a duration")
-            if any(key in self.entries[state.entry.index] for key in REPEAT_KEYS):
+            if state.entry.step or any(key in self.entries[state.entry.index] for key in REPEAT_KEYS):
                 raise SwarmsimError(f"`{state.entry.label}` is a repeated entry and cannot be ended; give it a `for`")
         trace = self.cluster.trace
         for state in faults:

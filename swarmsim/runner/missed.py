@@ -8,8 +8,8 @@ early* if it came before that. One at 0s is taken to describe the conditions of 
 
 A fault *misses* if an expectation about a service lacks `nothing_happens`, and the fault touches neither a service that
 has an expectation nor one that such a service needs. It touches a service if it hits one of its tasks or a node that
-has one, or if the service has an outage while the fault is active. A fault never misses if it hits a manager, a node
-that an expectation names, or a node to which requests are sent.
+has one, or had one when it was drained, or if the service has an outage while the fault is active. A fault never misses
+if it hits a manager, a node that an expectation names, or a node to which requests are sent.
 """
 
 from __future__ import annotations
@@ -105,6 +105,9 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     lost_only_routes = any(history.unreachable[n].outages and not history.downtime[n].outages for n in names)
     if e.property != REACHABLE_WITHIN and lost_only_routes:
         return f"the desired replicas kept running; to test whether clients get an answer, use `{REACHABLE_WITHIN}`"
+    was_disturbed = any(history.downtime[name].outages for name in names)
+    if e.after is not None and was_disturbed and any(_drained_before(fault, history) for fault in faults):
+        return f"no replica was missing in its period; to include the drain, remove `after`; {_IF_INTENDED}"
     if missed and names:
         return f"`{_event(missed[0]).entry}` {_describe_miss(missed[0], names, scenario, history)}; {_IF_INTENDED}"
     return f"no replica was lost in its period; add a fault such as kill: one of SERVICE; {_IF_INTENDED}"
@@ -153,12 +156,26 @@ def _touches(fault: TimelineAction, names: Sequence[str], history: History) -> b
     if any(o.since <= until and fault.at < o.until for name in names for o in history.unreachable[name].outages):
         return True
     nodes = () if e.tasks else e.hit_nodes
+    drained_at = _drained_before(fault, history)
     for task in history.tasks.by_id.values():
         if task.last.service in names and task.last.node in nodes and task.created_at <= until:
-            stored = task.at(max(fault.at, task.created_at))
+            stored = task.at(max(drained_at.get(task.last.node, fault.at), task.created_at))
             if stored is not None and stored.now <= TaskState.RUNNING:
                 return True
     return False
+
+
+def _drained_before(fault: TimelineAction, history: History) -> dict[str, Micros]:
+    """Return since when each of the fault's nodes has been drained by a command, if it has."""
+    drained_at: dict[str, Micros] = {}
+    for action in history.entries.actions:
+        if action.seq < fault.seq and isinstance(action.event, StepSent) and not action.error:
+            for node in action.event.nodes:
+                if action.event.verb == "drain" and node in _event(fault).hit_nodes:
+                    drained_at.setdefault(node, action.at)
+                elif action.event.verb == "activate":
+                    drained_at.pop(node, None)
+    return drained_at
 
 
 def _describe_miss(fault: TimelineAction, names: Sequence[str], scenario: Scenario, history: History) -> str:

@@ -110,6 +110,8 @@ class ConditionWatcher(Protocol):
 
     def give_up(self, bound: str) -> None: ...
 
+    def held_throughout(self, when: Expectation, since: Micros, until: Micros) -> bool: ...
+
 
 class TimelineRunner:
     """The entries of a run, with their processes and states."""
@@ -147,8 +149,8 @@ class TimelineRunner:
 
     def _anchored_to(self, time_ref: TimeRef) -> str:
         """Return the label of the entry that the time is relative to."""
-        assert time_ref.entry is not None
-        return self.scenario.anchors.find(time_ref.entry).label
+        assert time_ref.anchor is not None
+        return self.scenario.anchors.find(time_ref.anchor).label
 
     def start(self) -> None:
         """Start all processes. They run in the order of creation, so the first request precedes every entry."""
@@ -246,8 +248,8 @@ class TimelineRunner:
         if run_end is not None and start_time > run_end and not self.scenario.stops_early:
             self._mark_not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
             return
-        yield self._event_at(start_time, BEGIN_PRIORITY + entry.index)
-        yield from self._make_up_for_pause(anchor_time, BEGIN_PRIORITY + entry.index)
+        yield self._event_at(start_time, BEGIN_PRIORITY + entry.order)
+        yield from self._make_up_for_pause(anchor_time, BEGIN_PRIORITY + entry.order)
         if state.reason:
             return
         node = self.triggers.nodes.get(entry.label) if self.triggers is not None else None
@@ -263,7 +265,7 @@ class TimelineRunner:
         self._record_draws(entry, draws)
         yield from launch(state)
 
-    def _make_up_for_pause(self, since: Micros, priority: int) -> ProcessBody:
+    def _make_up_for_pause(self, since: Micros, priority: float) -> ProcessBody:
         """Prolong a wait that began at `since` and ends now, by the time for which the timeline has stood still."""
         due = self.env.now
         if self._pause is not None and (delay := (yield from self._pause.delay(since))):
@@ -282,12 +284,28 @@ class TimelineRunner:
     ) -> Generator[simpy.Event, Any, str]:
         """Wait for the entry's `when` condition. Return "" when it holds, or the reason why it never will."""
         if since > self.env.now:
-            yield self._event_at(since, BEGIN_PRIORITY + entry.index)
-            yield from self._make_up_for_pause(anchor, BEGIN_PRIORITY + entry.index)
+            yield self._event_at(since, BEGIN_PRIORITY + entry.order)
+            yield from self._make_up_for_pause(anchor, BEGIN_PRIORITY + entry.order)
         assert self.triggers is not None, f"{entry.label} has a condition, and nobody looks"
         awaited = self.triggers.wait(entry)
+        began = self.env.now
         self._notify()
-        return str((yield awaited) or "")
+        reason = str((yield awaited) or "")
+        if not reason and self.env.now == began and (command := self._unanswered_update(entry)):
+            yield command.ended  # until then, the service has the state of its previous update
+            return (yield from self._wait_for_condition(entry, self.env.now, anchor))
+        return reason
+
+    def _unanswered_update(self, entry: TimelineEntry) -> EntryState | None:
+        """If the entry waits for a state of an update, return a command that is about to begin a new update."""
+        if not isinstance(entry.when, Expectation) or entry.when.aspect != "update":
+            return None
+        for state in self.states.values():
+            targets = state.entry.targets
+            service = targets.get("update") or targets.get("rollback")
+            if state.is_active and (service == entry.when.target or "deploy" in targets):
+                return state
+        return None
 
     def _wait_for_anchor(self, time_ref: TimeRef) -> Generator[simpy.Event, Any, Micros | str]:
         """Wait for the anchor and return its time, or return the reason why it will never happen."""
@@ -310,7 +328,7 @@ class TimelineRunner:
         assert at is not None, f"{time_ref} came without a time"
         return at
 
-    def _event_at(self, when: Micros, priority: int) -> simpy.Event:
+    def _event_at(self, when: Micros, priority: float) -> simpy.Event:
         event = simpy.Event(self.env)
         trigger(self.env, event, priority, when - self.env.now)
         return event
@@ -383,7 +401,7 @@ class TimelineRunner:
         # If the fault also affects the links among `nodes`, then these nodes are each other's peers.
         excluded = () if fault.includes_internal_links and len(nodes) > 1 else nodes
         peers = tuple(name for name in candidates if name not in excluded)
-        if not peers and selector is not None and len(nodes) > 1:
+        if not peers and len(nodes) > 1:
             peers = tuple(candidates)  # all the peers are among `nodes`, so the links within that group are meant
         if not peers:
             raise NoMatch("no node is on the other side")
@@ -404,7 +422,7 @@ class TimelineRunner:
 
     def _let_last(self, state: EntryState, duration: Micros) -> ProcessBody:
         """Wait until a fault that begins now is over."""
-        began, priority = self.env.now, END_PRIORITY + state.entry.index
+        began, priority = self.env.now, END_PRIORITY + state.entry.order
         if self._pause is not None and state.entry.is_crash_point:
             ImmediateProcess(self.env, self._pause.run(self.targets[state.entry.label], duration), "pause").start()
         yield self._event_at(began + duration, priority)
@@ -420,7 +438,7 @@ class TimelineRunner:
         self._mark_fired(state)
         yield from step.execute(self.cluster, context)
         if state.entry.verb == "request":
-            yield from self._make_up_for_pause(state.fired_at or 0, END_PRIORITY + state.entry.index)
+            yield from self._make_up_for_pause(state.fired_at or 0, END_PRIORITY + state.entry.order)
         state.error, state.answer = context.error, context.answer
         self._mark_ended(state)
 

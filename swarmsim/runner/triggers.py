@@ -3,7 +3,8 @@
 A condition is an event, or a state that is written like an expectation and read from the same `History`. Starting at
 the entry's `at` time, it is checked at the end of every microsecond in which that history changes: when an event is
 recorded, or a program begins to accept connections. Without `at`, a state that already holds at 0s is awaited from
-`steady` instead, if the scenario has services.
+`steady` instead, if the scenario has services. A state of an update that holds at once, while a command to update the
+service has not been answered, belongs to the previous update and is awaited again from the answer.
 
 The entry fires after its `wait` delay, or else at the start of the next microsecond, which follows immediately.
 Expectations therefore see the state that the entry waited for, and an `at` with that time gives the same run.
@@ -16,6 +17,8 @@ from typing import TYPE_CHECKING, Any
 import simpy
 
 from swarmsim.analysis.checks import ScenarioBinding, holds_now
+from swarmsim.analysis.checks.expectations.levels import LevelProperty
+from swarmsim.analysis.checks.expectations.properties import judge_of
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
@@ -96,6 +99,14 @@ class Triggers:
         if isinstance(when, EventCondition):
             return not self._counts[label]
         return holds_now(self.binding.condition(when), self.history)
+
+    def held_throughout(self, when: Expectation, since: Micros, until: Micros) -> bool:
+        """Return whether a condition was true in the whole period, including both ends."""
+        condition = self.binding.condition(when)
+        level = judge_of(condition)
+        assert isinstance(level, LevelProperty), f"`{when.text}` has no value at one time"
+        quantities = level.quantities(condition, self.history)
+        return all(q.is_met(value) for q in quantities for _, _, value in q.steps.spans(since, until + 1))
 
     def give_up(self, bound: str) -> None:
         """Wake all waiting entries with the reason that they timed out. `bound` is the formatted time limit."""

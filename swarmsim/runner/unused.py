@@ -21,24 +21,26 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from swarmsim.analysis.checks.warnings import COMPONENT, CONDITION, FAULT, LOOP, METHOD, X_SIM, Unused
+from swarmsim.analysis.checks.warnings import COMPONENT, CONDITION, FAULT, LOOP, METHOD, NO_WAIT, X_SIM, Unused
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
-from swarmsim.api.grouping import group_pairs
+from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
 from swarmsim.components.call_counts import CallCounts, is_never_called, never_called
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.compose.measured import measured_in_use
 from swarmsim.scenario.compose.origin import x_sim_settings
 from swarmsim.scenario.faults.base import Fault
+from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.steps.request import Request
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.trace.events import ContainerStarted
+from .unused_repetitions import unused_repetitions
 
 if TYPE_CHECKING:
     from swarmsim.analysis.invariants.observer import InvariantObserver
     from swarmsim.scenario.loader import Scenario
     from swarmsim.world.cluster import Cluster
-    from .timeline import TimelineRunner
+    from .timeline import EntryState, TimelineRunner
 
 _NOT_STARTED, _NOT_STOPPED = "no container of the service started", "no container of the service was stopped"
 _NO_MOUNT = "no container of the service mounts such a path"
@@ -81,6 +83,8 @@ def find_unused(
     values = _unused_values(scenario, timeline, acts, has_requests)
     idle = {kind.__name__: _why_idle(kind, timeline.cluster, calls, observer) for kind in scenario.components}
     return (
+        *unused_repetitions(scenario, timeline.targets),
+        *_conditions_without_wait(timeline),
         *faults,
         *_early_conditions(timeline),
         *values,
@@ -138,6 +142,31 @@ def _early_conditions(timeline: TimelineRunner) -> Iterator[Unused]:
             if first is None or state.met_at < first.at:
                 advice = "to wait until the services run, add at: steady; to keep this, add at: 0s"
                 yield Unused(CONDITION, state.entry.label, f"no container had started yet; {advice}", state.entry.line)
+
+
+def _conditions_without_wait(timeline: TimelineRunner) -> Iterator[Unused]:
+    """Yield a warning for each `when` that only saw the state from before the entry that it follows.
+
+    A step of a runbook gets it only if that was so for every node.
+    """
+    if timeline.triggers is None:
+        return
+    waiting = (state for state in timeline.states.values() if state.entry.when is not None)
+    for states in group_by(waiting, lambda state: state.entry.repeats or state.entry.label).values():
+        if all(_saw_earlier_state(state, timeline) for state in states):
+            entry = states[0].entry
+            assert entry.when is not None
+            reason = f"it had already held since before `{entry.at.entry}`"
+            advice = "to let the swarm react, wait for a state that changes, or add `wait`"
+            yield Unused(NO_WAIT, f"when: {entry.when.text}", f"{reason}; {advice}", entry.line)
+
+
+def _saw_earlier_state(state: EntryState, timeline: TimelineRunner) -> bool:
+    entry = state.entry
+    if state.met_at is None or entry.at.entry is None or entry.wait[1] or not isinstance(entry.when, Expectation):
+        return False
+    began = timeline.states[timeline.scenario.anchors.find(entry.at.entry).label].fired_at or 0
+    return timeline.triggers is not None and timeline.triggers.held_throughout(entry.when, began - 1, state.met_at)
 
 
 def _unused_values(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has_requests: bool) -> Iterator[Unused]:

@@ -35,6 +35,7 @@ from .language.schema import TEN_YEARS, BudgetConfig, CommandConfig, as_list
 from .language.selectors import KnownNames
 from .language.time_refs import AnchorResolver, OptionEntryName
 from .language.vocabulary import VERBS
+from .language.written_entries import written_entries
 from .options.overrides import Origin
 from .options.settings import Setting, changed_paths, lines_except, mentioning_settings, merged, with_settings
 from .sections import cross_checks, entries, top_keys
@@ -188,7 +189,7 @@ class Scenario:
 
     def _read_deploys(self, drafts: list[EntryDraft], env: Mapping[str, str], problems: ProblemCollector) -> None:
         """Load the stacks of the `deploy` entries, and check the dependencies between the services of all stacks."""
-        deploy_entries = [DeployEntry(d.index, d.label, d.action) for d in drafts if isinstance(d.action, Deploy)]
+        deploy_entries = [DeployEntry(d.path, d.label, d.action) for d in drafts if isinstance(d.action, Deploy)]
         self.deploys = read_deploys(deploy_entries, self.data, self.file, env, self.stack, problems)
         apply_depends_on(self.data, self._all_stacks, problems)
         if self.stack is not None and len(self.deploys) == len(deploy_entries):  # all stacks are valid
@@ -487,7 +488,7 @@ def load(
     line: LineLookup = line_in(lines)
     if extra_entries and isinstance(data, Mapping) and isinstance(data.get("timeline") or [], list):
         timeline = data.get("timeline") or []
-        verbs = {key for entry in timeline if isinstance(entry, Mapping) for key in entry if key in VERBS}
+        verbs = {key for entry in written_entries(data).values() for key in entry if key in VERBS}
         # Name the added entries, so that a time such as `at: crash` still refers to the file's own entry.
         data = {**data, "timeline": [*timeline, *_name_option_entries(extra_entries, verbs)]}
     if settings and isinstance(data, Mapping):

@@ -22,6 +22,7 @@ from .docker_import.redaction import needed_labels, needed_options
 from .files.hidden_values import has_hidden_values, placeholder_for
 from .files.writer import ScenarioData
 from .language.schema import COMPOSE_KEYS, as_list
+from .language.written_entries import written_entries
 from .options.variables import is_shown
 
 Keys = dict[str, Any]
@@ -115,7 +116,7 @@ def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> Scenari
     data, hide = deepcopy(data), _placeholders()
     files = [content for owner, _ in stack_owners(data) for content in as_list(owner.get("content") or [])]
     files.append({key: data[key] for key in COMPOSE_KEYS if key in data})
-    timeline = data.get("timeline") or []
+    timeline = written_entries(data).values()
     for content in files:
         for key in [key for key in content if str(key).startswith("x-") and key != TIMES_SECTION]:
             del content[key]  # the anchors in it have been copied to where they are used

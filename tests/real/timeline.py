@@ -127,7 +127,7 @@ class Timeline:
         random = rng.stream(self._scenario.seed, "entry", entry.stream)
         time, anchor = _pick_time(random, entry.at.low, entry.at.high), entry.at.anchor
         if entry.at.entry is not None:
-            anchor = self._scenario.anchors.find(entry.at.entry).label + ".end" * entry.at.at_end
+            anchor = self._scenario.anchors.find(str(anchor)).label + ".end" * entry.at.at_end
         while anchor is not None and anchor not in self._anchors:
             if self._over.wait(0.02):
                 return

@@ -21,7 +21,9 @@ def scenario(*timeline: dict[str, Any], managers: int = 1, workers: int = 4, **k
 def started_entries(result: swarmsim.Result) -> list[tuple[str, int, tuple[str, ...]]]:
     """Return (entry, second, nodes) for each entry that started."""
     events = [*result.trace.of(FaultStarted), *result.trace.of(StepSent)]
-    return [(r.event.entry, r.at // SECOND, r.event.nodes) for r in sorted(events, key=lambda r: r.seq)]
+    return [
+        (r.event.entry, r.at // SECOND, r.event.nodes) for r in sorted(events, key=lambda r: r.seq) if r.event.entry
+    ]
 
 
 # -- times and every --
@@ -151,3 +153,39 @@ def test_a_count_selects_among_the_nodes_with_a_label() -> None:
 def test_a_minority_of_two_managers_is_rejected() -> None:
     with pytest.raises(swarmsim.errors.ScenarioError, match="`minority of managers` can never match"):
         scenario({"at": "5s", "crash": "minority of managers"}, managers=2)
+
+
+# -- the bare name --
+ROLLING = {"at": "10s", "crash": "w1..w2", "for": "20s", "parallel": 1}
+FLAPPING = {"at": "10s", "crash": "w1", "for": "20s", "times": 2, "every": "1m"}
+
+
+@pytest.mark.parametrize(
+    ("repeated", "use", "kinds"),
+    [
+        (ROLLING, {"at": "1m", "drain": "crash.target"}, ["target"]),
+        (ROLLING, {"at": "1s", "when": {"node": "crash.target", "state": "down"}, "drain": "w3"}, ["target"]),
+        (ROLLING, {"node": "crash.target", "state": "ready"}, ["target"]),
+        (FLAPPING, {"node": "crash.target", "state": "ready"}, ["repeated"]),
+        (ROLLING, {"node": ["crash.target", "crash-2.target"], "state": "ready"}, ["repeated"]),
+        (ROLLING, {"at": "crash.end", "drain": "w3"}, ["repeated"]),
+        (ROLLING, {"node": "w3", "state": "ready", "until": "crash"}, ["repeated"]),
+        (ROLLING, {"at": "crash-1.end", "drain": "crash-1.target"}, []),
+        (ROLLING, {"node": "crash.target", "state": "ready", "within": "15s", "after": "crash.end"}, []),
+    ],
+)
+def test_a_bare_name_gets_a_warning_and_fails_a_strict_run_only_if_it_leaves_out_nodes(
+    repeated: dict[str, Any], use: dict[str, Any], kinds: list[str]
+) -> None:
+    entries, expect = ([use], []) if "at" in use else ([], [use])
+
+    result = swarmsim.run(scenario(repeated, *entries, expect=expect, strict=True))
+
+    assert [warning.kind for warning in result.unused] == kinds
+    assert all("crash-1" in warning.text and "for_each" in warning.text for warning in result.unused)
+    assert result.passed is (kinds != ["target"])
+
+
+def test_an_entry_cannot_have_the_name_of_a_batch() -> None:
+    with pytest.raises(swarmsim.errors.ScenarioError, match="`crash-2` is also the name of a repetition"):
+        scenario(ROLLING, {"at": "1m", "drain": "w2", "name": "crash-2"})

@@ -10,7 +10,7 @@ from swarmsim.api.values import format_size, format_times
 from swarmsim.scenario.compose.editor_schema import x_sim_keys
 from swarmsim.scenario.compose.reader import MAX_BYTES
 from swarmsim.scenario.language.cluster_schema import ClusterConfig, HostConfig, NodeConfig, SwarmConfig
-from swarmsim.scenario.language.editor_schema import ENTRY_KEYS, STACK_KEYS, json_schema
+from swarmsim.scenario.language.editor_schema import ENTRY_KEYS, FOR_EACH_KEYS, STACK_KEYS, json_schema
 from swarmsim.scenario.language.network_and_raft import NETWORKS, LinkConfig, NetworkConfig, RaftSettings
 from swarmsim.scenario.language.now_schema import FailureKeys, ServiceKeys, TaskKeys
 from swarmsim.scenario.language.schema import SUBJECTS, AllServices, BudgetConfig, CommandConfig, TimingKeys, WriteFault
@@ -49,6 +49,8 @@ def page() -> Iterator[str]:
     yield "## `timeline`"
     yield "Each entry has one [fault](faults.md) or [step](steps.md) with its settings, and `at` or `when`."
     yield _schema_table(ENTRY_KEYS)
+    yield "A runbook has these keys instead of a fault or step, and cannot have `times` or `live`."
+    yield _schema_table(FOR_EACH_KEYS)
     yield "## Selectors"
     yield "`expect` allows only names, ranges, `.target`, and groups other than `followers`."
     for noun, forms in (("nodes", NODE_FORMS), ("tasks", TASK_FORMS)):

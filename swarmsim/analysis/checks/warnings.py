@@ -1,6 +1,6 @@
 """Defines warnings about input that had no effect on a run, and so was not tested (docs/checks.md#warnings).
 
-`unused.py`, `unused_names.py` and `missed.py` in `runner` find it. The warnings change a verdict only with `--strict`.
+`unused*.py` and `missed.py` in `runner` find it. The warnings change a verdict only with `--strict`.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
 CONDITION, TARGET, COMPONENT, LOOP, NAME, COMMAND = "when", "target", "component", "loop", "name", "command"
-FILE = "file"
+FILE, REPEATED, NO_WAIT = "file", "repeated", "no-wait"
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
 MISSED = (FAULT, EXPECTATION, CONDITION, TARGET, COMPONENT)
 #: The kinds that `--strict` allows with `checks: invariants`, because they are normal in a generated scenario.
@@ -25,6 +25,8 @@ _MESSAGE_BY_KIND = {
     METHOD: "was never called",
     EXPECTATION: "was not tested",
     CONDITION: "began too early",
+    NO_WAIT: "did not wait",
+    REPEATED: "means only the first repetition",
     TARGET: "missed",
     COMPONENT: "was not tested",
     LOOP: "wakes thousands of times a second",

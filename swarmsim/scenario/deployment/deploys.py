@@ -20,6 +20,7 @@ from ..compose.reader import STANDARD_INPUT, KeyPath, read_yaml
 from ..compose.source import Source
 from ..language.problems import ProblemCollector
 from ..language.schema import COMPOSE_KEYS, as_list
+from ..language.written_entries import written_entries
 from ..steps.deploy import Deploy
 from ..steps.update import Update
 
@@ -46,7 +47,7 @@ def check_stack_name(name: Any) -> str:
 class DeployEntry(NamedTuple):
     """A `deploy` entry whose stack must be loaded."""
 
-    position: int  # its index in the timeline
+    path: KeyPath
     label: str
     step: Deploy
 
@@ -63,7 +64,7 @@ def read_deploys(
     deploys = {}
     for entry in entries:
         name = _resolve_stack_name(entry, main_stack, problems)
-        path = ("timeline", entry.position, "content")
+        path = (*entry.path, "content")
         contents = read_contents(entry.step.content, len(entry.step.deploy), path, problems)
         if name is not None and contents is not None and (contents or _check_files_exist(entry, file, problems)):
             arguments = _load_arguments(entry.step, name, data, file, env, main_stack) | {"contents": contents}
@@ -97,7 +98,7 @@ def _resolve_stack_name(entry: DeployEntry, main_stack: Any, problems: ProblemCo
     default = stack_name(step.deploy[0])
     if main_stack is not None and main_stack.name and default not in [other.name for other in main_stack.others]:
         default = main_stack.name
-    path = ("timeline", entry.position, "stack")
+    path = (*entry.path, "stack")
     name: str | None = problems.check(path, check_stack_name, default if step.stack is None else step.stack)
     return name
 
@@ -109,7 +110,7 @@ def _check_files_exist(entry: DeployEntry, file: str, problems: ProblemCollector
     missing = [path for path in files if not (Path(file).parent / path).exists()]
     for path in missing:
         text = f"`deploy`: {path}: no such file; the path of a stack file is relative to this file"
-        problems.add(("timeline", entry.position, "deploy"), text)
+        problems.add((*entry.path, "deploy"), text)
     return not missing
 
 
@@ -198,8 +199,7 @@ def files_deployed(scenario: str) -> set[Path]:
         return set()
     if not isinstance(data, Mapping):
         return set()
-    timeline = data.get("timeline")
-    entries = [entry for entry in timeline if isinstance(entry, Mapping)] if isinstance(timeline, list) else []
+    entries = written_entries(data).values()
     others = data.get("stacks")
     initial = [data.get("stack"), *(others if isinstance(others, list) else ())]
     items = [item if isinstance(item, Mapping) else {"file": item} for item in initial]
@@ -214,7 +214,7 @@ def stack_owners(data: Mapping[str, Any]) -> Iterator[tuple[dict[str, Any], str]
     for item in (data.get("stack"), *(data.get("stacks") or ())):
         if isinstance(item, dict):
             yield item, "file"
-    for entry in data.get("timeline") or ():
+    for entry in written_entries(data).values():
         if "deploy" in entry and "update" not in entry:  # in an update, `deploy` is the Compose key
             yield entry, "deploy"
 

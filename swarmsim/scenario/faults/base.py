@@ -278,7 +278,9 @@ class LinkFault(Fault):
 
     for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
     peers: RawSelector = Field(
-        None, description="The other end of the links: by default all other nodes, or the same group for its own links."
+        None,
+        description="The other end of the links: by default all other nodes. If there are none, or if you name the "
+        "same group, the links within the group are meant.",
     )
     direction: Direction = Field("both", description="`in` affects packets to the nodes, and `out` packets from them.")
 

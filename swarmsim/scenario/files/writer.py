@@ -119,6 +119,8 @@ def relocate_paths(data: ScenarioData, source: str, target: str | None, same_dig
         return relocate_key("file", relocate(item, same_digest), same_digest)
 
     def relocate_entry(item: Any) -> Any:
+        if "do" in item:
+            return {**item, "do": [relocate_entry(step) for step in item["do"]]}
         item = relocate_key("deploy", item, same_digest)
         return {**item, "service": relocate_key("env_file", item["service"])} if "service" in item else item
 

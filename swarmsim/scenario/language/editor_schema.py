@@ -21,7 +21,8 @@ from .cluster_schema import ClusterConfig
 from .network_and_raft import NETWORKS
 from .now_schema import ServiceKeys
 from .properties import RECOVERY_KEYS
-from .repetition import MAX_REPETITIONS
+from .repetition import MAX_REPETITIONS, REPEAT_KEYS
+from .runbooks import MAX_ENTRIES, RUNBOOK_KEYS
 from .schema import (
     CHECK_SETS,
     COMPOSE_KEYS,
@@ -81,7 +82,7 @@ ENTRY_KEYS = {
         "as `{event: TaskChanged, now: ASSIGNED, count: 3}` for the third with these fields. See "
         "docs/reference/events.md.",
     ),
-    "wait": _key(DURATIONS_SCHEMA, "A further delay after `when` has become true."),
+    "wait": _key(DURATIONS_SCHEMA, "A further delay after `when` has become true, or before a step of `do`."),
     "name": _key(
         {**_STRING, "pattern": "^([A-Za-z][A-Za-z0-9_-]*|--[a-z_]+[ 0-9]*)$"},
         "The name by which other entries and expectations refer to the entry.",
@@ -102,6 +103,21 @@ ENTRY_KEYS = {
     ),
 }
 
+#: The keys that a runbook has instead of a verb.
+FOR_EACH_KEYS = {
+    "for_each": _key(
+        {"type": ["string", "array"], "title": "nodes"},
+        "Carry out `do` for each of these nodes in turn. They must be names, ranges, or groups other than `followers`. "
+        f"The expanded timeline can have {MAX_ENTRIES} entries. See docs/scenarios.md#runbooks.",
+    ),
+    "do": _key(
+        {"type": "array", "title": "list of entries", "minItems": 1, "items": {"$ref": "#/$defs/RunbookStep"}},
+        "Entries without `at`, `times`, `every` or `parallel`. Each begins when the one before it has ended, after its "
+        "own `when` and `wait`. `each` stands for the node, and `agent.each` for a global service's task on it.",
+    ),
+}
+_HAS_START = {"anyOf": [{"required": ["at"]}, {"required": ["when"]}]}
+
 
 def json_schema() -> dict[str, Any]:
     defs: JsonSchema = {"Service": service_schema(), "Entry": {"properties": ENTRY_KEYS}}
@@ -121,6 +137,12 @@ def json_schema() -> dict[str, Any]:
         value = cluster["properties"][key]
         value["anyOf"] = [{"$ref": value.pop("$ref")}, {"enum": short_forms}]
     entries = [_entry_schema(schema_of(VERBS[verb]), verb) for verb in VERBS]
+    defs["RunbookStep"] = {
+        "oneOf": [{"$ref": f"#/properties/timeline/items/oneOf/{n}"} for n in range(len(entries))],
+        "propertyNames": {"not": {"enum": ["at", "live", *REPEAT_KEYS]}},
+    }
+    keys = {key: (ENTRY_KEYS | FOR_EACH_KEYS)[key] for key in RUNBOOK_KEYS}
+    entries.append({**_MAPPING, "properties": keys, "required": list(FOR_EACH_KEYS), "additionalProperties": False})
     all_services = schema_of(AllServices) | {"anyOf": [{"required": [key]} for key in RECOVERY_KEYS]}
     expectations = [*map(schema_of, SUBJECTS.values()), all_services]
     sections = {
@@ -129,7 +151,9 @@ def json_schema() -> dict[str, Any]:
             {"type": ["object", "null"], "additionalProperties": schema_of(ServiceKeys)},
             "The state in which the run begins, by service. `swarmsim import` writes it. See docs/why.md.",
         ),
-        "timeline": _key(_optional_list({"oneOf": entries}), "The steps and faults, and when they happen."),
+        "timeline": _key(
+            _optional_list({"oneOf": entries, **_HAS_START}), "The steps and faults, and when they happen."
+        ),
         "expect": _key(_optional_list({"oneOf": expectations}), "What must hold, besides the checks that always run."),
         "budget": _key(schema_of(BudgetConfig), "Limits on the faults that `explore` generates."),
         "command": _key(schema_of(CommandConfig), "Settings for testing a deploy script, and the record of its run."),
@@ -210,7 +234,7 @@ def _entry_schema(schema: JsonSchema, verb: str) -> JsonSchema:
     if verb == "update":
         keys |= {key: {"$ref": f"{SERVICE_REFERENCE}/properties/{key}"} for key in service_schema()["properties"]}
         schema = schema | {"additionalProperties": False, "patternProperties": {"^x-": {}}}
-    return schema | {"properties": keys, "anyOf": [{"required": ["at"]}, {"required": ["when"]}]}
+    return schema | {"properties": keys}
 
 
 def _without_parsed_defaults(schema: JsonSchema) -> JsonSchema:

@@ -15,9 +15,9 @@ from swarmsim.api.values import Micros, is_integer, parse_duration
 from swarmsim.text import describe_value, quoted_number_error
 from ..faults.base import Fault
 from . import selectors
-from .problems import ProblemCollector
+from .problems import Path, ProblemCollector
 from .selectors import KnownNames
-from .time_refs import AnchorResolver, TimeRef
+from .time_refs import RunbookStep, TimeRef, entry_path
 
 REPEAT_KEYS = ("every", "times", "parallel")
 MAX_REPETITIONS = 1_000
@@ -32,6 +32,18 @@ class Repeat(NamedTuple):
 
 
 ONCE = Repeat()
+
+
+class Runbook(NamedTuple):
+    """The keys of an entry with `for_each`, except for its steps. `runbooks.py` expands it."""
+
+    nodes: Any  # the value of `for_each`, not yet parsed
+    name: str | None
+    at: TimeRef
+    has_own_at: bool
+    when: Any
+    wait: tuple[Micros, Micros]
+    repeat: Repeat
 
 
 @dataclass
@@ -51,6 +63,12 @@ class EntryDraft:
     live: bool = False
     repeats: str = ""  # for a later batch or repetition of an entry, the label of the first one
     has_own_at: bool = True
+    runbook: Runbook | None = None
+    step: RunbookStep | None = None
+
+    @property
+    def path(self) -> tuple[Any, ...]:
+        return entry_path(self.index, self.step)
 
     @property
     def duration_range(self) -> tuple[Micros, Micros] | None:
@@ -94,19 +112,12 @@ def expand_repetitions(draft: EntryDraft) -> list[EntryDraft]:
     return [draft, *(_nth_copy(draft, n, _after_first(draft, n * every)) for n in range(1, draft.repeat.times))]
 
 
-def expand_batches(drafts: list[EntryDraft], known: KnownNames, problems: ProblemCollector) -> list[EntryDraft]:
-    """Replace each entry that has `parallel` with one entry per batch."""
-    known.entries = AnchorResolver(drafts, None)
-    return [batch for draft in drafts for batch in _split_into_batches(draft, known, problems)]
-
-
-def _split_into_batches(draft: EntryDraft, known: KnownNames, problems: ProblemCollector) -> list[EntryDraft]:
+def expand_batches(draft: EntryDraft, known: KnownNames, problems: ProblemCollector) -> list[EntryDraft]:
     """Return one entry per batch of nodes. If the entry cannot be split, record a problem and return it unchanged."""
     batch_size, every = draft.repeat.parallel, draft.repeat.every
     if batch_size is None:
         return [draft]
-    entry_path = ("timeline", draft.index)
-    path = (*entry_path, "parallel")
+    path = (*draft.path, "parallel")
     if draft.action.selector_fields[draft.verb] != "nodes":
         text = f"`parallel` handles nodes in batches, but `{draft.verb}` does not target nodes; remove `parallel`"
         problems.add(path, text)
@@ -115,32 +126,44 @@ def _split_into_batches(draft: EntryDraft, known: KnownNames, problems: ProblemC
         problems.add(path, f"`parallel`: the first batch of `{draft.verb}` never ends; write for: 30s, or every: 1m")
         return [draft]
     nodes = getattr(draft.action, draft.verb)
-    selector = problems.check_key((*entry_path, draft.verb), selectors.parse_nodes, nodes, known)
-    if selector is None:
-        return [draft]
-    parts = selectors.flatten(selector)
-    if not all(map(selectors.is_static, parts)):
-        problems.add(path, "`parallel` needs nodes that do not depend on the run; write names, a range or a group")
-        return [draft]
-    names = list(dict.fromkeys(name for part in parts for name in part.names))
-    if len(names) > batch_size * MAX_REPETITIONS:
-        text = f"`parallel`: {len(names)} nodes need more than {MAX_REPETITIONS} batches; write a larger number"
-        problems.add(path, text)
-        return [draft]
     batches: list[EntryDraft] = []
-    for n, start in enumerate(range(0, len(names), batch_size)):
-        action = draft.action.model_copy(update={draft.verb: names[start : start + batch_size]})
+    for n, names in enumerate(node_batches(nodes, batch_size, (*draft.path, draft.verb), path, known, problems)):
+        action = draft.action.model_copy(update={draft.verb: names})
         if not batches:
             batches.append(replace(draft, action=action))
         elif every is not None:
             batches.append(_nth_copy(draft, n, _after_first(draft, n * every), action))
         else:
             batches.append(_nth_copy(draft, n, TimeRef(f"{batches[-1].label}.end"), action))
-    return batches
+    return batches or [draft]
+
+
+def node_batches(
+    nodes: Any, size: int, nodes_path: Path, path: Path, known: KnownNames, problems: ProblemCollector
+) -> list[list[str]]:
+    """Divide the selected nodes into batches, as the key at `path` demands. Return [] after a problem."""
+    selector = problems.check_key(nodes_path, selectors.parse_nodes, nodes, known)
+    if selector is None:
+        return []
+    parts = selectors.flatten(selector)
+    if not all(map(selectors.is_static, parts)):
+        problems.add(path, f"`{path[-1]}` needs nodes that do not depend on the run; write names, a range or a group")
+        return []
+    names = list(dict.fromkeys(name for part in parts for name in part.names))
+    if len(names) > size * MAX_REPETITIONS:
+        text = f"`parallel`: {len(names)} nodes need more than {MAX_REPETITIONS} batches; write a larger number"
+        problems.add(path, text)
+        return []
+    return [names[start : start + size] for start in range(0, len(names), size)]
+
+
+def nth_label(label: str, n: int) -> str:
+    """Return the label of an entry's repetition or batch `n`, counted from 0."""
+    return f"{label}-{n + 1}" if n else label
 
 
 def _nth_copy(draft: EntryDraft, n: int, at: TimeRef, action: Any = None) -> EntryDraft:
-    name = f"{draft.label}-{n + 1}"
+    name = nth_label(draft.label, n)
     action = action or draft.action
     return replace(draft, name=name, label=name, at=at, action=action, when=None, wait=(0, 0), repeats=draft.label)
 
@@ -149,5 +172,5 @@ def _after_first(draft: EntryDraft, delay: Micros) -> TimeRef:
     """Return the time `delay` after the first entry starts, anchored to that entry if its start is not fixed."""
     at = draft.at
     if draft.when is None and at.low == at.high:
-        return TimeRef(at.anchor, at.low + delay, at.high + delay)
+        return at.plus(delay, delay)
     return TimeRef(draft.label, delay, delay)

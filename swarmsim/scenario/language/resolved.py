@@ -15,7 +15,7 @@ from swarmsim.world.sim.registry import pull_errors
 from ..faults.base import Fault
 from ..steps.base import Step
 from .expectation import Expectation
-from .time_refs import TimeRef
+from .time_refs import RunbookStep, TimeRef, entry_path
 
 __all__ = ["EventCondition", "Expectation", "TimelineEntry"]
 
@@ -64,6 +64,16 @@ class TimelineEntry:
     stack: Any = None  # the compose.Stack that a live `deploy` or `create` introduces
     repeats: str = ""  # for a later batch or repetition of an entry, the label of the first one
     has_own_at: bool = True  # False if `at` is the default of an entry with `when`
+    step: RunbookStep | None = None  # set if it comes from the `do` of a `for_each`
+
+    @property
+    def path(self) -> tuple[Any, ...]:
+        return entry_path(self.index, self.step)
+
+    @property
+    def order(self) -> float:
+        """Decides which of two simultaneous entries comes first."""
+        return self.index + self.step.order if self.step else self.index
 
     @property
     def stream(self) -> str:

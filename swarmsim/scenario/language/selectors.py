@@ -109,7 +109,8 @@ class NodesRunning:
 class TargetOf:
     """The nodes that another entry affected, written `ENTRY.target`."""
 
-    entry: str
+    entry: str  # its label
+    written: str = field(default="", compare=False)  # ENTRY, which may also be a verb or `NAME-1`
 
 
 @dataclass(frozen=True)
@@ -129,6 +130,8 @@ class TaskSelector:
 
 #: Selects the node that is named in the event for which the entry waited.
 NODE_OF_EVENT = "node of event"
+#: In the steps of a runbook, stands for the nodes whose turn it is.
+EACH = "each"
 
 NodeSelector = NodeNames | NodeGroup | CountOf | CurrentLeader | NodesRunning | TargetOf | SelectorList
 
@@ -200,6 +203,8 @@ class KnownNames:
     def node(self, text: str) -> str:
         if text in self.names:
             return text
+        if text == EACH:
+            raise ValueError("`each` works only in the `do` of a `for_each`; write a node, a group or NAME.target")
         close = closest_match(text, [*GROUPS, "leader"])
         if close and close not in self.names and text not in VERBS:
             raise ValueError(f"unknown node `{text}`; did you mean `{close}`?")
@@ -325,10 +330,12 @@ def _parse_count_of(count: str, group: str, known: KnownNames) -> CountOf:
 
 def _parse_target(entry: str, known: KnownNames) -> TargetOf:
     assert known.entries is not None, "no timeline to look in"
+    if entry in known.entries.runbooks or entry.endswith(".end"):
+        raise ValueError(f"`{entry}.target`: `{entry}` is not a step or a fault; name one, or write the nodes")
     referenced = known.entries.find(entry)
     if referenced.action.selector_fields[referenced.verb] not in ("nodes", "host", "tasks"):
         raise ValueError(f"`{entry}.target`: `{entry}` does not target nodes; refer to a fault or a drain")
-    return TargetOf(referenced.label)
+    return TargetOf(referenced.label, entry)
 
 
 def parse_tasks(value: Any, known: KnownNames) -> TaskSelector | SelectorList:
@@ -376,6 +383,8 @@ def parse_manager(value: Any, known: KnownNames, allows_workers: bool = False) -
     allowed = known.names if allows_workers or known.roles_unknown else known.managers
     if isinstance(value, str) and value in allowed:
         return value
+    if value == EACH:
+        known.node(value)  # raises, unless a node has that name
     hint = f"the managers are {format_names(known.managers)}"
     if value in known.workers:
         raise ValueError(f"`{value}` is a worker, but only managers accept commands; {hint}")

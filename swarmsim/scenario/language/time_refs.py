@@ -11,9 +11,9 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
-from swarmsim.api.grouping import group_by
+from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_duration, format_times, is_integer, parse_duration, parse_duration_range
 from swarmsim.text import format_names, suggest
@@ -52,6 +52,9 @@ class TimeRef:
     def at_end(self) -> bool:
         return self.anchor is not None and self.anchor.endswith(".end")
 
+    def plus(self, low: Micros, high: Micros) -> TimeRef:
+        return TimeRef(self.anchor, self.low + low, self.high + high)
+
     def __str__(self) -> str:
         times = format_times((self.low, self.high))
         if self.anchor is None:
@@ -87,6 +90,19 @@ def _parse_offset(text: str, allow_range: bool) -> tuple[Micros, Micros]:
     return micros, micros
 
 
+class RunbookStep(NamedTuple):
+    """The place of an entry in the `for_each` from which it was expanded."""
+
+    runbook: str | None  # the `name` of the entry with `for_each`
+    number: int  # its index in `do`
+    order: float = 0  # less than 1, and larger for each further entry of the same runbook
+
+
+def entry_path(index: int, step: RunbookStep | None) -> tuple[Any, ...]:
+    """Return the keys that lead to an entry in its file."""
+    return ("timeline", index) if step is None else ("timeline", index, "do", step.number)
+
+
 class Anchorable(Protocol):
     """The attributes of a timeline entry that `AnchorResolver` needs."""
 
@@ -101,6 +117,12 @@ class Anchorable(Protocol):
 
     @property
     def at(self) -> TimeRef: ...
+
+    @property
+    def index(self) -> int: ...
+
+    @property
+    def step(self) -> RunbookStep | None: ...
 
     @property
     def live(self) -> bool:
@@ -133,11 +155,20 @@ class AnchorResolver:
         self._by_label = {e.label: e for e in entries}
         from_file = (e for e in entries if not isinstance(e.name, OptionEntryName) and not e.live)
         self._by_verb = group_by(from_file, lambda e: e.verb)
-        self._earliest: dict[str, Micros | None] = {}
+        self._later_repetitions = group_by((e for e in entries if e.repeats), lambda e: e.repeats)
+        #: The steps of each runbook that has a name.
+        self.runbooks = group_pairs((e.step.runbook, e) for e in entries if e.step and e.step.runbook)
+        self._earliest: dict[str, Micros] = {}
 
     def find(self, anchor: str) -> Anchorable:
-        """Return the entry that has this label, or the only entry that has this verb."""
-        entry = self._by_label.get(anchor)
+        """Return the entry that has this label, or the only entry that has this verb. `.end` may follow.
+
+        `NAME-1` is the first repetition of `NAME`. A runbook begins with its first entry, and ends with its last.
+        """
+        at_end, anchor = anchor.endswith(".end"), anchor.removesuffix(".end")
+        if anchor in self.runbooks:
+            return self.runbooks[anchor][-1 if at_end else 0]
+        entry = self._by_label.get(anchor) or self._by_label.get(anchor.removesuffix("-1"))
         if entry is not None:
             return entry
         matches = self._by_verb.get(anchor, [])
@@ -147,26 +178,38 @@ class AnchorResolver:
             raise ValueError(
                 f"`{anchor}` occurs {len(matches)} times; give the entry that you mean a `name:` and refer to that name"
             )
-        names = [*self._by_name, *dict.fromkeys(e.verb for e in self.entries)]
+        names = [*self.runbooks, *self._by_name, *dict.fromkeys(e.verb for e in self.entries)]
         raise ValueError(_unknown_anchor_message(anchor, names))
+
+    def repetitions(self, name: str) -> list[str]:
+        """Return the labels of all batches or repetitions if this is the bare name of a repeated entry, or else []."""
+        later = self._later_repetitions.get(name)
+        return [name, *(entry.label for entry in later)] if later else []
+
+    def in_batch(self, name: str, batch: str) -> str:
+        """Return the label that `name` stands for in the repetition `batch` of the same entry or runbook."""
+        entry, other = self.find(name), self.find(batch)
+        if entry.index != other.index or not other.repeats or name not in self._later_repetitions:
+            return entry.label
+        return name + other.label.removeprefix(other.repeats)
 
     def batches(self, time_ref: TimeRef) -> tuple[TimeRef, ...]:
         """Return a reference for each batch or repetition of the anchor, or () if the anchor is not repeated."""
         if time_ref.entry is None:
             return ()
-        first = self.find(time_ref.entry).label
-        later = [entry.label for entry in self.entries if entry.repeats == first]
+        self.find(time_ref.entry)  # raises if it is unknown
         suffix = ".end" if time_ref.at_end else ""
-        return tuple(replace(time_ref, anchor=label + suffix) for label in (first, *later)) if later else ()
+        return tuple(replace(time_ref, anchor=label + suffix) for label in self.repetitions(time_ref.entry))
 
     def check(self, time_ref: TimeRef) -> None:
         """Raise `ValueError` if the anchor is unknown or has no end, or if the time is after `duration`."""
         if time_ref.entry is not None:
-            entry = self.find(time_ref.entry)
+            entry = self.find(str(time_ref.anchor))
             if time_ref.at_end and not entry.has_end:
                 is_instant = entry.action.is_instant
                 reason = "is instantaneous" if is_instant else "lasts until the end of the run; give it a `for:`"
-                raise ValueError(f"`{time_ref.anchor}`: `{time_ref.entry}` has no end because it {reason}")
+                name = entry.label if time_ref.entry in self.runbooks else time_ref.entry
+                raise ValueError(f"`{time_ref.anchor}`: `{name}` has no end because it {reason}")
         if self.duration is None:
             return
         earliest = self.earliest(time_ref)
@@ -182,24 +225,22 @@ class AnchorResolver:
 
         `waiting` has the labels of the entries whose start depends on this time.
         """
-        if time_ref.entry is None:
-            return time_ref.low  # `steady` is at 0s or later
-        try:
-            entry = self.find(time_ref.entry)
-        except ValueError:
-            return None
-        if entry.label in waiting:
-            cycle = [*waiting[waiting.index(entry.label) :], entry.label]
-            raise ValueError(
-                f"circular anchors: {' waits for '.join(cycle)}; start one of these entries at a fixed time"
-            )
-        if entry.label not in self._earliest:
-            self._earliest[entry.label] = self.earliest(entry.at, (*waiting, entry.label))
-        start = self._earliest[entry.label]
-        if start is None:
-            return None
-        length = entry.duration_range[0] if time_ref.at_end and entry.duration_range else 0
-        return start + length + time_ref.low
+        delay = time_ref.low  # `steady` is at 0s or later
+        delays: dict[str, Micros] = {}  # each entry on the way -> the shortest time from its start to the result
+        while time_ref.entry is not None:  # a runbook can be too long for recursion
+            try:
+                entry = self.find(str(time_ref.anchor))
+            except ValueError:
+                return None
+            if entry.label in waiting or entry.label in delays:
+                raise ValueError(_cycle_message([*waiting, *delays], entry.label))
+            if time_ref.at_end and entry.duration_range:
+                delay += entry.duration_range[0]
+            delays[entry.label] = delay
+            time_ref = TimeRef(None, self._earliest[entry.label]) if entry.label in self._earliest else entry.at
+            delay += time_ref.low
+        self._earliest |= {label: delay - rest for label, rest in delays.items()}
+        return delay
 
     def cycle_message(self, entry: Anchorable) -> str:
         """Return an error message if the entry's start depends on a cycle of anchors, and otherwise ""."""
@@ -208,6 +249,11 @@ class AnchorResolver:
         except ValueError as error:
             return str(error)
         return ""
+
+
+def _cycle_message(chain: list[str], label: str) -> str:
+    cycle = [*chain[chain.index(label) :], label]
+    return f"circular anchors: {' waits for '.join(cycle)}; start one of these entries at a fixed time"
 
 
 def _unknown_anchor_message(anchor: str, names: list[str]) -> str:

@@ -19,6 +19,7 @@ from ..compose.reader import line_in, parse_yaml, read_text, read_yaml
 from ..compose.stand_ins import stand_in_values
 from ..deployment.deploys import files_deployed
 from ..files.hidden_values import hide, placeholder_for
+from ..language.written_entries import written_entries
 from .overrides import Overrides
 
 #: The keys whose values decide a run, and therefore appear in its reports. They are keys of a service, or of a network,
@@ -144,7 +145,6 @@ def _set_by_scenario(file: str) -> Iterator[str]:
     """Yield the names under `env`, at the top of a scenario or in one of its entries."""
     with suppress(ScenarioError):
         data, _ = read_yaml(file)
-        timeline = data.get("timeline") if isinstance(data, Mapping) else None
-        for owner in (data, *(timeline if isinstance(timeline, list) else ())):
+        for owner in (data, *written_entries(data).values()):
             if isinstance(owner, Mapping) and isinstance(owner.get("env"), Mapping):
                 yield from owner["env"]

@@ -23,7 +23,7 @@ if TYPE_CHECKING:  # pydantic is slow to define these classes, and few scenarios
 def check_verbs(cluster: ClusterConfig, timeline: list[TimelineEntry], problems: ProblemCollector) -> None:
     """Reject entries that need a swarm in a Raft-only cluster, and Raft's own steps in a swarm."""
     for entry in timeline:
-        path = ("timeline", entry.index)
+        path = entry.path
         is_raft_step = isinstance(entry.action, RaftStep)
         is_swarm_step = not entry.is_fault and not is_raft_step
         targets_tasks = "tasks" in entry.action.selector_fields.values()
@@ -53,7 +53,7 @@ def check_raft_only(
 def check_crash_point(timeline: list[TimelineEntry], problems: ProblemCollector) -> None:
     """Reject a second crash point, and one from which the node does not return."""
     for number, entry in enumerate(entry for entry in timeline if entry.is_crash_point):
-        path = ("timeline", entry.index, "crash_point")
+        path = (*entry.path, "crash_point")
         if number:
             problems.add(path, "a run can have only one crash point; remove this one, or any repetition")
         elif not entry.has_end or entry.live:
@@ -69,7 +69,7 @@ def check_disk_faults(timeline: list[TimelineEntry], known: KnownNames, problems
         names = selectors.candidates(selector) if selector is not None else ()
         if names and not set(names) & set(known.managers) and getattr(entry.action, "is_", "") != "full":
             text = f"`disk`: `{names[0]}` is a worker, and only a manager writes a log to its disk"
-            problems.add(("timeline", entry.index, "disk"), f"{text}; write disk: {known.managers[-1]}")
+            problems.add((*entry.path, "disk"), f"{text}; write disk: {known.managers[-1]}")
 
 
 def check_volume_plugins(timeline: list[TimelineEntry], hosts: list[HostConfig], problems: ProblemCollector) -> None:
@@ -83,7 +83,7 @@ def check_volume_plugins(timeline: list[TimelineEntry], hosts: list[HostConfig],
         driver = cast("CreateVolume", entry.action).driver
         if (CSI, driver) not in installed:
             text = f'no manager has the plugin `{driver}`; write defaults: {{plugins: ["csi:{driver}"]}} under cluster:'
-            problems.add(("timeline", entry.index, "driver"), f"`driver`: {text}")
+            problems.add((*entry.path, "driver"), f"`driver`: {text}")
 
 
 def check_platforms_declared(

@@ -10,7 +10,9 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
+from itertools import groupby
 from typing import Any
 
 from swarmsim.api.values import Micros, parse_duration_range
@@ -21,10 +23,11 @@ from ..deployment.deploys import check_known_stack, stacks
 from ..faults.wipe import Wipe
 from ..language import selectors, time_refs
 from ..language.problems import ProblemCollector, unknown_key
-from ..language.repetition import REPEAT_KEYS, EntryDraft, expand_batches, expand_repetitions, parse_repeat
+from ..language.repetition import REPEAT_KEYS, EntryDraft, Runbook, expand_batches, expand_repetitions, parse_repeat
 from ..language.resolved import TimelineEntry
-from ..language.selectors import NODE_OF_EVENT, KnownNames, TargetOf, flatten
-from ..language.time_refs import AnchorResolver
+from ..language.runbooks import RUNBOOK_KEYS, expand_runbook
+from ..language.selectors import EACH, NODE_OF_EVENT, KnownNames, TargetOf, flatten
+from ..language.time_refs import AnchorResolver, RunbookStep, entry_path
 from ..language.vocabulary import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name
 from ..steps.deploy import Deploy
 from ..steps.join import Join
@@ -32,6 +35,15 @@ from ..steps.leave import Leave
 from ..steps.request import Request
 from ..steps.update import Update
 from .expectations import parse_condition
+
+_RUNBOOK_EXAMPLE = "for_each: workers, do: [{drain: each}, {wait: 30s, activate: each}]"
+#: The keys that a step of `do` cannot have, and why.
+_NOT_IN_STEPS = {
+    **dict.fromkeys(("for_each", "do"), "`for_each` cannot be nested, so write a second entry"),
+    "at": "a step begins when the one before it has ended, so write wait: 30s",
+    **dict.fromkeys(REPEAT_KEYS, "a step happens once for each node; `parallel` and `every` go beside `for_each`"),
+    "live": "remove it",
+}
 
 
 def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft], bool]:
@@ -42,31 +54,74 @@ def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft
         text = f"`timeline` must be a list, not {describe_value(data)}; write - {{at: 10s, crash: w1}}"
         problems.add(("timeline",), text)
         return [], False
-    results = [read_draft(i, item, problems) for i, item in enumerate(data) if not is_live(item)]
+    results: list[EntryDraft | None] = []
+    for index, item in enumerate(data):
+        if is_live(item):
+            continue
+        if isinstance(item, Mapping) and ("for_each" in item or "do" in item):
+            results += _read_runbook(index, item, problems) or [None]
+        else:
+            results.append(read_draft(index, item, problems))
     valid = [d for d in results if d is not None]
     verb_counts = Counter(d.verb for d in valid if not isinstance(d.name, time_refs.OptionEntryName))
     repeated_verbs = {verb for verb, number in verb_counts.items() if number > 1}
-    index_by_name: dict[str, int] = {}
     ordinals: Counter[str] = Counter()
     for draft in valid:
         ordinals[draft.verb] += 1
         draft.ordinal = ordinals[draft.verb]
         draft.label = draft.name or (f"{draft.verb} {draft.ordinal}" if draft.verb in repeated_verbs else draft.verb)
-        if draft.name in index_by_name:
-            text = f"two entries are called `{draft.name}`; names must be unique"
-            problems.add(("timeline", draft.index, "name"), text)
-        elif draft.name:
-            index_by_name[draft.name] = draft.index
-    for draft in valid:
-        if not draft.name and draft.label in index_by_name:
-            text = f"an unnamed `{draft.verb}` is already called `{draft.label}`; choose another name"
-            problems.add(("timeline", index_by_name[draft.label], "name"), text)
-    repetitions_by_entry = [expand_repetitions(draft) for draft in valid]
-    for copy in (repetition for group in repetitions_by_entry for repetition in group[1:]):
-        if copy.name in index_by_name:
-            text = f"`{copy.name}` is also the name of a repetition (line {problems.line(('timeline', copy.index))})"
-            problems.add(("timeline", index_by_name[copy.name], "name"), f"{text}; choose another name")
-    return [draft for group in repetitions_by_entry for draft in group], len(valid) == len(results)
+    return [copy for draft in valid for copy in expand_repetitions(draft)], len(valid) == len(results)
+
+
+def _read_runbook(index: int, data: Mapping[Any, Any], problems: ProblemCollector) -> list[EntryDraft]:
+    """Return the steps of an entry with `for_each`, or [] if it is invalid. `expand_runbook` gives them their times."""
+    path, problems_before = ("timeline", index), len(problems.collected)
+    for key in data:
+        if key in VERBS:
+            problems.add((*path, key), f"`{key}` belongs in a step under `do`; write {_RUNBOOK_EXAMPLE}")
+            return []
+        if key not in RUNBOOK_KEYS and (text := unknown_key(key, data, RUNBOOK_KEYS, "`for_each`")):
+            problems.add((*path, key), text)
+            return []
+    if "for_each" not in data:
+        problems.add((*path, "do"), f"`do` requires `for_each`; write {_RUNBOOK_EXAMPLE}")
+    if not isinstance(data.get("do"), list | tuple) or not data["do"]:
+        problems.add((*path, "do"), f"`for_each` needs a list of at least one step in `do`; write {_RUNBOOK_EXAMPLE}")
+        return []
+    runbook = Runbook(
+        nodes=data.get("for_each"),
+        name=problems.check_key((*path, "name"), check_name, data["name"]) if "name" in data else None,
+        at=_parse_start("for_each", data, path, problems),
+        has_own_at="at" in data,
+        when=data.get("when"),
+        wait=_parse_wait(data, path, problems),
+        repeat=parse_repeat({"parallel": 1, **data}, path, problems),
+    )
+    drafts = [_read_step(index, RunbookStep(runbook.name, n), item, problems) for n, item in enumerate(data["do"])]
+    steps = [replace(draft, runbook=runbook) for draft in drafts if draft is not None]
+    if len(steps) < len(drafts) or runbook.at is None:
+        return []
+    awaited = steps[:-1] if runbook.repeat.every else steps
+    for step in awaited:
+        if not step.has_end and not step.action.is_instant:
+            problems.add(step.path, f"`{step.verb}` never ends, so the next step cannot begin; write for: 30s")
+    if runbook.when is not None and steps[0].when is not None:
+        problems.add((*path, "when"), "`for_each` and its first step cannot both have `when`; write `at` here")
+    return steps if len(problems.collected) == problems_before else []
+
+
+def _read_step(index: int, step: RunbookStep, data: Any, problems: ProblemCollector) -> EntryDraft | None:
+    path = entry_path(index, step)
+    if not isinstance(data, Mapping):
+        problems.add(path, f"a step must be a mapping, not {describe_value(data)}; write - {{drain: each}}")
+    elif key := next((key for key in _NOT_IN_STEPS if key in data), ""):
+        problems.add((*path, key), f"`{key}` is not allowed in a step of `do`; {_NOT_IN_STEPS[key]}")
+    elif data.keys() <= {"when", "wait", "name"}:
+        hint = "put `when` and `wait` into the next step, or into the first one to wait between nodes"
+        problems.add(path, f"a step needs a verb; {hint}")
+    else:
+        return read_draft(index, {**data, "at": "0s"}, problems, step)
+    return None
 
 
 def is_live(data: Any) -> bool:
@@ -74,8 +129,8 @@ def is_live(data: Any) -> bool:
     return isinstance(data, Mapping) and data.get("live") is True
 
 
-def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft | None:
-    path = ("timeline", index)
+def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookStep | None = None) -> EntryDraft | None:
+    path = entry_path(index, step)
     if not isinstance(data, Mapping):
         problems.add(path, f"an entry must be a mapping, not {describe_value(data)}; write - {{at: 10s, crash: w1}}")
         return None
@@ -118,6 +173,7 @@ def read_draft(index: int, data: Any, problems: ProblemCollector) -> EntryDraft 
         wait=wait,
         repeat=repeat,
         has_own_at="at" in data,
+        step=step,
     )
 
 
@@ -132,10 +188,10 @@ def _parse_start(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: Pr
 
 
 def _parse_wait(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> tuple[Micros, Micros]:
-    """Parse `wait:`, the range of the delay after the `when` condition becomes true."""
+    """Parse `wait:`, the range of the delay after the `when` condition becomes true, or before a step."""
     if "wait" not in data:
         return (0, 0)
-    if "when" not in data:
+    if "when" not in data and "do" not in path:
         problems.add((*path, "wait"), "`wait` requires `when`; to wait after another entry, write at: crash + 1s")
         return (0, 0)
     return problems.check_key((*path, "wait"), parse_duration_range, data["wait"]) or (0, 0)
@@ -204,18 +260,21 @@ def resolve_entries(
     problems: ProblemCollector,
     stack: Any,
     can_resolve: bool,
-    deploys: Mapping[str, Any],
+    deploys: dict[str, Any],
 ) -> list[TimelineEntry]:
     """Resolve the selectors of the drafts. An entry with an invalid selector is kept, because anchors may name it.
 
-    The selectors are skipped unless `can_resolve`, which says that the cluster and the stack are valid.
+    The selectors are skipped unless `can_resolve`, which says that the cluster and the stack are valid. The
+    repetitions of a runbook's `deploy` steps are added to `deploys`.
     """
     _register_joining_hosts(drafts, known, problems)
-    drafts = expand_batches(drafts, known, problems)
+    drafts = _expand(drafts, known, problems)
+    _check_names(drafts, problems)
+    deploys |= {draft.label: deploys[draft.repeats] for draft in drafts if draft.step and draft.repeats in deploys}
     known.entries = AnchorResolver(drafts, duration)
     timeline = []
     for draft in drafts:
-        path = ("timeline", draft.index)
+        path = draft.path
         targets: dict[str, Any] = {}
         via = when = None
         if can_resolve:
@@ -226,7 +285,8 @@ def resolve_entries(
                 via = problems.check_key((*path, "via"), selectors.parse_manager, name, known, allows_workers)
             _check_targets(draft, targets, stacks(stack, deploys), problems)
             if draft.when is not None:
-                when = parse_condition(draft.when, known, (*path, "when"), problems)
+                owner = path[:2] if draft.runbook and draft.when is draft.runbook.when else path
+                when = parse_condition(draft.when, known, (*owner, "when"), problems)
         entry = TimelineEntry(
             index=draft.index,
             line=problems.line(path),
@@ -242,10 +302,39 @@ def resolve_entries(
             wait=draft.wait,
             repeats=draft.repeats,
             has_own_at=draft.has_own_at,
+            step=draft.step,
         )
         timeline.append(entry)
     _check_created_once(timeline, stack, problems)
     return timeline
+
+
+def _expand(drafts: list[EntryDraft], known: KnownNames, problems: ProblemCollector) -> list[EntryDraft]:
+    """Replace the entries that have `parallel` or `for_each` with ordinary ones."""
+    known.entries = AnchorResolver(drafts, None)
+    expanded: list[EntryDraft] = []
+    for (_, runbook), group in groupby(drafts, lambda draft: (draft.index, draft.runbook)):
+        if runbook is None:
+            expanded += [batch for draft in group for batch in expand_batches(draft, known, problems)]
+        else:
+            expanded += expand_runbook(runbook, list(group), len(expanded), known, problems)
+    return expanded
+
+
+def _check_names(drafts: list[EntryDraft], problems: ProblemCollector) -> None:
+    """Reject a `name` that another entry, repetition or runbook has too."""
+    names = {draft.path[:2]: draft.runbook.name for draft in drafts if draft.runbook and draft.runbook.name}
+    names |= {draft.path: draft.name for draft in drafts if draft.name and not draft.repeats}
+    path_by_name: dict[str, KeyPath] = {}
+    for path, name in sorted(names.items()):
+        if path_by_name.setdefault(name, path) != path:
+            problems.add((*path, "name"), f"two entries are called `{name}`; names must be unique")
+    for draft in drafts:
+        if draft.label in path_by_name and (draft.repeats or not draft.name):
+            text = f"an unnamed `{draft.verb}` is already called `{draft.label}`"
+            if draft.repeats:
+                text = f"`{draft.name}` is also the name of a repetition (line {problems.line(draft.path)})"
+            problems.add((*path_by_name[draft.label], "name"), f"{text}; choose another name")
 
 
 def _may_become_manager(name: str, drafts: list[EntryDraft], known: KnownNames) -> bool:
@@ -272,14 +361,14 @@ def _resolve_targets(
         if isinstance(draft.action, Deploy):
             targets[key] = deploys[draft.label].name if draft.label in deploys else ""
         elif value is not None or key == draft.verb:
-            path = ("timeline", draft.index, key)
+            path = (*draft.path, key)
             targets[key] = problems.check(path, _parse_target, kind, value, known, key=key.rstrip("_"))
     return targets
 
 
 def _check_targets(draft: EntryDraft, targets: dict[str, Any], stacks: list[Any], problems: ProblemCollector) -> None:
     """Check that the entry can be applied to its targets."""
-    path = ("timeline", draft.index)
+    path = draft.path
     awaits_event = isinstance(draft.when, Mapping) and "event" in draft.when
     for key, selector in targets.items():
         if not awaits_event and TargetOf(NODE_OF_EVENT) in flatten(selector):
@@ -299,8 +388,8 @@ def _register_joining_hosts(drafts: list[EntryDraft], known: KnownNames, problem
     for draft in drafts:
         if not isinstance(draft.action, Join):
             continue
-        path = ("timeline", draft.index, "join")
-        if _is_multiple_hosts(draft.action.join):
+        path = (*draft.path, "join")
+        if _is_multiple_hosts(draft.action.join) or (draft.step and draft.action.join == EACH):
             continue  # existing hosts
         name = problems.check_key(path, check_host, draft.action.join)
         if name is None:
@@ -379,7 +468,7 @@ def _check_created_once(timeline: list[TimelineEntry], stack: Any, problems: Pro
         service = entry.targets.get("create")
         if service is None:
             continue
-        path = ("timeline", entry.index, "create")
+        path = (*entry.path, "create")
         if service in seen:
             hint = "a service can be created only once"
             problems.add(path, f"`create`: {service} is already created by `{seen[service].label}`; {hint}")
@@ -393,7 +482,9 @@ def check_anchors(timeline: list[TimelineEntry], resolver: AnchorResolver, probl
     """Report start times that are circular, refer to unknown entries, or come after the end of the run."""
     reported_cycles: set[frozenset[str]] = set()
     for entry in timeline:
-        path = ("timeline", entry.index, "at")
+        if entry.step and entry.repeats and problems.collected:
+            continue  # the problem would be reported again for every node
+        path = (*entry.path[:2], "at")
         cycle = resolver.cycle_message(entry)
         if cycle:
             # Report each cycle once. Its message is like "a waits for crash 2 waits for a".

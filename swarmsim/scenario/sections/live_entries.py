@@ -72,7 +72,7 @@ class LiveEntryReader:
         """Parse an entry, or return None if it is invalid. Later entries can refer to it only after `register`."""
         path = ("timeline", index)
         problems_before = len(problems.collected)
-        for key in ("when", *REPEAT_KEYS):
+        for key in ("when", "for_each", *REPEAT_KEYS):
             if key in data:
                 problems.add((*path, key), f"`{key}` is not possible in a live action; use a loop or a process")
         is_inline = "create" in data and "service" in data  # the entry itself defines the service
@@ -92,7 +92,7 @@ class LiveEntryReader:
         if is_inline:
             stack = self._define_service(data["create"], data["service"], path, problems)
         elif isinstance(draft.action, Deploy):
-            deploys = [DeployEntry(index, draft.label, draft.action)]
+            deploys = [DeployEntry(path, draft.label, draft.action)]
             stack = read_deploys(deploys, self.data, self.file, self.env, self.stack, problems).get(draft.label)
         if stack is not None:
             apply_depends_on(self.data, [stack], problems)

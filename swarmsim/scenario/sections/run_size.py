@@ -91,7 +91,7 @@ def check_size(
     for entry in timeline:
         replicas = _requested_replicas(entry)
         if replicas > MAX_TASKS:
-            problems.add(("timeline", entry.index), _too_many_message(f"`{entry.verb}`", replicas))
+            problems.add(entry.path, _too_many_message(f"`{entry.verb}`", replicas))
         service = entry.targets.get(entry.verb)
         if isinstance(service, str) and service in peak_counts:
             peak_counts[service] = max(peak_counts[service], min(replicas, MAX_TASKS))

@@ -27,6 +27,13 @@ def _without_chunks(key: str, size: int, data: YamlDict) -> Iterator[YamlDict]:
             yield {**data, key: [*items[: max(end - size, 0)], *items[end:]]}
 
 
+def _with_fewer_steps(data: YamlDict) -> Iterator[YamlDict]:
+    """Remove one step of a `for_each` at a time."""
+    for i, entry in enumerate(data.get("timeline") or []):
+        for shorter in _without_chunks("do", 1, entry):
+            yield _with_entry(data, i, shorter)
+
+
 def mentions(item: Mapping[str, Any], services: Collection[str]) -> bool:
     """Return whether an entry or expectation names one of the services, or one of their tasks."""
     return any(isinstance(value, str) and value.partition(".")[0] in services for value in item.values())
@@ -145,7 +152,10 @@ def _rounded(entry: YamlDict, digits: int) -> YamlDict:
     return rounded
 
 
-FEWER_ENTRIES: tuple[Reduction, ...] = tuple(partial(_without_chunks, "timeline", size) for size in _CHUNK_SIZES)
+FEWER_ENTRIES: tuple[Reduction, ...] = (
+    *(partial(_without_chunks, "timeline", size) for size in _CHUNK_SIZES),
+    _with_fewer_steps,
+)
 FEWER_NODES: tuple[Reduction, ...] = partial(_with_fewer_nodes, "managers", 1), partial(_with_fewer_nodes, "workers", 0)
 #: Those that make later runs much cheaper come first.
 ALL_REDUCTIONS: tuple[Reduction, ...] = (

@@ -12,6 +12,7 @@ from typing import Any
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.scenario.compose.reader import line_in, parse_yaml
 from swarmsim.scenario.language.problems import Path, ProblemCollector
+from swarmsim.scenario.language.written_entries import written_entries
 from swarmsim.scenario.loader import Scenario
 
 #: The name of the text in error messages.
@@ -67,8 +68,11 @@ def external_references(data: Any) -> Iterator[Path]:
         stacks = {"stack": [content], "stacks": [item for _, item in _items(content)] or [content]}.get(section, [])
         if section == "components" or not all(map(_has_content, stacks)):
             yield (section,)
-        for name, item in _items(content):
-            keys, path = dict(_items(item)), (section, name)
+        items: dict[Path, Any] = {(section, name): item for name, item in _items(content)}
+        if section == "timeline":
+            items |= written_entries(data)
+        for path, item in items.items():
+            keys = dict(_items(item))
             if section in ("secrets", "configs") and "file" in keys:
                 yield (*path, "file")
             if section == "timeline" and "deploy" in keys and "update" not in keys and not _has_content(item):

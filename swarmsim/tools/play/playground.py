@@ -33,6 +33,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
 from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.files.writer import as_file
+from swarmsim.scenario.language.written_entries import written_entries
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.portable import latest_contents, with_contents, without_secrets
 from swarmsim.text import join_and
@@ -158,7 +159,8 @@ def _optional(request: Request, key: str) -> str:
 
 
 def _variables(data: Mapping[str, Any]) -> list[tuple[str, Any]]:
-    return [pair for owner in (data, *data.get("timeline", ())) for pair in (owner.get("env") or {}).items()]
+    entries = written_entries(data).values()
+    return [pair for owner in (data, *entries) for pair in (owner.get("env") or {}).items()]
 
 
 def _differing_variables(data: Mapping[str, Any], other: Mapping[str, Any]) -> list[str]:

@@ -249,7 +249,7 @@ def _refusals(results: Sequence[Result]) -> dict[int, dict[str, str]]:
     refusals = {}
     for entry in results[0].scenario.timeline:
         errors = _errors(results, entry)
-        if all(errors) and not entry.is_fault:
+        if all(errors) and not entry.is_fault and entry.step is None:  # a step of `do` is shared by all nodes
             text = _common_text([error.rpartition(" desc = ")[2].removeprefix(_DAEMON) for error in errors])
             refusals[entry.index] = {"refused": text}
     return refusals

@@ -50,7 +50,7 @@ class SimClock(simpy.Environment):
             delay = _round_delay(delay)
         heappush(self._queue, (self._now + delay, NORMAL, next(self._eid), event))  # type: ignore[misc]
 
-    def schedule(self, event: simpy.Event, priority: int = NORMAL, delay: Micros = 0) -> None:  # type: ignore[override]
+    def schedule(self, event: simpy.Event, priority: float = NORMAL, delay: Micros = 0) -> None:  # type: ignore[override]
         """Schedule an event, except for the end of an `ImmediateProcess` that no process is waiting for."""
         if type(event) is ImmediateProcess and not event.callbacks:
             event.callbacks = None  # type: ignore[assignment]
@@ -109,7 +109,7 @@ def fire(event: simpy.Event, value: Any, cause: int = 0) -> None:
         callback(event)
 
 
-def trigger(env: SimClock, event: simpy.Event, priority: int, delay: Micros = 0, value: Any = None) -> None:
+def trigger(env: SimClock, event: simpy.Event, priority: float, delay: Micros = 0, value: Any = None) -> None:
     """Schedule `event` with the given priority. `Event.succeed` always uses SimPy's normal priority."""
     event._ok = True
     event._value = value

@@ -30,6 +30,23 @@ def test_managers_that_lose_the_links_among_them_have_no_leader(fault: dict[str,
     assert not result.cluster.leader()
 
 
+@pytest.mark.parametrize(
+    "fault",
+    [
+        {"loss": "nodes", "share": "5%"},
+        {"partition": ["managers", "w1"]},
+        {"delay": "nodes", "by": "50ms"},
+        {"duplicate": "nodes", "share": "50%"},
+        {"reorder": "nodes", "share": "50%", "by": "50ms"},
+    ],
+)
+def test_without_other_nodes_a_fault_applies_to_the_links_within_the_group(fault: dict[str, Any]) -> None:
+    result = run(**fault)
+
+    assert result.digest == run(**fault, peers="nodes").digest
+    assert not result.unused
+
+
 def test_a_single_node_has_no_link_to_itself() -> None:
     assert len(list(run(loss="m1", peers="m1", share="50%").trace.of(EntryNotFired))) == 1
 

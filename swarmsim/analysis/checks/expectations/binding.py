@@ -76,11 +76,11 @@ class ScenarioBinding:
         return self._bind(source)
 
     def _bind(self, source: Expectation, batch: TimeRef | None = None) -> BoundExpectation:
-        """Resolve one expectation. `batch` replaces `after`, including in a `.target` that names the same entry."""
+        """Resolve one expectation. `batch` replaces `after`, including in a `.target` of the same entry or runbook."""
         missing: list[str] = []  # the reasons why a time or a name could not be resolved
         anchor = batch or source.after
         names = self._resolve_names(source, batch, missing)
-        nodes = None if source.nodes is None else self._resolve_nodes(source.nodes, source, batch, missing)
+        nodes = None if source.nodes is None else self._resolve_nodes(source.nodes, batch, missing)
         after = self._resolve_time(anchor, missing)
         from_ = self._resolve_time(source.from_, missing)
         until = self._resolve_time(source.until, missing)
@@ -120,7 +120,7 @@ class ScenarioBinding:
         if point.entry is None:
             at = self.entry_history.steady_at
         elif point.at_end:
-            at = self.entry_history.ended.get(self._label(point.entry))
+            at = self.entry_history.ended.get(self._label(point.anchor))
         else:
             at = self.entry_history.began.get(self._label(point.entry))
         if at is None:
@@ -131,7 +131,7 @@ class ScenarioBinding:
     def _why_unresolved(self, point: TimeRef) -> str:
         if point.entry is None:
             return "`steady` was never reached"
-        label = self._label(point.entry)
+        label = self._label(str(point.anchor))
         if point.at_end and label not in self.entry_history.not_fired:
             return f"`{label}` did not end before the run did"
         return self._did_not_fire(label)
@@ -144,11 +144,9 @@ class ScenarioBinding:
             return (self._resolve_service(source.target),)
         if isinstance(source.target, str):
             return (source.target,)  # `leader: any` or `leader: none`
-        return self._resolve_nodes(source.target, source, batch, missing)
+        return self._resolve_nodes(source.target, batch, missing)
 
-    def _resolve_nodes(
-        self, selector: Any, source: Expectation, batch: TimeRef | None, missing: list[str]
-    ) -> tuple[str, ...]:
+    def _resolve_nodes(self, selector: Any, batch: TimeRef | None, missing: list[str]) -> tuple[str, ...]:
         """Return the selected nodes. For a `.target` whose entry did not fire, add the reason to `missing`."""
         names: list[str] = []
         for part in _flatten(selector):
@@ -156,9 +154,8 @@ class ScenarioBinding:
                 names += part.names
                 continue
             label = self._label(part.entry)
-            if batch is not None and label == source.batches[0].entry:
-                assert batch.entry is not None, f"`{source.text}`: the batch at {batch} belongs to no entry"
-                label = batch.entry
+            if batch is not None:
+                label = self.scenario.anchors.in_batch(part.written, batch.entry)
             if label in self.entry_history.affected_nodes:
                 names += self.entry_history.affected_nodes[label]
             else:

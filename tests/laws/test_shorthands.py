@@ -1,0 +1,181 @@
+"""A shorthand means its expansion: `times`, `parallel`, `for_each`, `--crash`, `--request` and `--set`.
+
+Each case is written twice, and the long form uses no code of the product. Both must give the same events at the same
+times, and the same verdicts. An expectation with the `after` of a repeated entry stands for one per repetition.
+"""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass, field
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import pytest
+
+import swarmsim
+from tests.support.nightly import size
+
+Keys = dict[str, Any]
+SERVICES: list[Keys] = [
+    {"deploy": {"mode": "global"}},
+    {"deploy": {"mode": "replicated-job", "replicas": 2}, "x-sim": {"run": "25s"}},
+    {"deploy": {"placement": {"constraints": ["node.hostname == w2"]}}},
+]
+
+
+@dataclass
+class Form:
+    timeline: list[Keys] = field(default_factory=list)
+    expect: list[list[Keys]] = field(default_factory=list)  # the expectations of each inner list share a verdict
+
+
+def label(name: str, n: int) -> str:
+    return f"{name}-{n + 1}" if n else name
+
+
+class Case:
+    """A random scenario in its short and its long form."""
+
+    def __init__(self, seed: int) -> None:
+        self.random = Random(seed)
+        self.managers = self.random.choice([["m1"], ["m1"], ["m1", "m2", "m3"]])
+        self.short, self.long = Form(), Form()
+        self.options: Keys = {}
+        self.replicas = 3
+        self.other = self.random.choice(SERVICES)
+        shorthands = [self.add_times, self.add_parallel, self.add_for_each]
+        shorthands[seed % 3]("a")
+        if self.random.random() < 0.4:
+            self.random.choice(shorthands)("b")
+        if self.random.random() < 0.3:
+            for form in (self.short, self.long):
+                form.timeline.append({"at": "steady + 4s", "update": "web", "image": "web:2"})
+        self.add_options()
+
+    def fault(self, nodes: Any) -> Keys:
+        verb = self.random.choice(["crash", "stop_engine", "partition", "freeze"])
+        return {verb: nodes, "for": self.random.choice(["5s", "10s", "20s", "2s..25s"])}
+
+    def start(self) -> Keys:
+        waits = {"at": "steady", "when": {"service": "web", "running": "1.."}, "wait": "2s"}
+        return self.random.choice([{"at": "10s"}, {"at": "steady + 5s"}, {"at": "steady + 1s..9s"}, waits])
+
+    def later(self, start: Keys, first: str, seconds: int) -> Keys:
+        """Return the time that many seconds after the start of the entry `first`."""
+        fixed = {"10s": f"{10 + seconds}s", "steady + 5s": f"steady + {5 + seconds}s"}
+        return {"at": fixed.get(start["at"], f"{first} + {seconds}s")}
+
+    def batches(self) -> tuple[Any, int, list[list[str]]]:
+        groups = [("workers", ["w1", "w2", "w3"]), ("managers", self.managers), (["w2", "m1"], ["w2", "m1"])]
+        selector, nodes = self.random.choice(groups)
+        width = self.random.choice([1, 1, 2])
+        return selector, width, [nodes[i : i + width] for i in range(0, len(nodes), width)]
+
+    def add_expectations(self, name: str, count: int) -> None:
+        limit, end = self.random.choice(["3s", "15s", "40s"]), self.random.choice(["", ".end"])
+        for form, names in ((self.short, [name]), (self.long, [label(name, n) for n in range(count)])):
+            form.expect += [
+                [{"restored_within": limit, "after": n + end} for n in names],
+                [{"service": "web", "running": "3..", "within": limit, "after": n + end} for n in names],
+                [{"node": f"{n}.target", "state": "ready", "within": limit, "after": n + end} for n in names],
+            ]
+
+    def add_times(self, name: str) -> None:
+        start, fault = self.start(), self.fault(self.random.choice(["w2", "one of workers", "leader"]))
+        times, every = self.random.randint(2, 3), self.random.choice([5, 10, 30])
+        self.short.timeline.append({**start, **fault, "name": name, "times": times, "every": f"{every}s"})
+        for n in range(times):
+            at = self.later(start, name, n * every) if n else start
+            self.long.timeline.append({**at, **fault, "name": label(name, n)})
+        self.add_expectations(name, times)
+
+    def add_parallel(self, name: str) -> None:
+        selector, width, batches = self.batches()
+        action = self.random.choice([self.fault("each"), self.fault("each"), {"drain": "each"}])
+        start, pace = self.add_turns([{**action, "name": name}], batches)
+        self.short.timeline.append({**start, **pace, **with_nodes(action, selector), "name": name, "parallel": width})
+        self.add_expectations(name, len(batches))
+
+    def add_for_each(self, name: str) -> None:
+        selector, width, batches = self.batches()
+        empty, ready = {"service": "web", "running": 0, "nodes": "each"}, {"node": "each", "state": "ready"}
+        first = self.random.choice([{"drain": "each"}, {"pause": "each"}, {"kill": "one of web"}, self.fault("each")])
+        before = self.random.choice([{}, {"wait": "5s"}, {"wait": "1s..4s"}, {"when": empty}])
+        after = self.random.choice([{}, {"wait": "5s"}, {"when": ready}, {"when": ready, "wait": "1s..3s"}])
+        steps = [
+            {**first, "name": f"{name}_first"},
+            {**before, **self.fault("each"), "name": name},
+            {**after, "activate": "each", "name": f"{name}_last"},
+        ]
+        start, pace = self.add_turns(steps, batches)
+        self.short.timeline.append({**start, **pace, "for_each": selector, "parallel": width, "do": steps})
+        self.add_expectations(name, len(batches))
+
+    def add_turns(self, steps: list[Keys], batches: list[list[str]]) -> tuple[Keys, Keys]:
+        """Write the steps out for each batch. Return the keys for the start and the pace of the short form."""
+        start, every = self.start(), self.random.choice([0, 0, 10, 30])
+        at = start
+        for n, nodes in enumerate(batches):
+            if n and every:
+                at = self.later(start, steps[0]["name"], n * every)
+            for step in steps:
+                entry = {**at, **with_nodes(step, nodes[0] if len(nodes) == 1 else nodes)}
+                entry["name"] = label(step["name"], n)
+                if "wait" in entry and "when" not in entry:
+                    entry["at"] += f" + {entry.pop('wait')}"
+                self.long.timeline.append(entry)
+                at = {"at": entry["name"] if "kill" in step else f"{entry['name']}.end"}
+        return start, {"every": f"{every}s"} if every else {}
+
+    def add_options(self) -> None:
+        if self.random.random() < 0.4:
+            node, at = self.random.choice(["w1", "m1", "one of workers"]), self.random.choice(["20s", "steady + 15s"])
+            self.options["crash"] = f"{node}@{at}+10s"
+            name = {"name": "--crash"} if any("crash" in entry for entry in self.long.timeline) else {}
+            self.long.timeline.append({"at": at, "crash": node, "for": "10s", **name})
+        if self.random.random() < 0.1:
+            self.options["request"] = "web@2/s"
+            self.long.timeline.append({"at": "steady + 1s", "request": "web", "rate": "2/s"})
+        if self.random.random() < 0.2:
+            self.options["set"] = "services.web.deploy.replicas=4"
+            self.replicas = 4
+
+    def write(self, form: Form, replicas: int, file: Path) -> Path:
+        web: Keys = {"image": "web:1", "deploy": {"replicas": replicas, "update_config": {"delay": "20s"}}}
+        if "request" in self.options:
+            web["ports"] = ["80:80"]
+        keys = {
+            "cluster": {"managers": len(self.managers), "workers": 3},
+            "services": {"web": web, "other": {"image": "other:1", **self.other}},
+            "timeline": form.timeline,
+            "expect": [item for group in form.expect for item in group],
+        }
+        file.write_text(json.dumps(keys, indent=1))
+        return file
+
+
+def with_nodes(keys: Keys, nodes: Any) -> Keys:
+    replaced: Keys = json.loads(json.dumps(keys).replace('"each"', json.dumps(nodes)))
+    return replaced
+
+
+def states(result: swarmsim.Result, form: Form) -> list[str]:
+    """Return the worst state of each group of expectations, and then the state of each check."""
+    by_name = {verdict.name: str(verdict.state) for verdict in result.verdicts}
+    own = iter([by_name.pop(e.text) for e in result.scenario.expect])
+    worst = [max((next(own) for _ in group), key=["PASS", "UNKNOWN", "FAIL"].index) for group in form.expect]
+    return [*worst, *by_name.values()]
+
+
+@pytest.mark.parametrize("seed", range(size(18, 1000)))
+def test_a_shorthand_means_its_expansion(seed: int, tmp_path: Path) -> None:
+    case, file = Case(seed), tmp_path / "case.yaml"
+
+    short = swarmsim.run(swarmsim.load(case.write(case.short, 3, file), **case.options), seed)
+    long = swarmsim.run(swarmsim.load(case.write(case.long, case.replicas, file)), seed)
+
+    assert short.digest == long.digest
+    assert states(short, case.short) == states(long, case.long)
+    assert (short.passed, short.outcome) == (long.passed, long.outcome)
