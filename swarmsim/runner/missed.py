@@ -27,7 +27,7 @@ from swarmsim.analysis.history.entries import TimelineAction
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.states import TaskState
-from swarmsim.api.values import format_duration
+from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.time_refs import STEADY
 from swarmsim.text import join_and
 from swarmsim.trace.disturbs import Disturbs
