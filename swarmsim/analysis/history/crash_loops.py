@@ -8,7 +8,8 @@ joins these outages and the times between them. It has one of three causes:
 - Containers on a full node kill each other: each replacement makes the kernel kill another container.
 - The containers exit, or fail their requests, because a service that they need is in a crash loop.
 
-Containers that a timeline fault kills never form a crash loop, however often that happens.
+Containers that a timeline fault kills never form a crash loop, however often that happens. Nor do those whose
+`run` time is longer than `MAX_LOOP_GAP`: each of their exits is an outage of its own.
 
 A loop begins with an outage that has a crash. It goes on through further outages, and while a container serves whose
 version has already crashed, or which the kernel later kills for the replacement of another that it had killed. A
@@ -34,6 +35,8 @@ from .step_function import FOREVER, Period, merge_periods
 if TYPE_CHECKING:
     from . import History
 
+#: A container that serves for longer than this between two exits is not in a loop.
+MAX_LOOP_GAP: Micros = 600_000_000
 #: A service's name, and the fingerprint of its task template.
 Version = tuple[str, str]
 
@@ -47,7 +50,7 @@ class TimedContainer(NamedTuple):
     started: Micros
     exits_by: Micros  # the latest time at which its `run` time can be over
     has_precedent: bool  # another container of its version has already exited, so the exit code is known
-    will_crash: bool  # that exit was a crash
+    will_crash: bool  # that exit was a crash, and part of a loop
 
 
 class CrashLoops:
@@ -56,7 +59,8 @@ class CrashLoops:
     def __init__(self, history: History) -> None:
         self._history = history
         self._exited: set[Version] = set()
-        self._first_crash: dict[Version, Micros] = {}
+        self._crashed: set[Version] = set()
+        self._first_crash: dict[Version, Micros] = {}  # of the versions that crash in a loop
         #: service -> a service that it needs -> the times at which a container began to fail for lack of that one.
         self._dependency_failures: dict[str, dict[str, list[Micros]]] = {}
         self._loops: dict[tuple[str, View], list[Period]] = {}
@@ -88,7 +92,7 @@ class CrashLoops:
 
     def final_version_crashes(self, service: str) -> bool:
         spec = self._history.services.by_name[service].event
-        return spec is not None and (service, spec.template) in self._first_crash
+        return spec is not None and (service, spec.template) in self._crashed
 
     def timed_containers(self) -> list[TimedContainer]:
         """Return the running containers that have a `run` time, except those of jobs."""
@@ -123,6 +127,9 @@ class CrashLoops:
         self._exited.add(version)
         spec = self._history.replicas.versions.get(version)
         if exited.code or (spec is not None and spec.ends_alone and not finishes_with_code_0(spec)):
+            self._crashed.add(version)
+            if spec is not None and spec.run_time > MAX_LOOP_GAP:
+                return
             self._first_crash.setdefault(version, recorded.at)
             self._crash_periods.setdefault(exited.service, []).append(Period(recorded.at, recorded.at))
 

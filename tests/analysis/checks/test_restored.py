@@ -192,10 +192,16 @@ def test_a_run_is_extended_only_a_limited_number_of_times(monkeypatch: pytest.Mo
 
 
 # ---- crash loops ----
-@pytest.mark.parametrize("lifetime", ["200ms", "15s", "10s..5m", "1d"])
+@pytest.mark.parametrize("lifetime", ["200ms", "15s", "10s..5m", "10m"])
 @pytest.mark.parametrize("code", [0, 1])
 def test_containers_that_keep_exiting_are_not_restored(lifetime: str, code: int) -> None:
     assert of_web("30s", web={**WEB, "x-sim": {"run": lifetime, "exit": code}}).state == "FAIL"
+
+
+@pytest.mark.parametrize(("limit", "state"), [("30s", "PASS"), ("3s", "FAIL")])
+@pytest.mark.parametrize(("lifetime", "duration"), [("11m", "1h"), ("24h", "3d"), ("24h", "24h1m")])
+def test_each_rare_exit_is_an_outage_of_its_own(lifetime: str, duration: str, limit: str, state: str) -> None:
+    assert of_web(limit, web={**WEB, "x-sim": {"run": lifetime}}, duration=duration).state == state
 
 
 @pytest.mark.parametrize(("duration", "state"), [("10s", "UNKNOWN"), ("40s", "UNKNOWN"), ("80s", "FAIL")])
