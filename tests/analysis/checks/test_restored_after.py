@@ -45,8 +45,8 @@ def test_an_outage_that_is_under_way_at_from_is_a_test_and_the_advice_names_afte
     assert "write `after`" in run(expect, CRASH, start="3m").verdicts[0].seen
 
 
-@pytest.mark.parametrize(("delay", "state"), [("20s", "FAIL"), ("40s", "PASS")])
-def test_a_second_fault_counts_only_if_it_comes_before_the_deadline(delay: str, state: str) -> None:
+@pytest.mark.parametrize(("delay", "state"), [("1s", "FAIL"), ("20s", "PASS"), ("40s", "PASS")])
+def test_a_second_fault_counts_only_if_it_comes_before_the_replica_is_back(delay: str, state: str) -> None:
     second = {"at": f"crash.end + {delay}", "stop_engine": "w1", "for": "5m"}
 
     assert run({"restored_within": "30s", "after": "crash.end"}, CRASH, second).verdicts[0].state == state

@@ -7,10 +7,9 @@ node that is off or cut off.
 Without `after`, each outage is timed from its beginning. Timeline entries then appear only in the message. The verdict
 is UNKNOWN if an outage that began before `from` is still not over the allowed time after `from`.
 
-With `after`, there is one deadline. An outage that is under way then fails the expectation. So does one that begins
-later, unless it has a new cause. That needs a related entry (see `related`) after the `after` time, and the recorded
-causes of the outage must not lead to an earlier entry. If they lead to no entry, no network fault from before that time
-may still be active.
+With `after`, there is one deadline, and every outage must be over by then, unless a later entry caused it (see
+`later_entries`). Once the entry that `after` names is over, a later one that takes other replicas does not prolong an
+outage either. Faults that overlap share their outage. An outage that the end of the fault causes gets the whole limit.
 
 An expectation on all services leaves out the time in which a global service lacks only the replicas of nodes that are
 off, cut off or frozen (see `history.absent_nodes`). When such a node is back, its replica gets the whole limit, even
@@ -26,12 +25,13 @@ from typing import NamedTuple
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.absent_nodes import absent_nodes
 from swarmsim.analysis.history.downtime import outage_periods
-from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.requests import MAX_LOSS_GAP
 from swarmsim.analysis.history.step_function import FOREVER, Period, merge_periods, subtract_periods
 from swarmsim.api.values import Micros
 from .. import related
 from ..verdict import BoundExpectation
+from . import later_entries
+from .later_entries import LaterEntries
 
 REACHABLE_WITHIN = "reachable_within"
 
@@ -46,7 +46,7 @@ class RecoveryPeriod(NamedTuple):
     since: Micros
     until: Micros  # `FOREVER` if the subject is not restored when the run ends
     is_crash_loop: bool = False
-    is_resumed: bool = False  # it is the rest of a global service's outage, after a node has come back
+    is_resumed: bool = False  # it begins when a node or a link has come back, and is timed from then
 
     def length(self, end: Micros) -> Micros:
         if self.until == FOREVER:
@@ -79,9 +79,29 @@ def _in_period(candidates: list[RecoveryPeriod], e: BoundExpectation, history: H
     overlapping = [recovery for recovery in candidates if e.from_ < recovery.until and recovery.since < until]
     if e.after is None:
         return overlapping
-    later = (recovery for recovery in overlapping if recovery.since > deadline_of(recovery, e))
-    excused = {recovery for recovery in later if _has_new_cause(recovery, e.after, view_of(e), history)}
-    return [recovery for recovery in overlapping if recovery not in excused]
+    later = LaterEntries(e, history)
+    return [part for recovery in overlapping for part in _without_later_entries(recovery, later, view_of(e))]
+
+
+def _without_later_entries(recovery: RecoveryPeriod, later: LaterEntries, view: View) -> list[RecoveryPeriod]:
+    """Return the parts of a recovery that no later entry explains."""
+    if recovery.until <= later.since:
+        return [recovery]
+    service, periods = recovery.service, [Period(recovery.since, recovery.until)]
+    is_new = recovery.is_resumed or later.behind_outage(service, recovery.since, view) is not None
+    if service and (is_new or not recovery.is_crash_loop):
+        # Even a new outage can hide a replica that an earlier entry takes with a delay.
+        holes = later.shortfalls(service, view, begun_from=later.since if is_new else later.own_end)
+        periods = list(subtract_periods(periods, holes))
+    parts = []
+    for since, until in periods:
+        part = recovery._replace(since=since, until=until)
+        cause = later.behind_outage(service, since, view)
+        if cause is None or recovery.is_resumed:
+            parts.append(part)
+        elif cause.action.at < later.since:  # the end of an earlier fault, such as an engine that starts again
+            parts.append(part._replace(is_resumed=True))
+    return parts
 
 
 def is_covered(recovery: RecoveryPeriod, e: BoundExpectation) -> bool:
@@ -92,27 +112,8 @@ def is_covered(recovery: RecoveryPeriod, e: BoundExpectation) -> bool:
     return recovery.since >= e.from_ or recovery.is_crash_loop
 
 
-def _has_new_cause(recovery: RecoveryPeriod, after: Micros, view: View, history: History) -> bool:
-    """Return whether an entry later than `after` explains the recovery, and no earlier one does."""
-    if related.last_related(history, recovery.relation, after, recovery.since) is None:
-        return False
-    if cause := recorded_cause(recovery, view, history):
-        return cause.at > after
-    if not recovery.service:
-        return True
-    faults = history.reachability.partitions.at(recovery.since).faults
-    return all(history.trace[fault.seq].at > after for fault in faults)
-
-
 def recorded_cause(recovery: RecoveryPeriod, view: View, history: History) -> related.Disturbance | None:
-    """Return the earliest entry to which the causes of the first missing replicas lead, if they lead to any."""
-    if related.reaches_run_time(recovery.service, history, recovery.since):
-        return None  # the entry that started the container did not make it exit
-    missing = shortfall(history, recovery.service, recovery.since, view)
-    if not missing:
-        return None
-    causes = [related.root_of(history, group.status.event.seq) for group in missing.groups]
-    return min(filter(None, causes), key=lambda cause: cause.at, default=None)
+    return later_entries.recorded_cause(recovery.service, recovery.since, view, history)
 
 
 def view_of(e: BoundExpectation) -> View:
