@@ -72,7 +72,7 @@ class Overtime:
         self.until = max(times)
         if awaits_gossip and self.until <= now:
             self.until = now + ROUTE_CHECK_INTERVAL
-        else:
+        elif self.until > now:
             self._extensions += 1
         return self.until > now
 

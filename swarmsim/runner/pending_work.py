@@ -1,7 +1,7 @@
-"""Tracks pending work that the managers cannot see, so that a run without `duration` does not end too early.
+"""Tracks the events that a run without `duration` waits for, although `rest.py` sees no work under way.
 
-The run waits for engines and programs that are still starting, for connections between managers that are backing off,
-and for the first exit of a new version whose containers are known to fail later, or to finish for good.
+These are programs that have yet to listen, and connections between managers that are backing off. A service whose
+containers keep exiting never comes to rest, so the run waits only for its start, and for a new version's first exit.
 """
 
 from __future__ import annotations
@@ -10,14 +10,12 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.history.traffic import service_of
-from swarmsim.api.engine import KILL_TIMEOUT
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import (
     ConnectionDelayed,
     ContainerBoots,
     ContainerStarted,
-    EngineStarting,
     HostStarted,
     NetworkSyncAwaited,
     ServiceChanged,
@@ -49,7 +47,6 @@ class PendingWork:
             ServiceChanged: self._on_service_changed,
             ContainerBoots: self._on_container_boots,
             ContainerStarted: self._on_container_started,
-            EngineStarting: self._on_engine_starting,
             HostStarted: self._on_host_started,
             ConnectionDelayed: self._on_connection_delayed,
             NetworkSyncAwaited: self._on_network_sync,
@@ -78,16 +75,9 @@ class PendingWork:
         if listens_at > self.listening_at and recorded.at <= self._bound.last_disturbance + self._bound.total:
             self.listening_at = listens_at
 
-    def _on_engine_starting(self, recorded: Recorded) -> None:
-        # Once it is up, the engine needs the swarm's quiet period, not the `GRACE_TIME` that `until` will add.
-        self._wait_until(recorded.at + recorded.event.takes + self._bound.quiet_time - GRACE_TIME)
-
     def _on_host_started(self, recorded: Recorded) -> None:
-        """Wait for an engine that must first stop a container that hangs. Its node rejoins only after that."""
-        for container in self._cluster.engines[recorded.event.node].running():
-            if container.program is not None and container.program.hangs:
-                takes = container.spec.spec.container.stop_grace + KILL_TIMEOUT
-                self._wait_until(recorded.at + takes + self._bound.quiet_time)
+        # An engine that has started needs the swarm's quiet period, not the `GRACE_TIME` that `until` will add.
+        self._wait_until(recorded.at + self._bound.quiet_time - GRACE_TIME)
 
     def _on_connection_delayed(self, recorded: Recorded) -> None:
         """Wait for a delayed connection, because its first messages may depose the leader."""

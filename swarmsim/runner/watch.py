@@ -1,16 +1,17 @@
 """Detects when a swarm is `steady`, and when a run without `duration` can end (docs/scenarios.md#time).
 
 A swarm has *converged* when it has a leader and every service matches its spec. It is *steady* the first time that it
-has converged with all nodes READY, or when the state in the scenario's `now` section has been restored. The
-*convergence bound* is the time allowed for converging after a disturbance.
+has converged with all nodes READY, or when the state in the scenario's `now` section has been restored. For
+that, a job only has to run. The *convergence bound* is the time allowed for converging after a disturbance.
 
 `swarmsim.analysis.checks.convergence` judges convergence from the trace. This module asks for that judgement at the end
 of a microsecond, and adds one fact that is not in the trace: whether all commands at 0s have completed.
 
-A run without `duration` ends when all entries are over, all expectations are decided, and the swarm has stayed
-converged for the *quiet time*. That is 1 s without faults. After a fault it is 0.5 s more than the time to detect a
-dead node (by default 16.5 s, or 33 s if a manager was affected). `pending_work.py` and `overtime.py` can prolong the
-run. An entry does not fire if its anchor or its `when` has not occurred by the end of the convergence bound.
+A run without `duration` ends when all entries are over, all expectations are decided (`overtime.py`), and the swarm is
+at rest (`rest.py` and `pending_work.py`). It must also have stayed converged for the *quiet time*, or else have missed
+the bound. The quiet time is 1 s without faults. After a fault it is 0.5 s more than the time to detect a dead node (by
+default 16.5 s, or 33 s if a manager was affected). An entry does not fire if its anchor or its `when` has not occurred
+when the bound is over and the swarm is at rest.
 """
 
 from __future__ import annotations
@@ -28,6 +29,7 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.clock import call_later
 from .overtime import Overtime
 from .pending_work import PendingWork
+from .rest import RestWatch
 from .timeline import LATE_PRIORITY, TimelineRunner
 
 if TYPE_CHECKING:
@@ -63,6 +65,7 @@ class RunWatcher:
         self._event_types = {NodeChanged, ServiceChanged, *convergence.event_types}
         self._event_types.update(self._failing.handlers, bound.handlers, self._pending_work.handlers)
         self._overtime = Overtime(cluster.trace, bound)
+        self._rest = RestWatch(cluster, bound)
         self._check_scheduled = False
         self._changed = simpy.Event(self.env)  # wakes `_end_when_decided` after each check
 
@@ -138,13 +141,20 @@ class RunWatcher:
         elif not converged:
             self.converged_since = None
         awaits_steady = self.timeline.steady_at is None and not self.timeline.steady.triggered
-        if awaits_steady and (self.timeline.is_restored or (converged and self.not_ready_count == 0)):
+        if awaits_steady and self._is_steady(converged):
             self.cluster.trace.record(SteadyReached(), self.env.now, 0)
             self.timeline.reach_steady()
             if self.scenario.duration is not None:  # the end of the run is fixed, so stop watching
                 self.cluster.trace.listeners.remove(self.on_event)
         if not self._changed.triggered:
             self._changed.succeed()
+
+    def _is_steady(self, converged: bool) -> bool:
+        if self.timeline.is_restored:
+            return True
+        if not self.timeline.created or self.not_ready_count or self._failing.by_task:
+            return False
+        return converged or self.convergence.awaits_only_running_jobs
 
     # -- the end of a run without duration --
     def _end_when_decided(self) -> Generator[simpy.Event, Any, None]:
@@ -157,9 +167,13 @@ class RunWatcher:
             if success_time is not None and success_time <= now:
                 reason = "all entries are over and all is decided"
             elif convergence_deadline is not None and convergence_deadline <= now:
+                if self._has_waiting_entries() and self._rest.extend(now):
+                    continue
                 has_woken_entries = self._give_up_waiting()
                 reason = "" if has_woken_entries else "convergence was not reached within its bound"
             if reason and self._overtime.extend(self.scenario, now, self.converged_since is not None):
+                continue
+            if reason and self._rest.extend(now):
                 continue
             if reason:
                 self.ended.succeed(reason)
@@ -185,15 +199,14 @@ class RunWatcher:
             return None
         if self.converged_since is not None and not self._has_waiting_entries():
             return None
-        deadline = (
-            self.bound.last_disturbance + self.bound.total + 1
-        )  # just after the bound, counted from the last disturbance
+        bound = max([self.bound.total, *(e.bound or 0 for e in self.scenario.expect)])
+        deadline = self.bound.last_disturbance + bound + 1
         if self._pending_work.listening_at > self.bound.last_disturbance and self._has_dependencies():
             deadline = max(deadline, self._pending_work.listening_at + self.bound.total + 1)
         if self.timeline.triggers is not None and self.timeline.triggers.since >= deadline:
             deadline = self.timeline.triggers.since + self.bound.total + 1  # an entry started to wait after the bound
         if self._has_waiting_entries():  # a condition may come true when the last program begins to listen
-            return max(deadline, self._overtime.until, self._pending_work.listening_at + 1)
+            return max(deadline, self._rest.until, self._overtime.until, self._pending_work.listening_at + 1)
         return max(deadline, self._earliest_end())
 
     def _has_dependencies(self) -> bool:
@@ -221,7 +234,7 @@ class RunWatcher:
 
     def _earliest_end(self) -> Micros:
         """Return the earliest end that leaves time for the pending work and the expectations' known deadlines."""
-        latest = max(self._pending_work.until, self._overtime.until)
+        latest = max(self._pending_work.until, self._rest.until, self._overtime.until)
         for expectation in self.scenario.expect:
             for after in expectation.batches or [expectation.after]:
                 start = self.timeline.time_of(after) if after else None

@@ -42,6 +42,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.base import ApiCalls, StepContext, update_nodes
 from swarmsim.scenario.steps.deploy import Deploy, StackClient, deploy_objects, prune_services
 from swarmsim.scenario.steps.request import Request
+from swarmsim.scenario.survival.failure_cases import time_of_jobs
 from swarmsim.scenario.workload.roles import MemberGroup
 from swarmsim.trace.events import StepAnswered, StepSent
 from swarmsim.world.cluster import Cluster
@@ -269,6 +270,7 @@ def _simulate(setup: Setup, seed: int, slowest_seed: int) -> Rollout:
     refusals: list[Refusal] = []
     # A swarm is steady before its programs listen, and before the managers have finished writing to its services.
     wait = SECOND + max((max(spec.task.container.behaviour.listen) for spec in setup.running.services), default=0)
+    wait += time_of_jobs(setup.running.services)
     at = "steady" if setup.now else f"steady + {format_duration(wait)}"
     result = run(_scenario(setup, at, refusals), seed, gossip=False)
     if result.history.entries.not_fired:  # some running service never gets all its tasks, so do not wait for it

@@ -12,6 +12,7 @@ from functools import cached_property
 from swarmsim.advice.findings.ranking import Harm, harm_of
 from swarmsim.advice.impact.services import Impact, deploy_error
 from swarmsim.analysis.history.services import should_run
+from swarmsim.analysis.judging.collect import convergence_verdict
 from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
@@ -226,7 +227,8 @@ class Surveyor:
         deployment = run_until_settled(scenario, self.seeds[0])
         start = Trial(spec_of(""), self.seeds[0])
         judge(start, deployment, Policy())
-        if deploy_error(deployment) or deployment.history.entries.steady_at is None or start.failing:
+        steady_at = deployment.history.entries.steady_at
+        if deploy_error(deployment) or steady_at is None or start.failing or _has_unfinished_job(deployment):
             start.state = "FAIL"
             start.reasons = list(map(VariableMask.of(scenario).apply, _why_not_up(start, deployment)))
             return Survey(scenario, start, None)
@@ -238,7 +240,7 @@ class Surveyor:
         )
         rows = list(runs) if failures else []
         serving = (times[0].since for times in deployment.history.services.served.values())
-        survey = Survey(scenario, start, max(deployment.history.entries.steady_at, *serving, 0), rows)
+        survey = Survey(scenario, start, max(steady_at, *serving, 0), rows)
         if full := next((trial for trial in (start, *survey.trials) if trial.overcommitted), None):
             when = f"with {full.failure}, " if full.failure else ""
             survey.warn(f"{when}{full.overcommitted}")
@@ -252,6 +254,11 @@ def _with_masked_warnings(scenario: Scenario) -> Scenario:
     hide = VariableMask.of(scenario).apply
     about_variables = list(Variables(scenario.file, scenario.origin.overrides).warnings())
     return scenario.copy_with(warnings=[text if text in about_variables else hide(text) for text in scenario.warnings])
+
+
+def _has_unfinished_job(deployment: Result) -> bool:
+    jobs = {name for name, service in deployment.history.services.by_name.items() if service.is_job}
+    return bool(jobs) and any(problem.service in jobs for problem in convergence_verdict(deployment).violations)
 
 
 def _why_not_up(start: Trial, first: Result) -> list[str]:

@@ -11,15 +11,16 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from enum import StrEnum
 from functools import cache, partial
+from math import ceil
 from typing import Any, NamedTuple
 
 from swarmsim.api.health import first_verdict, health_check
 from swarmsim.api.mounts import local_data, remote_mounts, shared_data
-from swarmsim.api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob, RestartCondition
+from swarmsim.api.specs import ContainerSpec, GlobalJob, Replicated, ReplicatedJob, RestartCondition, ServiceSpec
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import format_names, suggest
@@ -126,14 +127,30 @@ def kind_of(name: str) -> FailureKind:
 
 
 def start_time(scenario: Scenario, later: Micros = 0) -> str:
-    """Return when failures start: 5 s after all tasks run, plus the time until the slowest service listens.
+    """Return when failures start: 5 s after all tasks run, plus the time until services listen and jobs are done.
 
     `later` is added to that.
     """
     slowest = max((_startup_after_steady(spec.task.container) for spec in scenario.services.values()), default=0)
+    slowest = max(slowest, time_of_jobs(scenario.services.values()))
     if scenario.down_at_start and not scenario.restores_state:  # they are marked DOWN after 3 heartbeat periods
         slowest += 4 * scenario.cluster.swarm.dispatcher_heartbeat
     return f"steady + {format_duration(5_000_000 + slowest + later)}" if slowest or later else DEFAULT_START
+
+
+def time_of_jobs(services: Iterable[ServiceSpec]) -> Micros:
+    """Return how long after `steady` the jobs among the services may still be running."""
+    longest = 0
+    for spec in services:
+        behaviour = spec.task.container.behaviour
+        if not isinstance(spec.mode, ReplicatedJob | GlobalJob) or behaviour.run is None:
+            continue
+        rounds = 1
+        if isinstance(spec.mode, ReplicatedJob):
+            rounds = ceil(spec.mode.total_completions / max(spec.mode.max_concurrent, 1))
+        start = max(behaviour.pull) + max(behaviour.start) + 500_000
+        longest = max(longest, rounds * max(behaviour.run) + (rounds - 1) * start)
+    return longest
 
 
 def check_starting_state(scenario: Scenario) -> None:

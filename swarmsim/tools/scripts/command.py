@@ -20,6 +20,7 @@ from typing import IO, Any
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.language.schema import TEN_YEARS, CommandConfig
+from swarmsim.scenario.survival.failure_cases import time_of_jobs
 from ..serve.command_clock import EPOCH, REQUEST_LATENCY, CommandClock
 from ..serve.server import Server
 from .environment import CommandEnvironment
@@ -43,14 +44,16 @@ class CommandSession:
         self.simulation = server.simulation
 
     async def await_services(self) -> None:
-        """Wait until the scenario's services are running, or until the first timeline entry fires."""
+        """Wait until the scenario's services run and its jobs are done, or until the first timeline entry fires."""
         simulation, timeline = self.simulation, self.simulation.timeline
+        jobs = time_of_jobs(simulation.scenario.services.values())
         while not simulation.stopped:
             # Step to a multiple of 100 ms, so that the start time does not depend on gossip.
             await self.server.pacer.step(100_000 - simulation.now % 100_000)
             has_fired = any(state.fired_at is not None for state in timeline.states.values())
             has_services = simulation.cluster.founder and simulation.scenario.services
-            if timeline.steady_at is not None or has_fired or simulation.now >= MAX_START_DELAY or not has_services:
+            is_ready = timeline.steady_at is not None and simulation.now >= timeline.steady_at + jobs
+            if is_ready or has_fired or simulation.now >= MAX_START_DELAY or not has_services:
                 break
 
     async def run(

@@ -144,7 +144,7 @@ class SwarmNode:
     @property
     def has_joined(self) -> bool:
         """True if the agent is registered and, on a manager, the control API is running."""
-        agent = self._agent
+        agent = self.agent
         if self.identity is None or agent is None or not agent.manager:
             return False
         return self.identity.role is NodeRole.WORKER or "controlapi" in self.host.drivers
@@ -162,11 +162,11 @@ class SwarmNode:
     @property
     def registered(self) -> bool:
         """True if the agent has had a session."""
-        agent = self._agent
+        agent = self.agent
         return agent is not None and agent.registered
 
     @property
-    def _agent(self) -> Agent | None:
+    def agent(self) -> Agent | None:
         driver = self.host.drivers.get("agent")
         return driver.machine if driver is not None and isinstance(driver.machine, Agent) else None
 
@@ -196,7 +196,7 @@ class SwarmNode:
     def change_address(self, addr: str, cause: int) -> None:
         """Give the host a new IP address. A worker's session breaks, and the next one reports that address."""
         self.addr = self.host_addr = addr
-        if (agent := self._agent) is not None:
+        if (agent := self.agent) is not None:
             agent.addr = addr
             if agent.manager and not self.runs_manager:
                 self.host.drivers["agent"].on_connection_reset(agent.manager, cause)

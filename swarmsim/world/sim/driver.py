@@ -251,6 +251,9 @@ class Driver:
         """Return the deadline and the full duration of each timer that is set."""
         return [(when, when - since) for when, _, _, since in self._timers.values()]
 
+    def timer_names(self) -> Collection[Any]:
+        return self._timers.keys()
+
     def cancel_timer(self, name: Any) -> None:
         self._timers.pop(name, None)
         self._expired.pop(name, None)

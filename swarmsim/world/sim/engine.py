@@ -152,6 +152,16 @@ class Engine:
     def running(self) -> list[Container]:
         return [c for c in self.containers.values() if c.running]
 
+    def tasks_in_progress(self) -> list[Task]:
+        """Return the tasks that wait for a pull, and those whose container is going to exit."""
+        tasks = [waiters[0].task for pull in self._pulling.values() for waiters in pull.waiting.values()]
+        for container in self.running():
+            hangs = container.program is not None and container.program.hangs
+            has_run_time = container.spec.spec.container.behaviour.run is not None and not hangs
+            if (has_run_time or self.env.now <= container.grace_until) and not container.kill_blockers:
+                tasks.append(container.spec)
+        return tasks
+
     def record(self, event: Any, cause: int) -> int:
         """Record an event of a task's container, unless the task belongs to a swarm that is no longer followed."""
         return cause if event.task in self._unfollowed else self.host.trace.record(event, self.env.now, cause)
@@ -564,6 +574,7 @@ class Engine:
             code = 0
         delay = self.draw_duration("stop", task, behaviour.stop)
         grace = _stop_grace_period(task) if grace is None else grace
+        container.grace_until = self.env.now + grace
         Shutdown(self, container, code, delay, grace, cause)
 
     def _notify_on_exit(self, container: Container, done: simpy.Event) -> None:

@@ -87,7 +87,8 @@ PARTS = {
     ),
     "update": Part(
         "a service is updated",
-        "batches × (delay + monitor + stopping and starting one task), with `rollback_config` if a rollback is slower. "
+        "batches × (delay + monitor + stopping and starting one task). "
+        "A rollback gets that time from its own start, with `rollback_config`. "
         f"Stopping a global task that is still pending takes {format_duration(MAX_STOP_TIME)}",
     ),
     "jobs": Part(
@@ -130,6 +131,7 @@ class ConvergenceBound:
         self.updated: dict[str, None] = {}  # the services that a command has updated
         self.services: dict[str, events.ServiceChanged] = {}
         self._rollbacks: dict[str, events.ServiceChanged] = {}  # each service's last rollback, described as an update
+        self._rollback_at: Micros = 0  # when the last rollback began
         self.node_count = 0
         self._has_agents = False  # a Raft-only cluster has no agents to detect or register
         self._boots: dict[str, Micros] = {}  # by service: the longest time until a container accepted connections
@@ -201,6 +203,7 @@ class ConvergenceBound:
             parallelism, delay, monitor = recorded.event.rollback_pace
             rollback = recorded.event._replace(parallelism=parallelism, update_delay=delay, monitor=monitor)
             self._rollbacks[rollback.service] = rollback
+            self._rollback_at = recorded.at
 
     def _on_node_changed(self, recorded: Recorded) -> None:
         self._has_agents = True
@@ -340,8 +343,10 @@ class ConvergenceBound:
         if self._slow_pulls.longest:
             parts.append(("slow pull", self._slow_pulls.longest))
         updated = [self.services[name] for name in self.updated if name in self.services]
-        updated += [e for name, e in self._rollbacks.items() if e.template == self.services[name].template]
         update = max(map(self._update_time, updated), default=0)
+        for name, rollback in self._rollbacks.items():
+            if rollback.template == self.services[name].template:
+                update = max(update, max(0, self._rollback_at - self.last_disturbance) + self._update_time(rollback))
         if update:
             parts.append(("update", update))
         jobs = max((_job_duration(service) for service in services if service.mode.endswith("job")), default=0)

@@ -105,6 +105,7 @@ class ConvergenceWatch:
         self._changed_services: dict[TrackedService, None] = {}
         self._recount: dict[TrackedService, None] = {}  # services with a slot that was re-evaluated
         self._had_leader = False
+        self._has_jobs = False
         self._failing_count = 0  # the number of services that do not match their spec
         self.handlers: Handlers = {
             events.NodeChanged: self._on_node_changed,
@@ -147,6 +148,15 @@ class ConvergenceWatch:
         self._evaluate_all()
         return not self._failing_count and self._had_leader and self.roles.agreed
 
+    @property
+    def awaits_only_running_jobs(self) -> bool:
+        """True if the swarm has jobs whose tasks run, and nothing else keeps it from having converged."""
+        if not self._has_jobs:
+            return False
+        self._evaluate_all()
+        has_started = all(service.is_converged or _is_running_job(service) for service in self.services.values())
+        return has_started and self.leadership.leader != "" and self.roles.agreed
+
     def converged_services(self) -> dict[str, bool]:
         """Return, for each service, whether it matches its spec now."""
         self._evaluate_all()
@@ -155,8 +165,9 @@ class ConvergenceWatch:
     def problems(self, tolerated: bool = False) -> list[Violation]:
         """Return every reason why the swarm has not converged.
 
-        With `tolerated`, also include the under-replication that the check allows: slots that their restart policy left
-        empty, and the slots of services whose containers are meant to exit.
+        With `tolerated`, the under-replication that the check allows is included: slots that their restart policy left
+        empty, and the slots of services whose containers are meant to exit. So is an update that has replaced every
+        task, but still waits for one.
         """
         self._evaluate_all()
         problems = []
@@ -222,6 +233,7 @@ class ConvergenceWatch:
         service = self.services.get(e.service)
         if service is None:
             service = self.services[e.service] = TrackedService(e.service)
+        self._has_jobs |= e.mode.endswith("job")
         previous = service.event
         service.event = None if e.action == "REMOVE" else e
         if previous is None or previous.spec_version != e.spec_version:
@@ -494,6 +506,14 @@ def _matches_spec(service: TrackedService) -> bool:
     if event.mode == "replicated-job":
         return ok >= event.completions or excused > 0
     return True
+
+
+def _is_running_job(service: TrackedService) -> bool:
+    """Return whether the service is a job that has unfinished tasks, all of which run."""
+    if not service.mode.endswith("job") or not service.counts[FAILING]:
+        return False
+    unfinished = (slot for slot in service.slots.values() if slot.state == FAILING)
+    return all(any(task.now is task_state.RUNNING for task in slot.tasks.values()) for slot in unfinished)
 
 
 def describe_loop(loop: events.EndlessLoopFound) -> str:

@@ -53,6 +53,9 @@ class ProblemDescriber:
             yield _extra_containers(service, with_surplus)
         if event is not None and (tolerated or not service.counts[FAILING]):
             yield from _count_mismatch(service, event)
+        if tolerated and not service.counts[FAILING] and (awaited := self.describe_update_wait(service)):
+            values = {"service": service.name, "awaited": awaited, **_latest_change(service.changed)}
+            yield violation(kinds.UPDATE_BLOCKED, "{service}: its update {awaited}", **values)
 
     @staticmethod
     def refusal(slot: TrackedSlot) -> str:

@@ -23,6 +23,7 @@ LEFT_EMPTY = "slot-left-empty"
 EXTRA_CONTAINERS = "extra-containers"
 REPLICA_COUNT = "wrong-replica-count"
 JOB_INCOMPLETE = "job-incomplete"
+UPDATE_BLOCKED = "update-blocked"
 # The kinds of problem of the whole swarm.
 NO_LEADER = "no-leader"
 LATE = "late-recovery"

@@ -1,7 +1,7 @@
 """Lists the SwarmKit limitations that leave a rolling update unfinished.
 
 Each predicate returns whether its limitation explains a problem; the table at the end describes them. They only explain
-outdated tasks of the service that is being updated.
+the outdated tasks and the status of the service that is being updated.
 """
 
 from __future__ import annotations
@@ -30,6 +30,8 @@ def _is_paused(problem: Violation, run: RunSnapshot) -> bool:
 
 def _waits_for_task(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the update waits for a task. That task is judged separately, so a real hang is reported."""
+    if problem.kind == slots.UPDATE_BLOCKED:
+        return True
     tracked = run.watch.services.get(problem.service)
     spec = run.spec(problem)
     if problem.kind not in UNFINISHED or tracked is None or spec is None:

@@ -1,0 +1,123 @@
+"""Generates scenarios with repeated and overlapping faults, managers, slow updates, jobs and global services.
+
+Every swarm comes to rest: no container is restarted for ever, and no link stays lossy.
+"""
+
+from __future__ import annotations
+
+from random import Random
+from typing import Any
+
+import swarmsim
+from swarmsim.analysis.checks import Verdict
+
+Data = dict[str, Any]
+SECOND = 1_000_000
+SERVICES = ("web", "db", "agent")
+
+
+def run(data: Data, **keys: Any) -> swarmsim.Result:
+    return swarmsim.run(swarmsim.Scenario(**data | keys), gossip=False)
+
+
+def scenario(rng: Random) -> Data:
+    """Return a scenario without expectations, whose first entry is called `first`."""
+    managers = rng.choice([1, 1, 3])
+    timeline = [{"at": "steady + 5s", "name": "first", **rng.choice([_repeated, _repeated, _update, fault])(rng)}]
+    for _ in range(rng.choice([0, 0, 1, 2])):
+        timeline.append({"at": f"first + {rng.randint(1, 100)}s", **rng.choice([fault, fault, _update])(rng)})
+    if managers == 3 and rng.random() < 0.15:
+        timeline[1:] = [
+            {"at": "first + 6m", "crash": "m2..m3"},
+            {"at": "first + 8m", "init_swarm": "m1", "force_new_cluster": True},
+        ]
+    cluster = {"managers": managers, "workers": 3}
+    return {"seed": rng.randrange(1000), "cluster": cluster, "services": _services(rng), "timeline": timeline}
+
+
+def anchors(data: Data) -> list[str]:
+    return ["first", "first.end"] if "for" in data["timeline"][0] else ["first"]
+
+
+def conditions(data: Data) -> list[Data]:
+    """Return conditions that hold in the healthy swarm."""
+    return [
+        {"service": "web", "running": 3},
+        {"service": "db", "serving": 1},
+        {"service": "agent", "running": 3 + data["cluster"]["managers"]},
+        {"node": "w2", "state": "ready"},
+        {"leader": "any"},
+    ]
+
+
+def passes_if_strict(verdict: Verdict) -> bool:
+    return verdict.passed and not verdict.caveat and not verdict.undisturbed
+
+
+def fault(rng: Random) -> Data:
+    node, service = rng.choice(["w1", "w2", "w3", "m1"]), rng.choice(SERVICES)
+    length = rng.choice([{}, {"for": "5s"}, {"for": "40s"}, {"for": "2m"}])
+    choices = [
+        {"crash": node, **length},
+        {"stop_engine": node, **length},
+        {"partition": node, **length},
+        {"freeze": node, "for": "30s"},
+        {"drain": node},
+        {"promote": "w3"},
+        {"fail_tasks": node, "for": "1m"},
+        {"kill": service},
+        {"scale": "web", "replicas": 4},
+    ]
+    return rng.choice(choices)
+
+
+def _repeated(rng: Random) -> Data:
+    verb, length = rng.choice(["stop_engine", "stop_engine", "crash", "partition"]), rng.choice([5, 30, 60])
+    every = f"{length + rng.choice([2, 15, 40])}s"
+    choices = [
+        {verb: "workers", "parallel": 1},
+        {verb: rng.choice(["workers", "workers", "managers"]), "parallel": 1, "every": every},
+        {verb: "workers", "parallel": 1, "every": "20s"},
+        {verb: rng.choice(["w2", "m1"]), "times": 2, "every": every},
+    ]
+    return rng.choice(choices) | {"for": f"{length}s"}
+
+
+def _update(rng: Random) -> Data:
+    update: Data = {"update": rng.choice(["web", "web", "agent"]), "image": f"new:{rng.randrange(100)}"}
+    if rng.random() < 0.3:  # a bad release, which is rolled back or runs out of attempts
+        update["x-sim"] = rng.choice([{"fail": "start"}, {"run": "3s", "exit": 1}, {"run": "50s", "exit": 1}])
+        update["deploy"] = {"restart_policy": {"max_attempts": 2}}
+    return update
+
+
+def _services(rng: Random) -> Data:
+    deploys = {
+        "web": {"replicas": 3},
+        "db": {"placement": {"constraints": ["node.hostname == w2"]}},
+        "agent": {"mode": "global"},
+    }
+    services = {name: _service(deploy, rng) for name, deploy in deploys.items()}
+    if rng.random() < 0.2:
+        services["web"]["healthcheck"] = {"test": "true", "interval": "30s"}
+    if rng.random() < 0.4:
+        once = [
+            {"mode": "replicated-job", "replicas": 2},
+            {"mode": "global-job"},
+            {"restart_policy": {"condition": "none"}},
+            {"restart_policy": {"max_attempts": 2}},
+        ]
+        services["job"] = {"image": "job:1", "deploy": rng.choice(once), "x-sim": {"run": rng.choice(["20s", "4m"])}}
+    return services
+
+
+def _service(deploy: Data, rng: Random) -> Data:
+    update = {
+        "delay": rng.choice(["0s", "10s", "90s", "3m"]),
+        "monitor": rng.choice(["5s", "5s", "1m"]),
+        "order": rng.choice(["stop-first", "start-first"]),
+        "failure_action": rng.choice(["pause", "rollback"]),
+    }
+    restart = {"delay": rng.choice(["5s", "5s", "5s", "45s"])}
+    times = rng.choice([{}, {}, {}, {"start": "15s"}, {"listen": "20s"}, {"pull": "30s"}, {"stop": "8s"}])
+    return {"image": "old:1", "x-sim": times, "deploy": deploy | {"update_config": update, "restart_policy": restart}}

@@ -1,0 +1,51 @@
+"""A run that ends by itself has the verdict of a much longer one, if the swarm comes to rest."""
+
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+
+import swarmsim
+from tests.support import nightly
+from . import runbooks
+from .runbooks import SECOND, Data
+
+
+def case(seed: int) -> Data:
+    """Most expectations are on the end, because a deadline would keep the run going."""
+    rng = Random(seed)
+    data = runbooks.scenario(rng)
+    expect = [
+        {"service": "web", "running": 3},
+        {"service": "db", "running": 1},
+        {"service": "agent", "running": 3 + data["cluster"]["managers"]},
+        {"service": "web", "update": "completed"},
+        {"service": "agent", "update": "completed"},
+        {"service": "web", "started": "..6"},
+        {"node": "workers", "state": "ready"},
+        {"node": "w1", "state": "down"},
+        {"leader_changes": "..1"},
+    ]
+    if "job" in data["services"]:
+        expect.append({"service": "job", "running": 0})
+    rare = [{"restored_within": "1m"}, {"service": "web", "serving": 3}, {"convergence": "10m"}]
+    expect += [item for item in rare if rng.random() < 0.15]
+    if (service := data["timeline"][0].get("update")) and rng.random() < 0.5:
+        data["timeline"].append({"when": {"service": service, "update": "completed"}, "kill": "db"})
+    return data | {"expect": expect, "strict": True}
+
+
+def states(result: swarmsim.Result) -> dict[str, str]:
+    return {verdict.name: verdict.state for verdict in result.verdicts}
+
+
+@pytest.mark.parametrize("seed", range(nightly.size(30, 1000)))
+def test_a_run_that_ends_by_itself_has_the_verdicts_of_a_much_longer_one(seed: int) -> None:
+    data = case(seed)
+
+    result = runbooks.run(data)
+    longer = runbooks.run(data, duration=f"{result.ended_at // SECOND + 900}s")
+
+    assert states(result) == states(longer)
+    assert result.outcome == longer.outcome

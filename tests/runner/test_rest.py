@@ -1,0 +1,98 @@
+"""A run without `duration` goes on until the swarm is at rest, and `steady` does not wait for a job to complete."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+import swarmsim
+
+Data = dict[str, Any]
+SECOND = 1_000_000
+CLUSTER = {"managers": 1, "workers": 3, "nodes": {"m1": {"availability": "drain"}}}
+UPDATE = {"at": "steady + 5s", "update": "web", "image": "web:2"}
+COMPLETED = {"service": "web", "update": "completed"}
+
+
+def run(deploy: Data, *timeline: Data, x_sim: Data | None = None, **keys: Any) -> swarmsim.Result:
+    services = {"web": {"image": "web:1", "deploy": deploy, "x-sim": x_sim or {}}}
+    keys = {"cluster": CLUSTER, "services": services, "timeline": list(timeline), "strict": True} | keys
+    return swarmsim.run(swarmsim.Scenario(**keys), gossip=False)
+
+
+@pytest.mark.parametrize("delay", ["90s", "2h"])
+@pytest.mark.parametrize("mode", [{"replicas": 2}, {"mode": "global"}], ids=str)
+def test_a_run_waits_for_an_update_that_is_still_monitored(mode: Data, delay: str) -> None:
+    assert run(mode | {"update_config": {"delay": delay}}, UPDATE, expect=[COMPLETED]).passed
+
+
+def test_a_trigger_waits_for_an_update_that_is_still_monitored() -> None:
+    result = run({"replicas": 2, "update_config": {"delay": "90s"}}, UPDATE, {"when": COMPLETED, "kill": "web.1"})
+
+    assert result.passed
+    assert result.history.entries.began["kill"] > 270 * SECOND
+
+
+def test_a_slow_update_that_is_rolled_back_late_converges_in_time() -> None:
+    deploy = {"replicas": 2, "update_config": {"delay": "2m", "failure_action": "rollback"}}
+
+    result = run(deploy | {"rollback_config": {"delay": "2m"}}, UPDATE | {"x-sim": {"run": "110s", "exit": 1}})
+
+    assert (result.state, result.outcome) == ("PASS", "recovered")
+
+
+@pytest.mark.parametrize("seed", [1, 8])
+def test_a_run_waits_for_a_worker_that_can_still_reconnect(seed: int) -> None:
+    timeline = [{"at": "10s", "crash": "m2..m3"}, {"at": "200s", "init_swarm": "m1", "force_new_cluster": True}]
+    expect = [{"service": "web", "running": 5}, {"node": "workers", "state": "ready"}]
+
+    assert run({"replicas": 5}, *timeline, cluster={"managers": 3, "workers": 2}, expect=expect, seed=seed).passed
+
+
+def test_a_run_does_not_wait_for_a_worker_that_is_cut_off() -> None:
+    assert run({"replicas": 3}, {"at": "10s", "partition": "w1"}).ended_at < 90 * SECOND
+
+
+@pytest.mark.parametrize(("running", "state"), [(0, "PASS"), (1, "FAIL")])
+@pytest.mark.parametrize("policy", [{"condition": "none"}, {"max_attempts": 3}], ids=str)
+def test_a_run_waits_for_the_last_exit_that_the_policy_allows(policy: Data, running: int, state: str) -> None:
+    result = run({"restart_policy": policy}, x_sim={"run": "5m"}, expect=[{"service": "web", "running": running}])
+
+    assert result.verdicts[0].state == state
+
+
+@pytest.mark.parametrize("policy", [{}, {"max_attempts": 2, "window": "1s"}], ids=str)
+@pytest.mark.parametrize("x_sim", [{"run": "5s", "exit": 1}, {"run": "5s"}, {"fail": "start"}], ids=str)
+def test_a_swarm_that_never_rests_still_ends(x_sim: Data, policy: Data) -> None:
+    assert run({"restart_policy": policy}, x_sim=x_sim).ended_at < 90 * SECOND
+
+
+def test_a_run_lasts_for_the_bound_that_the_scenario_sets() -> None:
+    result = run({"placement": {"constraints": ["node.role == manager"]}}, expect=[{"convergence": "10m"}])
+
+    assert result.verdicts[0].state == "FAIL"
+
+
+@pytest.mark.parametrize(("crash_at", "outcome"), [("10s", "limitation"), ("1m", "recovered")])
+def test_an_update_that_waits_for_ever_in_its_last_batch_has_not_recovered(crash_at: str, outcome: str) -> None:
+    result = run({"replicas": 3}, UPDATE, {"at": f"update + {crash_at}", "crash": "w1"})
+
+    assert (result.outcome, result.passed) == (outcome, outcome == "recovered")
+
+
+@pytest.mark.parametrize(("limit", "state"), [("1m", "FAIL"), ("21m", "PASS")])
+@pytest.mark.parametrize("mode", ["replicated-job", "global-job"])
+def test_a_swarm_is_steady_while_its_job_runs(mode: str, limit: str, state: str) -> None:
+    expect = [{"service": "web", "completed": "1..", "within": limit, "after": "steady"}]
+
+    assert run({"mode": mode}, x_sim={"run": "20m"}, expect=expect).state == state
+
+
+def test_a_fault_soon_after_steady_hits_a_job() -> None:
+    job, crash = {"mode": "replicated-job", "replicas": 3}, {"at": "steady + 5s", "crash": "w1"}
+
+    result = run(job, crash, x_sim={"run": "1m", "start": "1s..20s"})
+
+    assert result.judgement.name == "job-waits-for-node"
+    assert result.history.services.by_name["web"].running.at(result.history.entries.steady_at) == 3
