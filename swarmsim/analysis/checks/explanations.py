@@ -1,6 +1,7 @@
 """Explains a verdict that did not pass in whole sentences: what was expected, what happened instead, and why.
 
 A verdict's `seen` states the observation on one line, for programs. Reports for people print the `Explanation`.
+For a failed expectation, the two have the same words.
 """
 
 from __future__ import annotations

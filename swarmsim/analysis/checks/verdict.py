@@ -74,6 +74,9 @@ class Explanation(NamedTuple):
     def text(self) -> str:
         return " ".join([f"{self.headline}.", *self.sentences])
 
+    def with_fact(self, fact: str) -> Explanation:
+        return self._replace(facts=(*self.facts, fact))
+
 
 @dataclass(frozen=True)
 class Verdict:
@@ -81,7 +84,7 @@ class Verdict:
 
     name: str
     state: State
-    seen: str  # a description of what was observed, and when
+    seen: str  # a description of what was observed, and when; for a failed expectation, its `explanation`
     line: int = 0  # the line in the scenario file
     details: tuple[str, ...] = ()  # further lines of text, such as the parts of the convergence bound
     always: bool = False  # whether it is from a check that runs in every scenario

@@ -33,11 +33,18 @@ def judge(story: Story, subject: str, *names: str, end: float = 60.0, **fields: 
     expectation = BoundExpectation(
         subject, names, text="what is asked", line=7, at_end=not times, **{**others, **times}
     )
-    return evaluate(expectation, history_of(story), us(end))
+    history = history_of(story)
+    history.advance(max(history.end, us(end)))
+    return evaluate(expectation, history, us(end))
 
 
 def summary(verdict: Verdict) -> tuple[str, str]:
-    return str(verdict.state), verdict.seen
+    """Return the state and the observation. Of a failure, leave out what was expected, and the causes."""
+    if verdict.explanation is None:
+        return str(verdict.state), verdict.seen
+    assert f"{verdict.seen}." == verdict.explanation.text
+    headline, facts, _ = verdict.explanation
+    return str(verdict.state), " ".join([f"{headline.partition(', but ')[2]}.", *facts])
 
 
 # ---- subjects and properties, at the end of the run ---------------------------------------------------------------
@@ -79,7 +86,8 @@ def test_node_state_is_read_from_the_replicated_store(state: str) -> None:
     for expected in ("ready", "down", "unknown", "disconnected"):
         verdict = judge(story, "node", "w1", property="state", expected=expected)
         assert (verdict.state is PASS) == (expected == state)
-        assert verdict.seen == f"{state.upper()} at the end, 60.0 s"
+        seen = f"{state.upper()} at the end, 60.0 s" if verdict.passed else f"it was {state.capitalize()}."
+        assert summary(verdict)[1].startswith(seen)
 
 
 def test_node_outside_the_swarm_has_no_state() -> None:
@@ -91,7 +99,7 @@ def test_node_outside_the_swarm_has_no_state() -> None:
     assert [nodes["w1"].state.at(us(t)) for t in (0, 9)] == [NodeState.READY, None]
     assert summary(judge(story, "node", "w1", property="state", expected="down")) == (
         "FAIL",
-        "not in the swarm at the end, 60.0 s",
+        "it was not in the swarm. That was not met for 60.0 s, from 0.0 s to the end of the run.",
     )
     assert judge(story, "node", "nobody", property="state", expected="unknown").state is FAIL
 
@@ -99,13 +107,12 @@ def test_node_outside_the_swarm_has_no_state() -> None:
 def test_expectation_on_several_nodes_must_hold_for_each_and_names_the_worst() -> None:
     story = Story().at(5).node("w2", state=NodeState.DOWN)
 
-    assert summary(judge(story, "node", "w1", "w2", "m1", property="state", expected="ready")) == (
-        "FAIL",
-        "w2: DOWN at the end, 60.0 s",
-    )
-    assert summary(
-        judge(story.node("m1", state=NodeState.DOWN), "node", "m1", "w2", property="state", expected="ready")
-    ) == ("FAIL", "m1: DOWN at the end, 60.0 s (and 1 more)")
+    one = judge(story, "node", "w1", "w2", "m1", property="state", expected="ready")
+    two = judge(story.node("m1", state=NodeState.DOWN), "node", "m1", "w2", property="state", expected="ready")
+
+    assert one.state is two.state is FAIL
+    assert one.seen.startswith("expected w2 to be Ready at the end, but it was Down.")
+    assert two.seen.startswith("expected m1 to be Ready") and "It also failed for w2" in two.seen
     assert summary(judge(Story(), "node", "w1", "w2", property="state", expected="ready")) == (
         "PASS",
         "each of 2; w2: READY at the end, 60.0 s",
@@ -163,10 +170,10 @@ def running(story: Story, **fields: Any) -> Verdict:
     [
         (15.0, "PASS", "after 15.0 s, to the end"),
         (20.0, "PASS", "after 15.0 s, to the end"),
-        (14.9, "FAIL", "only after 15.0 s; missing replicas: 1 exited"),
+        (14.9, "FAIL", "it had 0. That was met only at 25.0 s, after 15.0 s."),
         ((14, 16), "PASS", "after 15.0 s, to the end"),
         ((15, 16), "PASS", "after 15.0 s, to the end"),
-        ((15.1, 16), "FAIL", "already after 15.0 s, sooner than 15.1 s"),
+        ((15.1, 16), "FAIL", "that was already true after 15.0 s."),
     ],
 )
 def test_within_limits_how_long_the_condition_takes_to_become_true(within: Any, state: str, seen: str) -> None:
@@ -179,7 +186,7 @@ def test_condition_that_held_throughout_takes_no_time() -> None:
     assert summary(running(story, after=10, within=5)) == ("PASS", "held throughout, to the end")
     assert summary(running(story, after=10, within=(1, 5))) == (
         "FAIL",
-        "already true at the `after` time, sooner than 1.0 s",
+        "that was already true at the `after` time.",
     )
 
 
@@ -195,7 +202,7 @@ def test_condition_that_holds_only_temporarily_fails() -> None:
 
     assert summary(running(story, after=10, within=5)) == (
         "FAIL",
-        "only temporarily, from 12.0 s to 14.0 s, then 0; again after 30.0 s; missing replicas: 1 exited",
+        "that held only from 12.0 s to 14.0 s; then it had 0. That was met again only at 40.0 s, after 26.0 s.",
     )
     assert running(story, after=10, within=30).state is PASS
 
@@ -224,7 +231,7 @@ def test_condition_that_never_holds_fails_with_its_value() -> None:
 
     assert summary(running(story, after=10, within=5)) == (
         "FAIL",
-        "0 from 10.0 s to the end; missing replicas: 1 exited",
+        "it had 0. That was not met for 50.0 s, from 10.0 s to the end of the run.",
     )
 
 
@@ -234,7 +241,7 @@ def test_condition_that_never_holds_fails_with_its_value() -> None:
         (9.0, "UNKNOWN", "the run ended at 9.0 s, before the `after` time"),
         (20.0, "UNKNOWN", "the run ended 10.0 s into the `within` period: 0"),
         (24.999999, "UNKNOWN", "the run ended 15.0 s into the `within` period: 0"),
-        (30.0, "FAIL", "0 from 10.0 s to the end; missing replicas: 1 exited"),
+        (30.0, "FAIL", "it had 0. That was not met for 20.0 s, from 10.0 s to the end of the run."),
     ],
 )
 def test_verdict_is_unknown_if_the_run_ends_before_the_deadline(end: float, state: str, seen: str) -> None:
@@ -261,13 +268,13 @@ def test_a_condition_that_a_related_entry_ended_is_decided_before_the_deadline()
     ("from_", "until", "state", "seen"),
     [
         (0, 10, "PASS", "1 throughout"),
-        (0, 10.000001, "FAIL", "0 from 10.0 s to 10.0 s"),
-        (9, 12, "FAIL", "0 from 10.0 s to 12.0 s"),
-        (10, 25, "FAIL", "0 from 10.0 s to 25.0 s"),
+        (0, 10.000001, "FAIL", "it had 0. That was not met for 1 ms, from 10.0 s to 10.0 s."),
+        (9, 12, "FAIL", "it had 0. That was not met for 2.0 s, from 10.0 s to 12.0 s."),
+        (10, 25, "FAIL", "it had 0. That was not met for 15.0 s, from 10.0 s to 25.0 s."),
         (25, None, "PASS", "1 throughout"),
-        (24.999999, None, "FAIL", "0 from 25.0 s to 25.0 s"),
+        (24.999999, None, "FAIL", "it had 0. That was not met for 1 ms, from 25.0 s to 25.0 s."),
         (25, 90, "UNKNOWN", "the run ended at 60.0 s, before 90.0 s; it held until then"),
-        (12, 90, "FAIL", "0 from 12.0 s to 25.0 s"),
+        (12, 90, "FAIL", "it had 0. That was not met for 13.0 s, from 12.0 s to 25.0 s."),
         (70, 90, "UNKNOWN", "the run ended at 60.0 s, before 70.0 s"),
         (30, 20, "UNKNOWN", "the period from 30.0 s to 20.0 s is empty"),
         (30, 30, "UNKNOWN", "the period from 30.0 s to 30.0 s is empty"),
@@ -277,9 +284,7 @@ def test_condition_must_hold_at_every_instant_between_from_and_until(
     from_: float, until: float | None, state: str, seen: str
 ) -> None:
     """`from: crash` includes the effect of the crash, and `until: crash` does not."""
-    reason = "; missing replicas: 1 exited" if state == "FAIL" else ""
-
-    assert summary(running(restored(), from_=from_, until=until)) == (state, seen + reason)
+    assert summary(running(restored(), from_=from_, until=until)) == (state, seen)
 
 
 def test_passing_verdict_reports_the_range_of_values() -> None:
@@ -333,9 +338,11 @@ def test_counter_counts_the_events_between_from_and_until(fields: Any, number: i
 
 
 def test_exceeded_counter_reports_when_the_limit_was_exceeded() -> None:
-    assert summary(started(three_starts(), 0, 2)) == ("FAIL", "3, not at most 2; the limit was exceeded at 20.0 s")
-    assert summary(started(three_starts(), 1, 1, from_=5)) == ("FAIL", "2, not 1; the limit was exceeded at 20.0 s")
-    assert summary(started(three_starts(), 4, 5)) == ("FAIL", "3, not 4 to 5")
+    surplus = "The first one too many was web.1 on w1, at 20.0 s."
+
+    assert summary(started(three_starts(), 0, 2)) == ("FAIL", f"there were 3. {surplus}")
+    assert summary(started(three_starts(), 1, 1, from_=5)) == ("FAIL", f"there were 2. {surplus}")
+    assert summary(started(three_starts(), 4, 5)) == ("FAIL", "there were 3.")
 
 
 def test_counter_is_decided_early_only_if_its_limit_is_exceeded() -> None:
@@ -411,7 +418,11 @@ def test_update_expectation_matches_the_update_state(expected: str) -> None:
         story = Story().service().at(5).service(update=update)
         verdict = judge(story, "service", "web", property="update", expected=expected)
         assert (verdict.state is PASS) == (name == expected)
-        assert verdict.seen == f"{name if update is not None else 'no update'} at the end, 60.0 s"
+        value = name if update is not None else "no update"
+        if verdict.passed:
+            assert verdict.seen == f"{value} at the end, 60.0 s"
+        else:
+            assert value.replace("_", " ") in summary(verdict)[1]
 
 
 def test_holds_now_uses_the_state_after_the_last_event() -> None:

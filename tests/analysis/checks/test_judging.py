@@ -89,7 +89,7 @@ def test_expectations_come_in_file_order_before_the_checks() -> None:
             {"node": "w1", "state": "down", "within": "8s..17s", "after": "crash"},
             "PASS after 12.0 s, until w1 came back",
         ),
-        ({"node": "w1", "state": "down", "within": "11s", "after": "crash"}, "FAIL only after 12.0 s"),
+        ({"node": "w1", "state": "down", "within": "11s", "after": "crash"}, "FAIL met only at 20.0 s, after 12.0 s"),
         ({"node": "w1", "state": "ready", "within": "2s", "after": "crash.end"}, "PASS after 1.0 s, to the end"),
         ({"node": "w1", "state": "ready", "from": "steady", "until": "crash"}, "PASS READY throughout"),
         ({"node": "w1", "state": "ready", "from": "crash", "until": "crash + 12s"}, "PASS READY throughout"),
@@ -101,18 +101,20 @@ def test_expectations_come_in_file_order_before_the_checks() -> None:
         ({"service": "web", "started": 1, "from": "10s", "until": "20s"}, "PASS 1 between 10.0 s and 20.0 s"),
         # names: a target, several nodes
         ({"node": "crash.target", "state": "ready"}, "PASS READY at the end, 300.0 s"),
-        ({"node": "crash.target", "state": "ready", "from": "0s"}, "FAIL DOWN from 20.0 s to 29.0 s"),
+        ({"node": "crash.target", "state": "ready", "from": "0s"}, "FAIL from 20.0 s to 29.0 s"),
         ({"node": ["w2", "m1"], "running": 1}, "PASS each of 2; m1: 1 at the end, 300.0 s"),
-        ({"node": "workers", "running": 1}, "FAIL w1: 0 at the end, 300.0 s"),
+        ({"node": "workers", "running": 1}, "FAIL w1 to have 1 running container at the end, but it had 0"),
         ({"leader": "m1", "from": "0s"}, "PASS m1 leads throughout"),
-        ({"leader": "none"}, "FAIL m1 leads at the end, 300.0 s"),
+        ({"leader": "none"}, "FAIL at the end, but m1 was the leader"),
     ],
     ids=str,
 )
 def test_times_and_names_in_an_expectation_are_resolved(expect: dict[str, Any], verdict: str) -> None:
     actual = judge(scenario(expect), run())[0]
 
-    assert f"{actual.state} {actual.seen}" == verdict
+    state, _, seen = verdict.partition(" ")
+    assert actual.state == state
+    assert seen in actual.seen if state == "FAIL" else seen == actual.seen
 
 
 @pytest.mark.parametrize(

@@ -97,7 +97,7 @@ def test_a_global_service_still_needs_the_task_that_its_restart_policy_gave_up(p
     given_up, restarted = run(global_service(**policy), timeline, *expect), run(global_service(), timeline, *expect)
 
     assert states(given_up) == ["FAIL", "FAIL"]
-    assert "not restarted" in given_up.verdicts[0].seen
+    assert "the restart policy allowed no new task" in given_up.verdicts[0].seen
     assert not given_up.history.downtime["web"].recovered
     assert states(restarted) == ["PASS", "PASS"]
 

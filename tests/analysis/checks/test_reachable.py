@@ -136,7 +136,7 @@ def test_requests_that_another_node_loses_count_for_reachable_within() -> None:
     requests = {"at": "steady", "request": "web", "rate": "10/s"}
 
     assert run(expect, fault, seed=2).passed
-    assert "requests through other nodes were lost" in run(expect, fault, requests, seed=2).verdicts[0].seen
+    assert "requests through some nodes were lost" in run(expect, fault, requests, seed=2).verdicts[0].seen
 
 
 def test_requests_to_a_node_that_is_off_do_not_count_for_reachable_within() -> None:

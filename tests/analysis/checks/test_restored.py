@@ -53,7 +53,7 @@ def test_partitions_that_isolate_a_node_only_together_cause_an_outage(peers: lis
 
     verdict = of_web("30s", first, at("20s", partition="w1", peers=peers, for_="60s"), web=NO_ROOM)
 
-    assert (verdict.state, "began at 20.0 s" in verdict.seen and "lasted 60.0 s" in verdict.seen) == (
+    assert (verdict.state, "lost at 20.0 s" in verdict.seen and "took 60.0 s" in verdict.seen) == (
         state,
         state == "FAIL",
     )
@@ -85,16 +85,16 @@ def test_the_limit_is_compared_with_the_measure_recovery_to_the_microsecond() ->
 def test_a_failure_names_the_outage_its_cause_and_what_the_tasks_wait_for() -> None:
     verdict = of_web("40s", at("10s", partition="w1", for_="2m"), web=NO_ROOM)
 
-    assert verdict.seen.startswith("the outage of web that began at 10.0 s (after `partition` began) lasted 120.0 s")
-    assert "missing at the deadline: 2 pending: no suitable node" in verdict.seen
+    assert "it took 120.0 s. web.2 and web.5 were lost at 10.0 s, because of `partition w1`" in verdict.seen
+    assert "no node was suitable" in verdict.seen
     assert verdict.at == 50_000_000
 
 
 @pytest.mark.parametrize(
-    ("limit", "reason"), [("5s", "2 on a node that is off"), ("17s", "2 waiting for the restart delay")]
+    ("limit", "reason"), [("5s", "had not noticed that w1 was off"), ("17s", "waiting for the restart delay")]
 )
-def test_the_reason_is_the_one_at_the_deadline(limit: str, reason: str) -> None:
-    assert of_web(limit, at("10s", crash="w1")).seen.endswith(reason)
+def test_a_failure_names_the_phase_at_the_deadline(limit: str, reason: str) -> None:
+    assert reason in of_web(limit, at("10s", crash="w1")).seen
 
 
 def test_every_repetition_of_a_fault_counts() -> None:
@@ -103,7 +103,7 @@ def test_every_repetition_of_a_fault_counts() -> None:
     assert of_web("15s", at("10s", kill="web.1", every="30s", times=2), web=web).state == "PASS"
     verdict = of_web("15s", at("10s", kill="web.1", every="30s", times=3), web=web)
     assert verdict.state == "FAIL"
-    assert verdict.seen.endswith("1 not restarted: max attempts 2 used up")
+    assert "allowed no new task (max attempts 2 used up)" in verdict.seen
 
 
 def test_an_outage_that_begins_long_after_its_fault_counts() -> None:
@@ -244,7 +244,7 @@ def test_containers_that_push_each_other_out_of_memory_are_a_crash_loop() -> Non
 
     verdict = of_web("30s", services={"web": large, "db": large}, cluster={"managers": 1})
 
-    assert (verdict.state, verdict.seen[:21]) == ("FAIL", "the crash loop of web")
+    assert verdict.state == "FAIL" and "The times above are totals of" in verdict.seen
 
 
 # ---- the leader ----
@@ -271,7 +271,8 @@ def test_a_leader_without_a_working_majority_cannot_commit(fault: Data) -> None:
     verdict = of_leader("3s", {"at": "10s", **fault, "for": "5s"})
 
     assert verdict.state == "FAIL"
-    assert "m1 leads but cannot commit, because of `" in verdict.seen
+    assert ", because of `" in verdict.seen
+    assert "m1 still acted as the leader, but could not commit" in verdict.seen
 
 
 @pytest.mark.parametrize(
@@ -290,7 +291,7 @@ def test_a_frozen_manager_works_again_after_a_restart() -> None:
 
 def test_a_failure_names_a_lost_quorum() -> None:
     assert of_leader("30s", at("10s", crash=["m1", "m2"])).seen.endswith(
-        "2 of 3 managers are off, and no manager leads, because of `crash m1, m2`"
+        "because of `crash m1, m2` (power off, until the end). Only 1 of 3 managers was working, which is no quorum"
     )
 
 

@@ -35,7 +35,7 @@ def test_a_service_that_is_still_down_at_the_deadline_fails(key: str) -> None:
 
     verdict = result.verdicts[0]
     assert (verdict.state, verdict.deadline) == ("FAIL", result.history.entries.ended["crash"] + 120_000_000)
-    assert "replicas missing at the deadline: 1 starting" in verdict.seen
+    assert "a replica was starting" in verdict.seen
 
 
 def test_an_outage_that_is_under_way_at_from_is_a_test_and_the_advice_names_after() -> None:
@@ -60,7 +60,7 @@ def test_a_replica_that_is_back_only_until_its_node_reconnects_fails() -> None:
         {"service": "db", "restored_within": "1ms", "after": "partition.end"}, partition, start="1m"
     ).verdicts[0]
 
-    assert verdict.state == "FAIL" and "has no new cause" in verdict.seen
+    assert verdict.state == "FAIL" and "no later fault or command caused it" in verdict.seen
 
 
 @pytest.mark.parametrize(("limit", "state"), [("2s", "FAIL"), ("20s", "PASS")])
@@ -102,7 +102,7 @@ def test_an_outage_is_charged_to_its_cause_and_not_to_the_latest_entry() -> None
 
     verdict = run({"service": "db", "reachable_within": "20s"}, first, harmless).verdicts[0]
 
-    assert "(after `partition` began)" in verdict.seen
+    assert "because of `partition w1`" in verdict.seen
 
 
 @pytest.mark.parametrize(

@@ -36,7 +36,7 @@ def test_a_slow_update_is_not_satisfied_by_the_old_containers() -> None:
     verdict = first_verdict([{"at": "10s", **update}], running(3, "20s", "update"))
 
     assert verdict.state == "FAIL"
-    assert verdict.seen.startswith("2 at the deadline, 30.0 s; it held until 1")
+    assert "within 20 s, but it had 2. That was met again only at 7" in verdict.seen
 
 
 def test_a_second_update_is_not_satisfied_by_the_status_of_the_first() -> None:
@@ -56,7 +56,7 @@ def test_the_shipped_drain_fails_when_containers_start_slowly() -> None:
     failed = [verdict for verdict in swarmsim.run(scenario).verdicts if not verdict.passed]
 
     assert [verdict.name for verdict in failed] == ["web restored within 15s"]
-    assert failed[0].seen.endswith("missing at the deadline: 2 starting")
+    assert "a replica was starting. At worst, 10 of 12" in failed[0].seen
 
 
 def test_a_condition_that_was_not_broken_must_hold_at_the_deadline_despite_a_related_entry() -> None:
@@ -109,7 +109,7 @@ def test_an_unrelated_entry_does_not_excuse_containers_that_exit(entry: dict[str
         timeline, running(3, "5s", "create"), services={"web": crashing, "other": OTHER}, duration="40s"
     )
 
-    assert (verdict.state, verdict.seen[:16]) == ("FAIL", "only temporarily")
+    assert verdict.state == "FAIL" and "but that held only from" in verdict.seen
 
 
 @pytest.mark.parametrize(
@@ -268,10 +268,7 @@ def test_entry_on_the_same_node_does_not_excuse_a_container_that_exits_on_its_ow
 def test_a_failure_at_the_deadline_names_the_entry_that_caused_it() -> None:
     timeline = [{"at": "10s", "drain": "m1"}, {"at": "28s", "kill": "web.1"}]
 
-    assert (
-        "it held until 28.0 s, after `kill` began, and again from 3"
-        in first_verdict(timeline, running(3, "20s", "drain")).seen
-    )
+    assert "lost at 28.0 s, because of `kill" in first_verdict(timeline, running(3, "20s", "drain")).seen
 
 
 def test_a_registry_fault_that_delays_a_pull_is_related() -> None:
@@ -292,7 +289,7 @@ def exiting(run: str, code: int = 1) -> dict[str, Any]:
 def test_a_run_without_duration_lasts_until_containers_with_a_run_time_have_exited(run: str) -> None:
     verdict = first_verdict([], running(3, "30s", "0s"), services=exiting(run))
 
-    assert (verdict.state, verdict.seen[:16]) == ("FAIL", "only temporarily")
+    assert verdict.state == "FAIL" and "but that held only from" in verdict.seen
     assert "reached_within" not in verdict.seen
 
 
@@ -328,7 +325,7 @@ def test_every_repetition_of_the_anchor_is_judged(times: int, state: str) -> Non
     verdict = first_verdict(timeline, running(3, "15s", "kill"), services={"web": web})
 
     assert verdict.state == state
-    assert f"`kill-{times}`: " in verdict.seen
+    assert f"`kill-{times}`" in verdict.seen
 
 
 @pytest.mark.parametrize(("after", "state"), [("drain", "FAIL"), ("drain.end", "FAIL"), ("drain-2", "PASS")])
@@ -426,8 +423,8 @@ def test_a_failure_reports_the_value_at_the_deadline_and_not_after_a_later_comma
 
     seen = first_verdict(timeline, running(7, "30s", "up"), services=FULL).seen
 
-    assert seen.startswith("4 at the deadline, 40.0 s")
-    assert "3 pending: no suitable node (insufficient resources" in seen
+    assert "within 30 s, but it had 4." in seen
+    assert "3 tasks of web need" in seen
 
 
 # ---- reached_within ----
@@ -437,7 +434,7 @@ UPDATE = [{"at": "10s", "update": "web", "image": "web:2"}]
 def test_a_state_that_does_not_last_points_to_reached_within() -> None:
     expect = {"service": "web", "update": "updating", "after": "update"}
 
-    assert first_verdict(UPDATE, {**expect, "within": "5s"}).seen.endswith("use `reached_within`")
+    assert "use `reached_within`" in first_verdict(UPDATE, {**expect, "within": "5s"}).seen
     assert first_verdict(UPDATE, {**expect, "reached_within": "5s"}).state == "PASS"
 
 

@@ -133,4 +133,4 @@ def test_an_exit_at_the_end_of_the_run_time_is_not_put_down_to_the_fault_that_st
 
     result = run({"x-sim": {"run": "90s", "exit": 1}}, [{"at": "10s", "kill": "web"}], expect=expect)
 
-    assert result.verdicts[0].state == "FAIL" and "(after " not in result.verdicts[0].seen
+    assert result.verdicts[0].state == "FAIL" and "because of `" not in result.verdicts[0].seen

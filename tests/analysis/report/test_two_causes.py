@@ -57,8 +57,8 @@ def test_a_node_that_is_off_without_a_leader_is_charged_to_the_fault_that_took_t
     result = run([bystander, {"at": "10s", **fault, "for": "2m", "name": "blocker"}, CRASH], managers=3)
 
     assert describe_worst_outage(result.history)[0].endswith("mostly no leader")
-    assert "began at 15.0 s (after `crash" in result.verdicts[0].seen
-    assert f"there was no leader, because of {text}" in result.verdicts[0].seen
+    assert "lost at 15.0 s, because of `crash w1`" in result.verdicts[0].seen
+    assert f"there was no leader, because of {text.removesuffix(')')}" in result.verdicts[0].seen
     assert f"no leader can commit since 10.0 s, because of {text}" in why(result, "leader", 70)
     assert "lost at 15.0 s, because of `crash w1`" in why(result, "web", 70)
     assert f"For 55.0 s there was no leader, because of {text.removesuffix(')')}" in why(result, "web", 70)
@@ -78,7 +78,7 @@ def test_a_plain_crash_has_no_further_cause_in_its_verdict() -> None:
     result = run([CRASH], RESTORED | {"restored_within": "5s"})
 
     [blocked] = causes(result, "recovery-blocked")
-    assert result.verdicts[0].seen.endswith("2 on a node that is off")
+    assert result.verdicts[0].seen.count("because of") == 1
     assert (blocked["phase"], blocked["entries"]) == ("node off", ["crash"])
 
 
@@ -115,13 +115,13 @@ def test_a_fault_that_fails_the_replacement_is_named(fault: Data) -> None:
 
     assert causes(result, "replica-lost")[0]["entries"] == ["update"]
     assert causes(result, "recovery-blocked")[0]["entries"] == ["blocker"]
-    assert "(blocker)" in result.verdicts[0].seen
+    assert "(blocker, " in result.verdicts[0].seen
 
 
 def test_the_verdict_names_the_entry_that_took_the_replica_and_not_an_earlier_one() -> None:
     result = run([{"at": "10s", "change_address": "m1"}, {"at": "50s", "kill": "web.1"}])
 
-    assert "began at 50.0 s (after `kill` began)" in result.verdicts[0].seen
+    assert "lost at 50.0 s, because of `kill web.1`" in result.verdicts[0].seen
     assert causes(result, "replica-lost")[0]["entries"] == ["kill"]
     assert causes(result, "recovery-blocked")[0]["entries"] == ["change_address"]
 
@@ -182,7 +182,7 @@ def test_two_containers_of_one_replica_are_named_everywhere() -> None:
     report = " ".join(" ".join(line.text for line in service_lines(result.history)).split())
     assert twice["text"].startswith(f"the old web.1 on {twice['nodes'][0]} ran concurrently with its replacement")
     assert 60 < twice["duration"] < 90
-    assert twice["text"] in result.verdicts[0].seen
+    assert twice["text"].removeprefix("the ") in result.verdicts[0].seen
     assert twice["text"] in why(result, "web", 50)
     assert report == twice["text"]
 
@@ -196,8 +196,7 @@ def test_a_condition_that_fails_is_described_by_its_whole_period_and_its_worst_v
     )
 
     [outage] = result.history.downtime["web"].outages
-    assert result.verdicts[0].seen.startswith(f"false for {outage.length / 1e6:.1f} s, from ")
-    assert ", and down to 0" in result.verdicts[0].seen
+    assert f"it had 0. That was not met for {outage.length / 1e6:.1f} s, from " in result.verdicts[0].seen
 
 
 def test_the_figure_and_the_text_give_the_same_time_at_the_lowest_count() -> None:
@@ -333,4 +332,4 @@ def test_lost_requests_are_blamed_on_a_partial_loss_and_not_on_an_outage_that_is
 
     result = run(timeline, {"service": "web", "reachable_within": "30s"}, ports=["80:80"], deploy={"replicas": 2})
 
-    assert "(after `loss` began)" in result.verdicts[0].seen
+    assert "after `loss w1, w2`" in result.verdicts[0].seen

@@ -3,10 +3,13 @@
     binding                           resolves the names and times of an expectation against a run
     properties, answer                the judge of each kind of property, and the interface of a judge
     levels, restored, counters        the three families of judges
+    quantity                          the value over time that `levels` judges
     recoveries                        the outages that `restored` judges, and their deadlines
     placement                         the judge of `running` and `serving` with `nodes` or `per`
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
-    expectation_texts, state_texts    the sentences for each kind of expectation, and on the state at one time
+    level_texts, recovery_texts,
+    counter_texts                     the explanation of a FAIL, for each family
+    state_texts                       the sentences on the state at one time
     outage_texts, leader_texts        the sentences on an outage, and on a time without a leader
     outage_summary                    the numbers of one outage
 

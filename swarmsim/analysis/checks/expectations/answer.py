@@ -1,22 +1,32 @@
-"""Defines the interface between `expectations.evaluate` and the judges in `properties.JUDGES`."""
+"""Defines the interface between `evaluation.evaluate` and the judges in `properties.JUDGES`."""
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from typing import NamedTuple
 
-from swarmsim.analysis.history import History
+from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.services import ServiceHistory
-from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.values import Micros
-from ..verdict import UNKNOWN, BoundExpectation, Counts, State, format_seconds
+from swarmsim.scenario.language.properties import PROPERTIES
+from ..verdict import (
+    UNKNOWN,
+    BoundExpectation,
+    Counts,
+    Explanation,
+    State,
+    format_counts,
+    format_run_time,
+    format_seconds,
+)
+from .recoveries import RecoveryPeriod
 
 
 class Answer(NamedTuple):
     """The result of judging one expectation."""
 
     state: State
-    seen: str  # a description of what was observed, as the report prints it
+    seen: str = ""  # for PASS and UNKNOWN: what was observed. A FAIL is worded by `Property.explain`
     failed_at: Micros = 0  # for FAIL: the time from which the failure was certain
     variant: str = ""  # for FAIL: distinguishes different failures of one expectation when a scenario is minimized
     undisturbed: bool = False  # for PASS: nothing happened that could have made the expectation fail
@@ -27,8 +37,8 @@ class Answer(NamedTuple):
     decision: int = 0  # for FAIL: the seq of the `TaskPlaced` that explains a wrong count in a place
     lacks_replicas: bool = False  # for FAIL: it failed for an outage that lasts until the end of the run
     other_culprits: tuple[str, ...] = ()  # for FAIL: the further nodes that failed
-    #: For FAIL: the recoveries that missed their deadlines, in order, each with its service or "" for the leader.
-    late: tuple[tuple[str, Period], ...] = ()
+    late: tuple[RecoveryPeriod, ...] = ()  # for FAIL: the recoveries that missed their deadlines, in order
+    too_soon_at: Micros | None = None  # for FAIL: when the condition became true, if that was before its range
 
     def with_caveat(self, kind: str, text: str) -> Answer:
         return self._replace(seen=f"{self.seen}, but {text}", caveat=text, caveat_kind=kind)
@@ -41,10 +51,19 @@ class Property(ABC):
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         """Judge the expectation for a run that ended at `end`."""
 
+    @abstractmethod
+    def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
+        """Explain an `answer` of FAIL. Import the modules of texts in this method, since passing runs need none."""
+
 
 def service_in(e: BoundExpectation, history: History) -> ServiceHistory:
     """Return the expectation's service, or an empty one if it was never created."""
     return history.services.by_name.get(e.names[0]) or ServiceHistory(e.names[0])
+
+
+def outage_view(e: BoundExpectation) -> View:
+    """Return the view whose outages explain why a service has too few containers."""
+    return View.REACHABLE if e.property == "serving" else View.AVAILABLE
 
 
 def counts_of(e: BoundExpectation) -> Counts:
@@ -60,3 +79,22 @@ def empty_period(e: BoundExpectation, end: Micros) -> Answer | None:
     if e.until is not None and e.until <= e.from_:
         return Answer(UNKNOWN, f"the period from {format_seconds(e.from_)} to {format_seconds(e.until)} is empty")
     return None
+
+
+def describe_wanted(e: BoundExpectation) -> str:
+    """Return the allowed numbers with the property's noun, such as `at least 3 serving tasks`."""
+    counts = format_counts(counts_of(e))
+    noun = PROPERTIES[e.subject][e.property].noun.format(state=e.state.lower())
+    assert noun, f"the row of `{e.property}` in `PROPERTIES` has no noun"
+    return f"{counts} {noun}{'' if counts.split()[-1] == '1' else 's'}"
+
+
+def describe_timing(e: BoundExpectation) -> str:
+    if e.within is not None:
+        low, high = map(format_run_time, e.within)
+        return f"within {low} to {high}" if e.within[0] else f"within {high}"
+    if e.at_end:
+        return "at the end"
+    if e.until is not None:
+        return f"from {format_seconds(e.from_)} to {format_seconds(e.until)}"
+    return f"from {format_seconds(e.from_)} on" if e.from_ else "throughout"

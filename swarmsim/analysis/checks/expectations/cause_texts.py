@@ -151,3 +151,12 @@ def describe_duplicates_at(history: History, name: str, at: Micros) -> list[str]
     """Describe the replicas with two containers at that time. `name` is that of a service or of a replica."""
     own = (duplicate for duplicate in history.duplicates if name in (duplicate.service, duplicate.replica))
     return [describe_duplicate(d, history.end) for d in own if d.period.since <= at < d.period.until]
+
+
+def describe_fault_end(history: History, at: Micros) -> str:
+    """Return a text such as `when the crash ended`, or "" if no fault ended at that time."""
+    for action in history.entries.actions:
+        if action.ended_at == at and isinstance(action.event, FaultStarted):
+            name = f"the {action.label}" if action.label == action.event.kind else f"`{action.label}`"
+            return f"when {name} ended"
+    return ""

@@ -13,9 +13,14 @@ from swarmsim.api.states import Availability
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import NodeChanged, NodeLeft
 from swarmsim.trace.partitions import ESP, GOSSIP, VXLAN
+from .recoveries import lost_requests
 
 #: The kinds of caveat. Each is the kind of the violation that `--strict` reports.
 UNREACHABLE, NOT_DESIRED, NO_COMMIT = "restored-but-unreachable", "replica-not-desired", "leader-cannot-commit"
+
+
+def loses_requests(name: str, at: Micros, history: History) -> bool:
+    return any(period.since <= at < period.until for period in lost_requests(name, history))
 
 
 def excluded_clients(history: History) -> dict[Period, list[str]]:

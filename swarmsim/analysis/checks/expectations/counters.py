@@ -6,26 +6,37 @@ from bisect import bisect_left
 
 from swarmsim.analysis.history import History, ServiceOutage
 from swarmsim.analysis.history.requests import ClientRequests
-from swarmsim.analysis.history.step_function import merge_periods, period_at
+from swarmsim.analysis.history.step_function import FOREVER, merge_periods, period_at
 from swarmsim.analysis.history.traffic import SERVED
 from swarmsim.api.values import Micros
 from swarmsim.trace.disturbs import Disturbs
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_counts, format_seconds, in_counts
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds, in_counts
 from .answer import Answer, Property, counts_of, empty_period, service_in
 
 
 class EventCount(Property):
     """The number of events of one kind for a service, whose history has their times in ascending order."""
 
+    def times(self, e: BoundExpectation, history: History) -> list[Micros]:
+        return list(getattr(service_in(e, history), e.property))
+
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
-        return _judge_count(e, getattr(service_in(e, history), e.property), end)
+        return _judge_count(e, self.times(e, history), end)
+
+    def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
+        from .counter_texts import explain_count
+
+        return explain_count(e, [at for at in self.times(e, history) if e.from_ <= at < (e.until or FOREVER)], history)
 
 
-class LeaderChanges(Property):
+class LeaderChanges(EventCount):
     """The number of times that a manager became leader."""
 
+    def times(self, e: BoundExpectation, history: History) -> list[Micros]:
+        return history.nodes.elected
+
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
-        answer = _judge_count(e, history.nodes.elected, end)
+        answer = super().judge(e, history, end)
         # If it passed without any election, describe who led instead of printing the count.
         stop = end + 1 if e.until is None else e.until
         if answer.state is not PASS or count_between(history.nodes.elected, e.from_, stop):
@@ -52,7 +63,12 @@ class LostRequests(Property):
         if in_counts(lost, counts_of(e)):
             is_untested = not lost and not e.nothing_happens and bool(why_requests_prove_nothing(e.names[0], history))
             return Answer(PASS, seen, undisturbed=is_untested)
-        return Answer(FAIL, seen, failed_at=end, variant="count")
+        return Answer(FAIL, failed_at=end, variant="count")
+
+    def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
+        from .counter_texts import explain_lost_requests
+
+        return explain_lost_requests(e, history)
 
 
 def why_requests_prove_nothing(service: str, history: History) -> str:
@@ -105,16 +121,13 @@ def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answe
     start = e.from_
     stop = end + 1 if e.until is None else e.until
     n = count_between(times, start, min(stop, end + 1))
-    seen = f"{n}, not {format_counts(counts)}"
     _, maximum = counts
     if maximum is not None and n > maximum:
-        exceeded_at = times[count_between(times, 0, start) + maximum]
-        seen += f"; the limit was exceeded at {format_seconds(exceeded_at)}"
-        return Answer(FAIL, seen, failed_at=end, variant="count")
+        return Answer(FAIL, failed_at=end, variant="count")
     if stop > end + 1:
         return Answer(UNKNOWN, f"{n} when the run ended at {format_seconds(end)}, before {format_seconds(stop)}")
     if not in_counts(n, counts):
-        return Answer(FAIL, seen, failed_at=end, variant="count")
+        return Answer(FAIL, failed_at=end, variant="count")
     if start == 0 and stop > end:
         return Answer(PASS, f"{n} in all")
     return Answer(PASS, f"{n} between {format_seconds(start)} and {format_seconds(min(stop, end))}")

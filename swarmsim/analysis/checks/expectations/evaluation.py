@@ -17,11 +17,13 @@ from typing import Any
 
 from swarmsim.analysis.history import History
 from swarmsim.api.values import Micros
+from swarmsim.text import join_and
 from swarmsim.trace.events import RouteAssumed
 from ..applications import describe_assumed_route
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Verdict
-from ..violation import Violation, violation
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, Verdict
+from ..violation import violation
 from .answer import Answer
+from .cause_texts import MAX_TARGETS
 from .caveats import UNREACHABLE
 from .levels import LevelProperty
 from .properties import judge_of
@@ -31,30 +33,39 @@ EXPECTATION = "expectation"
 
 def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
     """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
-    answer = _judge_batches(e, history, end) if e.batches else _judge(e, history, end)
+    parts = [batch.expectation for batch in e.batches] or [e]
+    answers = [_judge(part, history, end) for part in parts]
+    if failed := [index for index, answer in enumerate(answers) if answer.state is FAIL]:
+        part, answer = parts[failed[0]], answers[failed[0]]
+        explanation = judge_of(part).explain(part, answer, history)
+        if len(parts) > 1:
+            explanation = explanation.with_fact(_describe_failed_batches(e, failed, history))
+        return _failure(e, answer, explanation, history)
+    answer = _combine_batches(e, answers) if e.batches else answers[0]
     if answer.state is PASS and e.not_measured:
         answer = Answer(UNKNOWN, f"not judged: {e.not_measured}")
     if answer.state is PASS and (assumed := _assumed_route(e, history)):
         answer = Answer(UNKNOWN, describe_assumed_route(assumed))
     verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)
-    if answer.state is FAIL:
-        from .expectation_texts import explain_failure
-
-        failed = [batch.expectation for batch in e.batches if _judge(batch.expectation, history, end).state is FAIL]
-        explanation = explain_failure(failed[0] if failed else e, answer, history)
-        if len(e.batches) > 1:
-            count = f"It failed in {len(failed)} of {len(e.batches)} repetitions; this is the first."
-            explanation = explanation._replace(facts=(*explanation.facts, count))
-        return replace(
-            verdict, at=answer.failed_at, violations=(_violation_of(e, answer, history),), explanation=explanation
-        )
     return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
 
 
-def _violation_of(e: BoundExpectation, answer: Answer, history: History) -> Violation:
-    """Describe a failed expectation as data. It names the service or node that failed first."""
-    assert answer.variant, f"`{e.text}` failed without a variant, by which failures are grouped: {answer.seen}"
-    facts: dict[str, Any] = {"wanted": e.text, "seen": answer.seen, "at": answer.failed_at, "variant": answer.variant}
+def _describe_failed_batches(e: BoundExpectation, failed: list[int], history: History) -> str:
+    """Count the batches at the positions `failed`, and name the nodes that they hit."""
+    first, *others = (history.entries.affected_nodes.get(e.batches[index].label, ()) for index in failed)
+    label = e.batches[failed[0]].label
+    text = f"It failed in {len(failed)} of {len(e.batches)} repetitions; this is the first, `{label}`"
+    text += f", which hit {join_and(first, MAX_TARGETS)}." if first else "."
+    if nodes := [node for hit in others for node in hit]:
+        text += f" The {'other' if len(others) == 1 else 'others'} that failed hit {join_and(nodes, MAX_TARGETS)}."
+    return text
+
+
+def _failure(e: BoundExpectation, answer: Answer, explanation: Explanation, history: History) -> Verdict:
+    """Return the verdict of a failed expectation. Its violation names the service or node that failed first."""
+    seen = explanation.text.removesuffix(".")
+    assert answer.variant, f"`{e.text}` failed without a variant, by which failures are grouped: {seen}"
+    facts: dict[str, Any] = {"wanted": e.text, "seen": seen, "at": answer.failed_at, "variant": answer.variant}
     if e.subject in ("service", "node") and len(e.names) == 1:
         facts[e.subject] = e.names[0]
     elif answer.culprit:
@@ -62,7 +73,9 @@ def _violation_of(e: BoundExpectation, answer: Answer, history: History) -> Viol
     if answer.decision:
         placed = history.trace[answer.decision].event
         facts |= {"cause": answer.decision, "task": placed.task, "node": placed.node}
-    return violation(EXPECTATION, "{wanted}: {seen}", lacks_replicas=answer.lacks_replicas, **facts)
+    problem = violation(EXPECTATION, "{wanted}: {seen}", lacks_replicas=answer.lacks_replicas, **facts)
+    verdict = Verdict(e.text, FAIL, seen, e.line, at=answer.failed_at, deadline=answer.deadline)
+    return replace(verdict, violations=(problem,), explanation=explanation)
 
 
 def _assumed_route(e: BoundExpectation, history: History) -> RouteAssumed | None:
@@ -97,15 +110,10 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     return answer
 
 
-def _judge_batches(e: BoundExpectation, history: History, end: Micros) -> Answer:
-    """Judge the expectation after each batch or repetition of its anchor. The first failure decides."""
-    answers = []
-    for batch in e.batches:
-        answer = _judge(batch.expectation, history, end)
-        answer = answer._replace(seen=f"`{batch.label}`: {answer.seen}")
-        if answer.state is FAIL:
-            return answer
-        answers.append(answer)
+def _combine_batches(e: BoundExpectation, answers: list[Answer]) -> Answer:
+    """Combine the answers for the batches or repetitions, of which none has failed."""
+    pairs = zip(e.batches, answers, strict=True)
+    answers = [answer._replace(seen=f"`{batch.label}`: {answer.seen}") for batch, answer in pairs]
     for answer in answers:
         if answer.state is UNKNOWN:
             return answer

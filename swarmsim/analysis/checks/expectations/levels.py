@@ -23,35 +23,19 @@ a related entry. If the run ends before `until`, the expectation is decided only
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Callable, Sequence
-from itertools import takewhile
-from typing import Any, NamedTuple
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import NamedTuple
 
-from swarmsim.analysis.history import History, StepFunction, View
+from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.crash_loops import TimedContainer
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.values import Micros
+from swarmsim.text import join_and
 from .. import related
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds
 from .answer import Answer, Property, empty_period
-
-#: The most values that a verdict lists for a period in which its condition is false.
-MAX_VALUES = 5
-
-
-class Quantity(NamedTuple):
-    """A value over time, with the expectation's condition on it and a function that formats it."""
-
-    steps: StepFunction[Any]
-    is_met: Callable[[Any], bool]
-    format_value: Callable[[Any], str]
-    relation: related.Relation  # decides which entries can explain a change of the value
-    node: str = ""  # the node's name, if the value belongs to a node
-    #: Set if the value is a number of containers. Returns whether a container is among those counted.
-    includes: Callable[[TimedContainer], bool] | None = None
-    service: str = ""  # the service's name, if the value is a number of its containers
-    #: Set if the containers are counted by place. Returns whether the condition holds without one on each given node.
-    holds_without: Callable[[list[str]], bool] | None = None
+from .quantity import ConditionSpan, Quantity, Wording, condition_spans
 
 
 class Window(NamedTuple):
@@ -85,6 +69,23 @@ class LevelProperty(Property):
         if self.holds_now(e, history):
             return answer._replace(variant="met-at-end")
         return answer._replace(variant="not-met")
+
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        from .level_texts import wording_of
+
+        return wording_of(e, q, history)
+
+    def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
+        from .level_texts import explain_level
+
+        if answer.culprit:
+            # The combined answer has the earliest time of any node, so the first node is judged again by itself.
+            own = replace(e, names=(answer.culprit,))
+            explanation = self.explain(own, self.judge(own, history, history.end), history)
+            others = answer.other_culprits
+            return explanation.with_fact(f"It also failed for {join_and(others)}.") if others else explanation
+        [q] = self.quantities(e, history)
+        return explain_level(e, answer, q, self.wording(e, q, history), history)
 
     def _judge_one(self, e: BoundExpectation, q: Quantity, history: History, end: Micros) -> Answer:
         """Choose among the four ways in which an expectation can say when its condition must hold."""
@@ -136,10 +137,9 @@ def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) 
 
 def _judge_at_end(q: Quantity, end: Micros) -> Answer:
     value = q.steps.at(end)
-    seen = f"{q.format_value(value)} at the end, {format_seconds(end)}"
     if q.is_met(value):
-        return Answer(PASS, seen)
-    return Answer(FAIL, seen, failed_at=end)
+        return Answer(PASS, f"{q.format_value(value)} at the end, {format_seconds(end)}")
+    return Answer(FAIL, failed_at=end)
 
 
 def _held(q: Quantity, start: Micros, stop: Micros) -> bool:
@@ -154,30 +154,6 @@ def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity) -> Per
     the condition describes that outage, as `leader: none` does.
     """
     return next((outage for outage in outages if outage.until > after and _held(q, outage.since - 1, after)), None)
-
-
-class ConditionSpan(NamedTuple):
-    """A period in which the condition was either met or not. `until` is None if it lasts to the end of the run."""
-
-    since: Micros
-    until: Micros | None
-    is_met: bool
-    value: Any  # the first value if the condition is met, and otherwise the last
-
-
-def condition_spans(q: Quantity, start: Micros, end: Micros) -> list[ConditionSpan]:
-    """Split the time from `start` to `end`, inclusive, into spans in which the condition is alternately met and not."""
-    assert start <= end, f"the start {start} is after the end of the run, {end}"
-    spans: list[ConditionSpan] = []
-    for since, until, value in q.steps.spans(start, end + 1):
-        is_met = q.is_met(value)
-        if spans and spans[-1].is_met == is_met:
-            previous = spans.pop()
-            since = previous.since
-            if is_met:
-                value = previous.value
-        spans.append(ConditionSpan(since, None if until > end else until, is_met, value))
-    return spans
 
 
 def _judge_within(window: Window, q: Quantity, history: History, end: Micros) -> Answer:
@@ -198,7 +174,7 @@ def _judge_within(window: Window, q: Quantity, history: History, end: Micros) ->
         if ending is None:
             continue  # no related entry explains why the condition stopped being true
         if span.since < earliest:
-            return Answer(FAIL, _describe_too_soon(span, window), failed_at=min(end, deadline))
+            return Answer(FAIL, failed_at=min(end, deadline), too_soon_at=span.since)
         if span.until is None and _is_about_to_break(q, history):
             return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
         if held_already:
@@ -206,7 +182,7 @@ def _judge_within(window: Window, q: Quantity, history: History, end: Micros) ->
         return Answer(PASS, f"after {format_seconds(span.since - after)}, {ending}")
     if end < deadline:
         return _ended_early(q, after, end)
-    return Answer(FAIL, _describe_too_late(spans, window, q, history), failed_at=deadline, deadline=deadline)
+    return Answer(FAIL, failed_at=deadline, deadline=deadline)
 
 
 def is_counted(e: BoundExpectation, history: History, container: TimedContainer) -> bool:
@@ -237,32 +213,18 @@ def _judge_reached(window: Window, q: Quantity, end: Micros, nothing_happens: bo
     if spans and spans[0].since <= deadline:
         first = spans[0]
         if first.since < earliest:
-            return Answer(FAIL, _describe_too_soon(first, window), failed_at=first.since)
+            return Answer(FAIL, failed_at=first.since, too_soon_at=first.since)
         return Answer(PASS, f"after {format_seconds(first.since - after)}")
     if end < deadline:
         return _ended_early(q, after, end)
     if held_already:
         return Answer(UNKNOWN, "it was already true before the `after` time, and did not become true again in time")
-    seen = _describe_deadline(q, deadline)
-    if spans:
-        seen += f"; true only after {format_seconds(spans[0].since - after)}"
-    return Answer(FAIL, seen, failed_at=deadline, deadline=deadline)
-
-
-def _describe_too_soon(span: ConditionSpan, window: Window) -> str:
-    minimum = format_seconds(window.earliest - window.after)
-    if span.since == window.after:
-        return f"already true at the `after` time, sooner than {minimum}"
-    return f"already after {format_seconds(span.since - window.after)}, sooner than {minimum}"
+    return Answer(FAIL, failed_at=deadline, deadline=deadline)
 
 
 def _ended_early(q: Quantity, after: Micros, end: Micros) -> Answer:
     value = q.format_value(q.steps.at(end))
     return Answer(UNKNOWN, f"the run ended {format_seconds(end - after)} into the `within` period: {value}")
-
-
-def _describe_deadline(q: Quantity, deadline: Micros) -> str:
-    return f"{q.format_value(q.steps.at(deadline))} at the deadline, {format_seconds(deadline)}"
 
 
 def _held_before(q: Quantity, after: Micros) -> bool:
@@ -286,46 +248,6 @@ def _describe_end(span: ConditionSpan, q: Quantity, history: History) -> str | N
     return f"until {format_seconds(span.until)}, after {disturbance}"
 
 
-def _describe_too_late(spans: Sequence[ConditionSpan], window: Window, q: Quantity, history: History) -> str:
-    """Explain why `within` failed, such as `only after 31.2 s` or `only temporarily, from 2.0 s to 3.1 s, then 0`."""
-    after, _, deadline = window
-    in_time = [span for span in spans if span.is_met and span.since <= deadline]
-    late = [span for span in spans if span.is_met and span.since > deadline]
-    if in_time:
-        return _describe_temporary(in_time[-1], late, window, q, history)
-    if late:
-        text = f"only after {format_seconds(late[0].since - after)}"
-        if cause := related.last_related(history, q.relation, deadline, late[0].since):
-            return f"{_describe_deadline(q, deadline)}; true {text}, after {cause}"
-        return text
-    last_change = max(after, q.steps.times[-1])
-    if last_change > deadline:
-        return _describe_deadline(q, deadline)
-    return f"{q.format_value(q.steps.now)} from {format_seconds(last_change)} to the end"
-
-
-def _describe_temporary(
-    span: ConditionSpan, late: Sequence[ConditionSpan], window: Window, q: Quantity, history: History
-) -> str:
-    """Describe a span that began in time but did not last. `late` has the true spans that began after the deadline."""
-    assert span.until is not None, f"the span from {span.since} lasts to the end, so it would have decided the verdict"
-    after, _, deadline = window
-    if _held_before(q, after) and span.until <= deadline:
-        text = f"{_describe_deadline(q, deadline)}; it held until {format_seconds(span.until)}"
-        if cause := related.last_related(history, q.relation, span.since, span.until):
-            text += f", after {cause}"
-        if late:
-            text += f", and again from {format_seconds(late[0].since)}"
-        return text
-    next_value = q.format_value(q.steps.at(span.until))
-    text = f"only temporarily, from {format_seconds(span.since)} to {format_seconds(span.until)}, then {next_value}"
-    if late:
-        return f"{text}; again after {format_seconds(late[0].since - after)}"
-    if q.includes is not None:
-        return text  # containers that run only briefly are a real problem, so suggest no weaker expectation
-    return f"{text}; if it need not last, use `reached_within`"
-
-
 def _judge_throughout(start: Micros, until: Micros | None, q: Quantity, end: Micros) -> Answer:
     """Judge `from` and `until`: the condition is met at every instant of [start, until)."""
     stop = end + 1 if until is None else until
@@ -334,35 +256,11 @@ def _judge_throughout(start: Micros, until: Micros | None, q: Quantity, end: Mic
     for since, _, value in q.steps.spans(start, min(stop, end + 1)):
         values[q.format_value(value)] = None
         if not q.is_met(value):
-            return Answer(FAIL, _describe_false_period(q, since, min(stop, end + 1), end), failed_at=since)
+            return Answer(FAIL, failed_at=since)
     if stop > end + 1:
         seen = f"the run ended at {format_seconds(end)}, before {format_seconds(stop)}; it held until then"
         return Answer(UNKNOWN, seen)
     return Answer(PASS, _format_values(list(values)) + " throughout")
-
-
-def _describe_false_period(q: Quantity, since: Micros, stop: Micros, end: Micros) -> str:
-    """Describe the whole period in which the condition is false: `2 from 28.3 s to 44.6 s`, or with its worst count."""
-    spans = list(takewhile(lambda span: not q.is_met(span[2]), q.steps.spans(since, stop)))
-    first, until = spans[0][2], spans[-1][1]
-    ending = "to the end" if until > end else f"to {format_seconds(until)}"
-    values = [value for _, _, value in spans]
-    if type(first) is not int or len(set(values)) == 1:
-        texts = list(dict.fromkeys(map(q.format_value, values)))
-        texts[MAX_VALUES:] = ["others"] if len(texts) > MAX_VALUES else []
-        return f"{', then '.join(texts)} from {format_seconds(since)} {ending}"
-    worst = worst_value(q, Period(since, until))
-    extreme = f"{'up' if worst == max(values) else 'down'} to {worst}"
-    return f"false for {format_seconds(min(until, end) - since)}, from {format_seconds(since)} {ending}, and {extreme}"
-
-
-def worst_value(q: Quantity, period: Period) -> Any:
-    """Return the worst count in a period in which the condition is false. Of other values, return the first."""
-    values = [value for _, _, value in q.steps.spans(*period)]
-    if type(values[0]) is not int:
-        return values[0]
-    is_too_high = any(map(q.is_met, range(values[0])))
-    return max(values) if is_too_high else min(values)
 
 
 def _format_values(values: list[str]) -> str:

@@ -23,8 +23,9 @@ from swarmsim.trace.events import TaskPlaced
 from swarmsim.trace.recorder import Recorded
 from .. import related
 from ..verdict import FAIL, BoundExpectation, format_seconds
-from .answer import Answer, counts_of
-from .levels import LevelProperty, Quantity, is_counted
+from .answer import Answer, counts_of, describe_wanted, outage_view
+from .levels import LevelProperty, is_counted
+from .quantity import Quantity, Wording
 
 MAX_NAMES = 4
 
@@ -49,6 +50,22 @@ class PlacedContainers(LevelProperty):
         answer = super().judge(e, history, end)
         decision = deciding_placement(e, history, answer.failed_at) if answer.state is FAIL else None
         return answer if decision is None else answer._replace(decision=decision.seq)
+
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        condition = f"{q.service} to have {describe_wanted(e)} {describe_places(e)}"
+        return Wording(condition, lambda value: f"it had {q.format_value(value)}", partial(_causes, e, q, history))
+
+
+def _causes(e: BoundExpectation, q: Quantity, history: History, since: Micros, at: Micros) -> list[str]:
+    from .level_texts import explain_absence
+    from .state_texts import explain_desired, explain_shortfall, last_entries
+
+    if absence := explain_absence(e, history, at):
+        return absence
+    entries = last_entries(history, since, q.relation) or last_entries(history, at, q.relation)
+    causes = [*entries, *explain_place(e, history, at)]
+    causes = causes or explain_shortfall(history, q.service, at, outage_view(e))
+    return causes or explain_desired(history, q.service, at)
 
 
 def _query(e: BoundExpectation) -> PlaceQuery:

@@ -12,19 +12,19 @@ from typing import Any
 
 from swarmsim.analysis.history import History, StepFunction, View
 from swarmsim.analysis.history.downtime import outage_periods
-from swarmsim.analysis.history.missing import describe_missing
 from swarmsim.analysis.history.nodes import NodeHistory
 from swarmsim.analysis.history.step_function import Period, period_at
 from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
 from .. import related
-from ..verdict import FAIL, PASS, BoundExpectation, in_counts
-from .answer import Answer, Property, counts_of, service_in
-from .cause_texts import describe_duplicates_at, describe_further_causes, describe_stalled_leader
+from ..verdict import PASS, BoundExpectation, in_counts
+from .answer import Answer, Property, counts_of, outage_view, service_in
+from .cause_texts import describe_stalled_leader
 from .caveats import NO_COMMIT
 from .counters import EventCount, LeaderChanges, LostRequests
-from .levels import LevelProperty, Quantity, is_counted
+from .levels import LevelProperty, is_counted
+from .quantity import Quantity
 from .restored import RestoredWithin
 
 
@@ -32,15 +32,15 @@ class ServiceCount(LevelProperty):
     """A number of a service's tasks or containers. `read` also gets the expectation, for keys such as `state`."""
 
     def __init__(
-        self, read: Callable[[History, BoundExpectation], StepFunction[int]], view: View | None = None
+        self, read: Callable[[History, BoundExpectation], StepFunction[int]], counts_containers: bool = False
     ) -> None:
         self._read = read
-        self._view = view  # set for a number of containers: the view in which replicas are missing if it is too low
+        self._counts_containers = counts_containers
 
     def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
         name = e.names[0]
         quantity = Quantity(self._read(history, e), partial(_has_count, e), str, partial(related.to_service, name))
-        if self._view is not None:
+        if self._counts_containers:
             quantity = quantity._replace(includes=partial(is_counted, e, history), service=name)
         return [quantity]
 
@@ -49,30 +49,14 @@ class ServiceCount(LevelProperty):
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         answer = super().judge(e, history, end)
-        if answer.state is not FAIL:
+        if answer.variant != "not-met" or not self._counts_containers:
             return answer
-        service, at, counts = service_in(e, history), answer.failed_at, counts_of(e)
-        value, desired = self._read(history, e).at(at), service.desired.at(at)
-        if in_counts(value, counts) or not desired or not in_counts(desired, counts):
+        at = answer.failed_at
+        value, desired = self._read(history, e).at(at), service_in(e, history).desired.at(at)
+        if value >= desired or _has_count(e, value) or not _has_count(e, desired):
             return answer  # the expectation is not about all replicas, or they were there at that time
-        if value > desired:
-            return answer._replace(seen=answer.seen + self._explain_surplus(e, history, at))
-        view = View.REACHABLE if self._view is View.SERVING else View.AVAILABLE
-        outage = period_at(outage_periods(history, service.name, view), at)
-        seen = answer.seen
-        if reason := describe_missing(history, service.name, at, self._view or View.AVAILABLE):
-            seen += f"; missing replicas: {reason}"
-        if outage is not None:
-            seen += describe_further_causes(history, service.name, outage, view)
-        lasts = self._view is not None and outage is not None and outage.until > end
-        return answer._replace(seen=seen, lacks_replicas=lasts and answer.variant == "not-met")
-
-    def _explain_surplus(self, e: BoundExpectation, history: History, at: Micros) -> str:
-        duplicates = describe_duplicates_at(history, e.names[0], at) if self._view is not None else []
-        text = "".join(f"; {duplicate}" for duplicate in duplicates[:1])
-        if e.within is None:
-            return text
-        return f"{text}; old tasks count too, so to check that the replicas are restored, use `restored_within`"
+        outage = period_at(outage_periods(history, e.names[0], outage_view(e)), at)
+        return answer._replace(lacks_replicas=outage is not None and outage.until > end)
 
 
 class UpdateStateProperty(LevelProperty):
@@ -188,8 +172,8 @@ def _named_by_property(history: History, e: BoundExpectation) -> Any:
 
 
 JUDGES: dict[PropertyKind, Property] = {
-    PropertyKind.CONTAINER_COUNT: ServiceCount(_named_by_property, View.AVAILABLE),
-    PropertyKind.SERVING_TASKS: ServiceCount(_serving, View.SERVING),
+    PropertyKind.CONTAINER_COUNT: ServiceCount(_named_by_property, counts_containers=True),
+    PropertyKind.SERVING_TASKS: ServiceCount(_serving, counts_containers=True),
     PropertyKind.TASK_COUNT: ServiceCount(_named_by_property),
     PropertyKind.EVENT_COUNT: EventCount(),
     PropertyKind.PENDING_TASKS: ServiceCount(lambda history, e: service_in(e, history).pending(e.error)),

@@ -16,33 +16,38 @@ service that used to keep running counts as finished.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.constraints import explain_unplaced_services
 from swarmsim.analysis.history.downtime import first_loss, outage_periods
-from swarmsim.analysis.history.leaderless import faults_behind
-from swarmsim.analysis.history.members import quorum_size
 from swarmsim.analysis.history.missing import describe_missing
 from swarmsim.analysis.history.outage_causes import event_behind
 from swarmsim.analysis.history.starts import MAX_DISPATCH_TIME
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
-from swarmsim.trace.events import FaultStarted, StoreTurnedBack
+from swarmsim.trace.events import StoreTurnedBack
 from .. import related
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, format_seconds
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds
 from .answer import Answer, Property, empty_period
-from .cause_texts import because_of, describe_further_causes
-from .caveats import NOT_DESIRED, UNREACHABLE, command_that_ended, excluded_clients, first_finish, removed_ports
+from .cause_texts import describe_fault_end, describe_further_causes
+from .caveats import (
+    NOT_DESIRED,
+    UNREACHABLE,
+    command_that_ended,
+    excluded_clients,
+    first_finish,
+    loses_requests,
+    removed_ports,
+)
 from .recoveries import (
     REACHABLE_WITHIN,
     RecoveryPeriod,
     deadline_of,
     is_covered,
     is_late,
-    lost_requests,
     recorded_cause,
     recoveries,
     services_of,
@@ -61,7 +66,8 @@ class RestoredWithin(Property):
         if e.subject == "service" and e.property != REACHABLE_WITHIN:
             other = _judge(replace(e, property=REACHABLE_WITHIN), history, end)
             if other.state is FAIL:
-                return Answer(PASS, answer.seen, deadline=other.deadline).with_caveat(UNREACHABLE, other.seen)
+                caveat = _describe_unreachable(other.late, replace(e, property=REACHABLE_WITHIN), history, end)
+                return Answer(PASS, answer.seen, deadline=other.deadline).with_caveat(UNREACHABLE, caveat)
             if other.state is UNKNOWN:
                 remark = other.seen
         elif e.subject == "service":
@@ -76,6 +82,11 @@ class RestoredWithin(Property):
         if answer.deadline is None:
             return answer
         return answer._replace(seen=f"{answer.seen}; the deadline was at {format_seconds(answer.deadline)}")
+
+    def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
+        from .recovery_texts import explain_recovery
+
+        return explain_recovery(e, answer, history)
 
 
 def _describe_excluded_clients(e: BoundExpectation, history: History, end: Micros) -> str:
@@ -147,7 +158,7 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     overlapping = recoveries(e, history)
     covered = [recovery for recovery in overlapping if is_covered(recovery, e)]
     if late := [recovery for recovery in covered if is_late(recovery, e, end)]:
-        return _failure(late, e, history, end)
+        return _failure(late, e, end)
     whole = overlapping if e.names else recoveries(e, history, in_full=True)
     if reason := _why_undecided(e, overlapping, history, end, has_outage=bool(whole)):
         return Answer(UNKNOWN, reason)
@@ -235,17 +246,20 @@ def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: Histor
     return Answer(PASS, seen, deadline=deadline_of(worst, e))
 
 
-def describe_fault_end(history: History, at: Micros) -> str:
-    """Return a text such as `when the crash ended`, or "" if no fault ended at that time."""
-    for action in history.entries.actions:
-        if action.ended_at == at and isinstance(action.event, FaultStarted):
-            name = f"the {action.label}" if action.label == action.event.kind else f"`{action.label}`"
-            return f"when {name} ended"
-    return ""
+def _failure(late: list[RecoveryPeriod], e: BoundExpectation, end: Micros) -> Answer:
+    """Return the FAIL, whose time and culprit are those of the first late recovery."""
+    first = late[0]
+    deadline = deadline_of(first, e)
+    at = min(end, max(deadline, first.since))
+    answer = Answer(FAIL, failed_at=at, deadline=deadline, culprit=first.service, late=tuple(late))
+    if first.until == FOREVER:
+        is_only_shortfall = bool(first.service) and not first.is_crash_loop and len(late) == 1
+        return answer._replace(variant="not-met", lacks_replicas=is_only_shortfall)
+    return answer._replace(variant="met-at-end")
 
 
-def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> Answer:
-    """Return the FAIL, which describes the first of the late recoveries and the state at its deadline."""
+def _describe_unreachable(late: Sequence[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> str:
+    """Return the caveat for replicas that were restored in time, but became reachable too late."""
     first, *others = late
     deadline = deadline_of(first, e)
     if first.since <= deadline:
@@ -255,28 +269,15 @@ def _failure(late: list[RecoveryPeriod], e: BoundExpectation, history: History, 
     seen = _describe_length(first, at, e, history, end)
     if first.since > deadline:
         seen += "; it began after the deadline, but has no new cause"
-    if not first.service:
-        faults = faults_behind(history, [Period(first.since, first.until)])
-        seen += f"; at {when}, {_describe_managers(history, at)}{because_of(faults)}"
-    elif missing := describe_missing(history, first.service, at, view_of(e)):
+    if missing := describe_missing(history, first.service, at, view_of(e)):
         seen += f"; replicas missing at {when}: {missing}"
-    elif not first.is_crash_loop and _loses_requests(first.service, at, history):
+    elif not first.is_crash_loop and loses_requests(first.service, at, history):
         seen += f"; at {when}, all replicas answered some nodes, but requests through other nodes were lost"
-    if first.service:
-        seen += describe_further_causes(history, first.service, Period(first.since, first.until), view_of(e))
+    seen += describe_further_causes(history, first.service, Period(first.since, first.until), view_of(e))
     if others:
         longest = max(recovery.length(end) for recovery in others)
         seen += f"; {len(others)} more took too long, up to {format_seconds(longest)}"
-    periods = tuple((recovery.service, Period(recovery.since, recovery.until)) for recovery in late)
-    answer = Answer(FAIL, seen, failed_at=min(end, at), deadline=deadline, culprit=first.service, late=periods)
-    if first.until == FOREVER:
-        is_only_shortfall = bool(first.service) and not first.is_crash_loop and not others
-        return answer._replace(variant="not-met", lacks_replicas=is_only_shortfall)
-    return answer._replace(variant="met-at-end")
-
-
-def _loses_requests(name: str, at: Micros, history: History) -> bool:
-    return any(period.since <= at < period.until for period in lost_requests(name, history))
+    return seen
 
 
 def _describe(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> str:
@@ -306,7 +307,7 @@ def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History
         blocks = blocks or history.reachability.partitions.at(recovery.since).faults  # these include a partial `loss`
         if loss is not None:
             cause = related.root_of(history, event_behind(history, loss).seq)
-        elif blocks and _loses_requests(recovery.service, recovery.since, history):
+        elif blocks and loses_requests(recovery.service, recovery.since, history):
             cause = related.root_of(history, blocks[-1].seq)
         cause = cause or recorded_cause(recovery, view_of(e), history)
     cause = cause or related.last_related(history, recovery.relation, -1, recovery.since)
@@ -316,7 +317,7 @@ def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History
 def _describe_length(recovery: RecoveryPeriod, at: Micros, e: BoundExpectation, history: History, end: Micros) -> str:
     """Say how long a late recovery took. `at` is the time at which it became late."""
     length = format_seconds(recovery.length(end))
-    if view_of(e) is View.REACHABLE and not _is_loop(recovery, e, history):
+    if not _is_loop(recovery, e, history):
         serving = history.replicas.of(recovery.service).counts[View.SERVING].at(at)
         verb = "could not always reach" if serving else "could not reach"
         text = f"clients {verb} {recovery.service} for {length} from {format_seconds(recovery.since)}"
@@ -326,14 +327,3 @@ def _describe_length(recovery: RecoveryPeriod, at: Micros, e: BoundExpectation, 
     if recovery.until == FOREVER:
         return f"{_describe(recovery, e, history)} is not over after {length}"
     return f"{_describe(recovery, e, history)} lasted {length}"
-
-
-def _describe_managers(history: History, at: Micros) -> str:
-    leader = history.nodes.leader.at(at)
-    text = f"{leader} leads but cannot commit" if leader else "no manager leads"
-    members = history.reachability.membership.at(at).members
-    nodes = history.nodes.by_name
-    off = [name for name in members if name in nodes and not nodes[name].on.at(at)]
-    if len(members) > 1 and len(members) - len(off) < quorum_size(len(members)):
-        return f"{len(off)} of {len(members)} managers are off, and {text}"
-    return text

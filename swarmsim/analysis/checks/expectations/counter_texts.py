@@ -1,0 +1,77 @@
+"""Explains a failure of a property that counts events (see `counters`)."""
+
+from __future__ import annotations
+
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
+from swarmsim.analysis.history.step_function import FOREVER
+from swarmsim.analysis.history.traffic import SERVED, service_of
+from swarmsim.api.values import Micros
+from swarmsim.text import count_of, join_and
+from swarmsim.trace.events import ContainerStarted, EndpointDropped
+from ..verdict import BoundExpectation, Explanation, format_length, format_seconds
+from .answer import counts_of, describe_timing, describe_wanted
+from .outage_texts import explain_outage
+from .state_texts import (
+    MAX_ENTRIES,
+    explain_election,
+    explain_shortfall,
+    last_entries,
+)
+
+
+def explain_lost_requests(e: BoundExpectation, history: History) -> Explanation:
+    name = e.names[0]
+    clients = [client for client in history.clients if client.event.service == name]
+    sent = sum(client.sent for client in clients)
+    lost = sent - sum(client.counts[SERVED] for client in clients)
+    headline = f"expected {describe_wanted(e)} to {name}, but {lost} of {sent} were lost"
+    periods = [period for client in clients for period in client.lost]
+    if not periods:
+        return Explanation(headline, (), tuple(last_entries(history, history.end)))
+    longest = max(periods, key=lambda period: period.length)
+    time = f"Requests were lost for {format_length(longest.length)} from {format_seconds(longest.since)}"
+    time += f", and in {count_of(len(periods) - 1, 'shorter period')}." if len(periods) > 1 else "."
+    if (first := min(periods)).since < longest.since:
+        time += f" The first was lost at {format_seconds(first.since)}."
+    results = dict.fromkeys(kind for client in clients for kind, n in client.counts.items() if n and kind is not SERVED)
+    time += f" They were counted as {join_and([f'`{result}`' for result in results], 4)}."
+    outages = outage_periods(history, name, View.REACHABLE)
+    outage = next(
+        (outage for outage in outages if outage.since <= longest.until and longest.since < outage.until), None
+    )
+    causes = explain_outage(history, name, outage, View.REACHABLE) if outage else last_entries(history, longest.until)
+    drops = (r for r in history.trace.of(EndpointDropped) if abs(r.at - longest.until) < MIN_UPTIME)
+    drop = next((r for r in drops if service_of(r.event.name) == name), None)
+    if outage and drop and outage.until > longest.until + MIN_UPTIME:  # the rest of the outage lost no requests
+        causes[1:] = [f"The load balancers sent requests to a lost replica until {format_seconds(drop.at)}."]
+    if misdirected := sum(client.misdirected for client in clients):
+        causes.append(f"Clients sent {misdirected} of the lost requests to a node that had failed.")
+    if killed := sum(client.killed for client in clients):
+        causes.append(f"{killed} of them took longer than `stop_grace_period`, and were killed with their container.")
+    return Explanation(headline, (time,), tuple(causes))
+
+
+def explain_count(e: BoundExpectation, times: list[Micros], history: History) -> Explanation:
+    """Explain a wrong number of events. `times` has those that the judge counted."""
+    wanted = f"{describe_wanted(e)} of {e.names[0]}" if e.names else describe_wanted(e)
+    timing = "" if e.at_end else f" {describe_timing(e)}"
+    headline = f"expected {wanted}{timing}, but there {'was' if len(times) == 1 else 'were'} {len(times)}"
+    maximum = counts_of(e)[1]
+    surplus = [] if maximum is None else times[maximum:]
+    at = surplus[0] if surplus else min(e.until or FOREVER, history.end)
+    if e.subject != "service":
+        elections = [time for time in times if time <= at][-MAX_ENTRIES:]
+        causes = [" ".join(explain_election(history, time)) for time in elections]
+        return Explanation(headline, (), tuple(causes or last_entries(history, at)))
+    facts = (f"The first one too many was {_describe_event(e, history, at)}.",) if surplus else ()
+    causes = explain_shortfall(history, e.names[0], at - 1, View.AVAILABLE) or last_entries(history, at)
+    return Explanation(headline, facts, tuple(causes))
+
+
+def _describe_event(e: BoundExpectation, history: History, at: Micros) -> str:
+    """Give the event's time, and the service's container that started then, if there is one."""
+    for r in history.trace.of(ContainerStarted):
+        if r.at == at and r.event.service == e.names[0]:
+            return f"{r.event.name} on {r.event.node}, at {format_seconds(at)}"
+    return f"at {format_seconds(at)}"

@@ -1,0 +1,183 @@
+"""Explains a failure of a property that has a value at every instant (see `levels`)."""
+
+from __future__ import annotations
+
+from math import ceil
+
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.downtime import outage_periods
+from swarmsim.analysis.history.step_function import FOREVER, Period
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
+from swarmsim.text import capitalize_first, count_of
+from ..convergence.bound import SECOND
+from ..verdict import BoundExpectation, Explanation, format_length, format_seconds
+from .answer import Answer, counts_of, describe_timing, describe_wanted, outage_view, service_in
+from .cause_texts import describe_duplicates_at
+from .quantity import ConditionSpan, Quantity, Wording, condition_spans, worst_value
+from .state_texts import (
+    explain_desired,
+    explain_election,
+    explain_failed_task,
+    explain_heartbeats,
+    explain_leader,
+    explain_shortfall,
+    explain_update,
+    last_entries,
+)
+
+
+def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, words: Wording, history: History) -> Explanation:
+    """Explain a condition that was true too soon, did not last, or was false when it had to hold."""
+    expected = f"expected {words.condition} {describe_timing(e)}"
+    at = min(answer.failed_at, history.end)
+    start = min(at, e.from_ if e.after is None else e.after)
+    if (met_at := answer.too_soon_at) is not None:
+        time = "at the `after` time" if met_at == start else f"after {format_length(met_at - start)}"
+        return Explanation(f"{expected}, but that was already true {time}", (), tuple(words.causes(met_at, met_at)))
+    spans = condition_spans(q, start, history.end)
+    false_spans = [span for span in spans if not span.is_met and (span.until is None or at < span.until)]
+    if e.within is None and not e.at_end:
+        span, *more = _worst_first(e, q, false_spans, history.end)
+        at, period = span.since, Period(span.since, min(span.until or history.end, e.until or FOREVER))
+        value = worst_value(q, Period(at, max(period.until, at + 1)))
+    else:
+        span, more = false_spans[0], []
+        at, period = max(at, span.since), Period(span.since, span.until or history.end)
+        value = q.steps.at(at)
+    outcome = words.describe_value(value)
+    time = _describe_period(e, span, period, more, history.end)
+    if e.within is not None and span.until is None and (last := q.steps.at(history.end)) != value:
+        time += f" At the end, {words.describe_value(last)}."
+    facts = [time, *(explain_update(history, e.names[0], at) if e.property == "update" else ())]
+    held = next((other for other in spans if other.until == span.since), None)
+    if e.within is not None and held and (at > answer.failed_at or not q.is_met(q.steps.at(held.since - 1))):
+        outcome = f"that held only from {format_seconds(held.since)} to {format_seconds(span.since)}; then {outcome}"
+        if q.includes is None and span.until is None:  # containers that run only briefly are a real problem
+            facts.append("If it need not last, use `reached_within`.")
+    causes = words.causes(span.since, at)
+    if q.service and _is_first_start(e, period, history):
+        later = format_duration(SECOND * ceil(period.length / SECOND + 1))
+        causes.append(f"`steady` does not wait for containers with a `run` time; write `from: steady + {later}`.")
+    return Explanation(f"{expected}, but {outcome}", tuple(facts), tuple(causes))
+
+
+def _describe_period(
+    e: BoundExpectation, span: ConditionSpan, period: Period, more: list[ConditionSpan], end: Micros
+) -> str:
+    """Say when the condition was false. `period` is the part of `span` that the expectation covers."""
+    ending = "the end of the run" if span.until is None and not e.until else format_seconds(period.until)
+    if e.within is not None and span.until is not None:
+        again = "" if span.since == e.after else " again"
+        return f"That was met{again} only at {ending}, after {format_length(period.length)}."
+    text = f"That was not met for {format_length(period.length)}, from {format_seconds(period.since)} to {ending}."
+    if more:
+        longest = format_length(max((other.until or end) - other.since for other in more))
+        text += f" It happened {count_of(len(more), 'more time')}, for up to {longest}."
+    return text
+
+
+def _worst_first(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan], end: Micros) -> list[ConditionSpan]:
+    """Sort the false spans in the expectation's period by how far a count was off, and then by their length."""
+    stop = min(e.until or FOREVER, end + 1)
+
+    def badness(span: ConditionSpan) -> tuple[int, Micros]:
+        period = Period(span.since, min(span.until or FOREVER, stop))
+        if not isinstance(span.value, int) or not isinstance(e.expected, tuple):
+            return 0, period.length
+        value, (low, high) = worst_value(q, period), e.expected
+        return max(low - value, value - (value if high is None else high)), period.length
+
+    return sorted((span for span in spans if span.since < stop), key=badness, reverse=True)
+
+
+def _is_first_start(e: BoundExpectation, period: Period, history: History) -> bool:
+    """Return whether the period is the undisturbed first start of a service whose containers have a `run` time."""
+    if not period.since == e.from_ == history.entries.steady_at:
+        return False
+    service = service_in(e, history)
+    is_undisturbed = all(outage.since >= period.until for outage in outage_periods(history, service.name))
+    return is_undisturbed and period.until < history.end and service.event is not None and service.event.ends_alone
+
+
+def _count_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+    """Return the wording for a number of tasks or containers, of a service or on a node."""
+    error = f" with the error `{e.error}`" if e.error else ""
+    condition = f"{q.node or e.names[0]} to have {describe_wanted(e)}{error}"
+
+    def causes(since: Micros, at: Micros) -> list[str]:
+        if q.node:
+            return [*last_entries(history, at, q.relation), *explain_leader(history, at)]
+        return explain_absence(e, history, at) or _explain_count(e, q, history, since, at)
+
+    return Wording(condition, lambda value: f"it had {value}", causes)
+
+
+def explain_absence(e: BoundExpectation, history: History, at: Micros) -> list[str]:
+    if e.names[0] in history.services.by_name:
+        return []
+    return [f"{e.names[0]} was never created.", *last_entries(history, at)]
+
+
+def _explain_count(e: BoundExpectation, q: Quantity, history: History, since: Micros, at: Micros) -> list[str]:
+    name, entries = e.names[0], last_entries(history, at, q.relation)
+    is_too_high = q.steps.at(at) > counts_of(e)[0]
+    if not q.service:
+        # Missing replicas explain too many tasks that are pending or have failed, but not too few.
+        causes = explain_shortfall(history, name, at, View.AVAILABLE) if is_too_high else []
+        return [*(causes or entries), *(explain_failed_task(history, name, at) if e.error or not causes else ())]
+    if not is_too_high:
+        return explain_shortfall(history, name, at, outage_view(e)) or [*entries, *explain_desired(history, name, at)]
+    causes = [f"{capitalize_first(text)}." for text in describe_duplicates_at(history, name, at)[:1]]
+    if causes and e.within is not None:
+        causes.append("Old tasks count too, so to check that the replicas are restored, use `restored_within`.")
+    return [*last_entries(history, since, q.relation), *(causes or explain_desired(history, name, at))]
+
+
+def _update_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+    name, state = e.names[0], e.expected.replace("_", " ")
+
+    def describe(value: object) -> str:
+        return "there was no update" if value is None else f"it was `{q.format_value(value).replace('_', ' ')}`"
+
+    def causes(_: Micros, at: Micros) -> list[str]:
+        sentences = explain_absence(e, history, at) or explain_shortfall(history, name, at, View.AVAILABLE)
+        return sentences or [*last_entries(history, at), *explain_failed_task(history, name, at)]
+
+    condition = f"no update of {name}" if state == "none" else f"the update of {name} to reach the state `{state}`"
+    return Wording(condition, describe, causes)
+
+
+def _node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+    def describe(value: object) -> str:
+        return f"it was {q.format_value(value) if value is None else q.format_value(value).capitalize()}"
+
+    def causes(since: Micros, at: Micros) -> list[str]:
+        entries = last_entries(history, at, q.relation)
+        return [*entries, *explain_heartbeats(history, q.node, since), *explain_leader(history, at)]
+
+    return Wording(f"{q.node} to be {e.expected.capitalize()}", describe, causes)
+
+
+def _leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+    def causes(_: Micros, at: Micros) -> list[str]:
+        leader, sentences = history.nodes.leader.at(at), explain_leader(history, at)
+        if leader and sentences:
+            sentences.append(f"{leader} still acted as the leader, but could not commit.")
+        return sentences or explain_election(history, at) or last_entries(history, at, q.relation)
+
+    names = " or ".join(e.names)
+    condition = {"any": "a leader", "none": "no leader"}.get(names, f"{names} to lead")
+    return Wording(condition, lambda leader: f"{leader} was the leader" if leader else "there was none", causes)
+
+
+#: The wording for each kind of property that is not a number.
+_WORDINGS = {
+    PropertyKind.UPDATE_STATE: _update_wording,
+    PropertyKind.NODE_STATE: _node_state_wording,
+    PropertyKind.LEADER: _leader_wording,
+}
+
+
+def wording_of(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+    return _WORDINGS.get(PROPERTIES[e.subject][e.property].kind, _count_wording)(e, q, history)

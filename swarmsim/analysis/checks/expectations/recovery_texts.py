@@ -1,0 +1,100 @@
+"""Explains a failure of `restored_within` or `reachable_within`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.downtime import outage_periods
+from swarmsim.analysis.history.outage_causes import outage_causes
+from swarmsim.analysis.history.step_function import FOREVER, Period, period_at
+from swarmsim.api.values import Micros
+from swarmsim.text import count_of, join_and
+from ..verdict import BoundExpectation, Explanation, format_length, format_run_time, format_seconds
+from .answer import Answer
+from .cause_texts import describe_fault_end
+from .caveats import loses_requests
+from .leader_texts import explain_leaderless
+from .outage_texts import describe_worst, explain_outage, lowest_share
+from .recoveries import RecoveryPeriod, deadline_of, is_late_only_for_absent_nodes, view_of
+from .state_texts import (
+    last_entries,
+)
+
+
+def explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> Explanation:
+    """Explain the worst of the late recoveries, and count the others."""
+    assert answer.late, f"`{e.text}` failed without a late recovery"
+    worst, *others = sorted(answer.late, key=lambda late: (late.until != FOREVER, _rank(e, late, history)))
+    service, period = worst.service, Period(worst.since, worst.until)
+    facts = []
+    if e.after is not None and period.until != FOREVER:
+        facts.append(f"It ended {format_length(period.until - deadline_of(worst, e))} too late.")
+    if period.since > deadline_of(worst, e):
+        facts.append("It began after the deadline, but no later fault or command caused it.")
+    if others:
+        longest = format_length(max(min(other.until, history.end) - other.since for other in others))
+        of_services = f" of {join_and(sorted(other.service for other in others), 5)}" if service and not e.names else ""
+        facts.append(f"{count_of(len(others), 'more outage')}{of_services} took too long, up to {longest}.")
+    whole = period_at(outage_periods(history, service, view_of(e)), period.since) or period
+    if whole.since < period.since and not e.names:
+        facts.append(
+            f"That counts from {format_seconds(period.since)}, and leaves out the time in which a node was away."
+        )
+        period = Period(whole.since, period.until)
+    causes = _causes(e, answer, service, period, history) if service else explain_leaderless(history, period)
+    at = max(worst.since, deadline_of(worst, e))
+    if not service and (leader := history.nodes.leader.at(at)):
+        causes.append(f"At {format_seconds(at)}, {leader} still acted as the leader, but could not commit.")
+    if not causes or _loses_only_requests(e, service, at, history):
+        facts.append(f"At {format_seconds(at)}, all replicas ran, but requests through some nodes were lost.")
+    return Explanation(_headline(e, worst, history), tuple(facts), tuple(causes or last_entries(history, period.since)))
+
+
+def _loses_only_requests(e: BoundExpectation, service: str, at: Micros, history: History) -> bool:
+    is_losing = view_of(e) is View.REACHABLE and loses_requests(service, at, history)
+    return is_losing and not period_at(outage_periods(history, service, View.REACHABLE), at)
+
+
+def _rank(e: BoundExpectation, late: RecoveryPeriod, history: History) -> tuple[float, Micros]:
+    """Put the outages with the fewest replicas first, and of those the longest."""
+    period = Period(late.since, late.until)
+    return lowest_share(history, late.service, period, view_of(e)) if late.service else 0, -period.length
+
+
+def _headline(e: BoundExpectation, late: RecoveryPeriod, history: History) -> str:
+    assert e.restored_within is not None, f"`{e.text}` has no time limit"
+    text = "the swarm did not get a leader back"
+    if late.service:
+        text = f"{late.service} was not {'restored' if view_of(e) is View.AVAILABLE else 'reachable again'}"
+    text += f" within {format_run_time(e.restored_within)}"
+    if e.after is not None:
+        fault_end = describe_fault_end(history, e.after)
+        text += f" from {fault_end}" if fault_end else f" after {format_seconds(e.after)}"
+    length = format_length(min(late.until, history.end) - late.since)
+    if late.until == FOREVER:
+        return f"{text}; the run ended {length} into the outage"
+    return f"{text}; {'it took' if e.after is None else 'the outage lasted'} {length}"
+
+
+def _causes(e: BoundExpectation, answer: Answer, service: str, period: Period, history: History) -> list[str]:
+    view = view_of(e)
+    causes = explain_outage(history, service, period, view)
+    lowest = min(answer.late, key=lambda late: _rank(e, late, history))
+    lowest_period = Period(lowest.since, lowest.until)
+    if lowest_share(history, lowest.service, lowest_period, view) < lowest_share(history, service, period, view):
+        outage = f"The outage of {lowest.service} that began at {format_seconds(lowest.since)} was worse."
+        causes[-1:] = [f"{outage} {describe_worst(history, lowest.service, lowest_period, view)}"]
+    if e.names and is_late_only_for_absent_nodes(e, service, history):
+        causes += _advise_on_absent_nodes(e, service, period, history)
+    return causes
+
+
+def _advise_on_absent_nodes(e: BoundExpectation, name: str, outage: Period, history: History) -> Iterator[str]:
+    """Say what to expect of a global service instead, if the loss of its nodes is acceptable."""
+    running = history.services.by_name[name].running.spans(history.entries.steady_at or 0, history.end + 1)
+    if lowest := min(count for _, _, count in running):
+        yield f"If that loss is acceptable, expect `{{service: {name}, running: {lowest}.., from: steady}}` instead."
+    faults = outage_causes(history, name, outage, view_of(e)).taken_by
+    if e.at_end and outage.until != FOREVER and len(faults) == 1 and faults[0].label.isidentifier():
+        yield f"To leave out the time in which the node was away, add `after: {faults[0].label}.end`."
