@@ -65,6 +65,7 @@ class ClientRequests:
         self.sending: list[Period] = []  # when it had a place to send from; a service needs a running container
         self.losses: list[tuple[Period, int]] = []  # each span with unserved requests, and their number
         self.unanswered: list[Period] = []  # the spans of `losses`, except those of misdirected requests
+        self.ignored_faults: set[int] = set()  # the seq of each link fault that served requests passed unharmed
         self._intercepted: dict[int, InterceptedRequests] = {}
 
     @property
@@ -203,6 +204,8 @@ def _distribute(
         if result is SERVED and any(period.since <= span.since < period.until for period in client.outages):
             result = FAILED
         client.add(result, task_count, span)
+        if result is SERVED and traffic.has_ignored_faults:
+            client.ignored_faults |= traffic.ignored_faults(node, task, span.since, span.until - 1 + client.event.takes)
         if result is CUT and traffic.containers[task].killed:
             client.killed += task_count
         for tap in traffic.taps(node, task, span.since, client.event):

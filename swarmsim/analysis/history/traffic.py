@@ -80,6 +80,8 @@ class Traffic:
         self._tables: dict[str, list[Recorded]] = {}  # node -> the events that changed its load balancer
         self._off = OffPeriods(trace.of(events.HostCrashed, events.HostStarted))
         self._partitions = Partitions(trace)
+        #: Whether a fault disturbs links without blocking them, as a partial loss does. Requests ignore such faults.
+        self.has_ignored_faults = any(state.faults != state.blocks for _, state in self._partitions.changes)
         self._taps: dict[str, list[TappedPeriod]] = {}  # by entry
         # Task -> the time that its program needs until it listens.
         self._boots: dict[str, Micros] = {}
@@ -221,6 +223,11 @@ class Traffic:
         if sent >= unreachable_at:
             return []
         return [tap for tap in matching if max(sent, tap.since) < tap.until and tap.since <= end]
+
+    def ignored_faults(self, node: str, task: str, first: Micros, last: Micros) -> set[int]:
+        """Return the seq of each fault that disturbs the link to the task without blocking it, at those times."""
+        faults = (fault for _, state in self._partitions.during(first, last) for fault in state.faults)
+        return {f.seq for f in faults if f.share < 1 and f.lies_between(node, self.containers[task].node)}
 
     def _unreachable_from(self, a: str, b: str, sent: Micros, client: events.ClientStarted) -> Micros:
         """Return when either host is off or their link is blocked, if that happens before a request is answered."""

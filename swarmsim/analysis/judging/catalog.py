@@ -21,8 +21,9 @@ _OTHER_VERDICTS = {
     "strict": "In a strict run, the outcome is neither a SwarmKit limitation nor `not judged`, no service is "
     "left without replicas, no PASS has a caveat, and the experiment did not miss.\n\nIt appears only as a FAIL. A "
     "caveat is an unreachable service behind `restored_within`, a node without overlay traffic or a removed port "
-    "behind `reachable_within`, a replica that a command took away or whose node was away behind either, or a leader "
-    "that cannot commit behind `leader: any` or `convergence`. See docs/checks.md#strict-runs.",
+    "behind `reachable_within`, a replica that a command took away or whose node was away behind either, a link fault "
+    "that requests ignore behind `lost`, or a leader that cannot commit behind `leader: any` or `convergence`. "
+    "See docs/checks.md#strict-runs.",
     "same end": "A run with a crash point ends with the same services, specs, results of updates and nodes as the run "
     "without it.\n\nA job must have run equally often. An update that has completed counts as the same as none. "
     "Fields that the undisturbed run still changes in its second half, and in its last 12 hours, are left out with a "

@@ -12,8 +12,11 @@ from hypothesis import strategies as st
 from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, History, Verdict
 from swarmsim.analysis.checks.expectations.counters import count_between
 from swarmsim.analysis.checks.expectations.evaluation import evaluate, holds_now
+from swarmsim.analysis.checks.expectations.levels import LevelProperty
+from swarmsim.analysis.checks.expectations.properties import JUDGES
 from swarmsim.analysis.history import StepFunction
 from swarmsim.api.states import NodeState, UpdateState
+from swarmsim.scenario.language.properties import PropertyKind
 from swarmsim.trace.events import BecameLeader, HostCrashed, SteppedDown
 from tests.analysis.checks.story import S, Story, us
 
@@ -433,3 +436,8 @@ def test_holds_now_uses_the_state_after_the_last_event() -> None:
     assert holds_now(expectation, history_of(Story().service().running()))
     assert not holds_now(expectation, history_of(Story().service().running().exits()))
     assert not holds_now(replace(expectation, missing="`crash` did not fire"), history_of(Story().service().running()))
+
+
+def test_each_kind_of_property_has_a_judge_and_when_waits_only_for_levels() -> None:
+    for kind in PropertyKind:
+        assert kind.is_state == isinstance(JUDGES[kind], LevelProperty), kind

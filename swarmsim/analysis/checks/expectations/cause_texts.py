@@ -127,6 +127,15 @@ def describe_further_causes(history: History, service: str, outage: Period, view
     return "".join(f"; {describe_blocker(blocker)}" for blocker in filter(causes.is_further_cause, causes.blockers))
 
 
+def describe_ignored_faults(history: History, service: str) -> str:
+    """Name the link faults that requests to the service met, but whose effect is not modelled, or return ""."""
+    seqs = {seq for client in history.clients if client.event.service == service for seq in client.ignored_faults}
+    if not seqs:
+        return ""
+    faults = describe_entries([history.entries.by_seq[seq] for seq in sorted(seqs)], in_full=True)
+    return f"more may have been lost, because swarmsim does not apply {faults} to requests"
+
+
 def describe_stalled_leader(history: History, period: Period) -> str:
     """Describe the first time in the period at which a manager led but could not commit, or return ""."""
     for since, until in history.without_leader:

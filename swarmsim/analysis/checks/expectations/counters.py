@@ -9,9 +9,12 @@ from swarmsim.analysis.history.requests import ClientRequests
 from swarmsim.analysis.history.step_function import FOREVER, merge_periods, period_at
 from swarmsim.analysis.history.traffic import SERVED
 from swarmsim.api.values import Micros
+from swarmsim.text import capitalize_first
 from swarmsim.trace.disturbs import Disturbs
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds, in_counts
 from .answer import Answer, Property, counts_of, empty_period, service_in
+from .cause_texts import describe_ignored_faults
+from .caveats import UNREACHABLE
 
 
 class EventCount(Property):
@@ -60,15 +63,19 @@ class LostRequests(Property):
         if lost:
             first_losses = [client.lost[0].since for client in clients if client.lost]
             seen += f", the first at {format_seconds(min(first_losses, default=0))}"
-        if in_counts(lost, counts_of(e)):
-            is_untested = not lost and not e.nothing_happens and bool(why_requests_prove_nothing(e.names[0], history))
-            return Answer(PASS, seen, undisturbed=is_untested)
-        return Answer(FAIL, failed_at=end, variant="count")
+        if not in_counts(lost, counts_of(e)):
+            return Answer(FAIL, failed_at=end, variant="count")
+        _, maximum = counts_of(e)
+        if maximum is not None and maximum < sent and (caveat := describe_ignored_faults(history, e.names[0])):
+            return Answer(PASS, seen).with_caveat(UNREACHABLE, caveat)
+        is_untested = not lost and not e.nothing_happens and bool(why_requests_prove_nothing(e.names[0], history))
+        return Answer(PASS, seen, undisturbed=is_untested)
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
         from .counter_texts import explain_lost_requests
 
-        return explain_lost_requests(e, history)
+        explanation, ignored = explain_lost_requests(e, history), describe_ignored_faults(history, e.names[0])
+        return explanation.with_fact(f"{capitalize_first(ignored)}.") if ignored else explanation
 
 
 def why_requests_prove_nothing(service: str, history: History) -> str:

@@ -107,7 +107,7 @@ def _count_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordin
 
     def causes(since: Micros, at: Micros) -> list[str]:
         if q.node:
-            return [*last_entries(history, at, q.relation), *explain_leader(history, at)]
+            return [*last_entries(history, at, q.relation), *explain_leader(history, at)] or last_entries(history, at)
         return explain_absence(e, history, at) or _explain_count(e, q, history, since, at)
 
     return Wording(condition, lambda value: f"it had {value}", causes)

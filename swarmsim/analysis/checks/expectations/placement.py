@@ -12,6 +12,7 @@ from itertools import dropwhile
 from typing import NamedTuple
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.places import PlaceCount, PlaceQuery, Places, count_changes, places_of
 from swarmsim.analysis.history.services import CountChange, should_run
 from swarmsim.analysis.history.traffic import service_of
@@ -62,10 +63,19 @@ def _causes(e: BoundExpectation, q: Quantity, history: History, since: Micros, a
 
     if absence := explain_absence(e, history, at):
         return absence
-    entries = last_entries(history, since, q.relation) or last_entries(history, at, q.relation)
-    causes = [*entries, *explain_place(e, history, at)]
-    causes = causes or explain_shortfall(history, q.service, at, outage_view(e))
-    return causes or explain_desired(history, q.service, at)
+    outage = explain_shortfall(history, q.service, at, outage_view(e)) if _lacks_replica(e, history, at) else []
+    causes = outage or last_entries(history, since, q.relation) or last_entries(history, at, q.relation)
+    return [*causes, *explain_place(e, history, at)] or explain_desired(history, q.service, at)
+
+
+def _lacks_replica(e: BoundExpectation, history: History, at: Micros) -> bool:
+    """Return whether a place has too few containers while a replica is missing that was there, or has no node."""
+    place, missing = _wrong_place(e, history, at), shortfall(history, e.names[0], at, outage_view(e))
+    if place is None or place.has_too_many or missing is None:
+        return False
+    names = {name for group in missing.groups for name in group.names}
+    tasks = (task.at(at) for task in history.tasks.by_id.values() if task.last.name in names)
+    return any(task.node in place.nodes or not task.node for task in tasks if task is not None)
 
 
 def _query(e: BoundExpectation) -> PlaceQuery:
