@@ -61,21 +61,21 @@ def unsuitable_nodes(history: History, service: str, status: Status, at: Micros)
     others = [name for name, _, _ in refusals if name != "ready"]
     declined = set(decision.declined) if isinstance(decision, TaskNotPlaced) else set()
     is_bound = status.reason is Reason.PENDING and spec.mode == "global"  # the task has no choice of node
-    unfit = _unfit_nodes(history, spec.constraints, decision) if isinstance(decision, TaskNotPlaced) else set()
+    refused = _refused_anyway(history, spec.constraints, decision) if isinstance(decision, TaskNotPlaced) else set()
     results = []
     for name, node in _stored_states(history, spec.constraints, at).items():
         rejected_by = filters.get(name) or (others[0] if len(others) == 1 else "")
         if name in declined or (is_bound and name not in filters):
             continue
         if node is not None:
-            results.append(node._replace(since=None) if name in unfit else node)
+            results.append(node._replace(since=None) if name in refused else node)
         elif rejected_by not in ("", "ready"):
             state = Unsuitability.FULL if rejected_by in _CAPACITY_FILTERS else Unsuitability.EXCLUDED
             results.append(UnsuitableNode(name, state, None))
     return results
 
 
-def _unfit_nodes(history: History, constraints: tuple[str, ...], decision: TaskNotPlaced) -> set[str]:
+def _refused_anyway(history: History, constraints: tuple[str, ...], decision: TaskNotPlaced) -> set[str]:
     """Return the nodes whose loss did not keep the task pending, because they did not get it while available."""
     first = next(r for r in history.trace.of(TaskNotPlaced) if r.event.task == decision.task)
     return {name for name, state in _stored_states(history, constraints, first.at).items() if state is None}

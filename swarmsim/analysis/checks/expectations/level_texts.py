@@ -27,14 +27,14 @@ from .state_texts import (
 )
 
 
-def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, words: Wording, history: History) -> Explanation:
+def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wording, history: History) -> Explanation:
     """Explain a condition that was true too soon, did not last, or was false when it had to hold."""
-    expected = f"expected {words.condition} {describe_timing(e)}"
+    expected = f"expected {texts.condition} {describe_timing(e)}"
     at = min(answer.failed_at, history.end)
     start = min(at, e.from_ if e.after is None else e.after)
     if (met_at := answer.too_soon_at) is not None:
         time = "at the `after` time" if met_at == start else f"after {format_length(met_at - start)}"
-        return Explanation(f"{expected}, but that was already true {time}", (), tuple(words.causes(met_at, met_at)))
+        return Explanation(f"{expected}, but that was already true {time}", (), tuple(texts.causes(met_at, met_at)))
     spans = condition_spans(q, start, history.end)
     false_spans = [span for span in spans if not span.is_met and (span.until is None or at < span.until)]
     if e.within is None and not e.at_end:
@@ -45,17 +45,17 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, words: Wordi
         span, more = false_spans[0], []
         at, period = max(at, span.since), Period(span.since, span.until or history.end)
         value = q.steps.at(at)
-    outcome = words.describe_value(value)
+    outcome = texts.describe_value(value)
     time = _describe_period(e, span, period, more, history.end)
     if e.within is not None and span.until is None and (last := q.steps.at(history.end)) != value:
-        time += f" At the end, {words.describe_value(last)}."
+        time += f" At the end, {texts.describe_value(last)}."
     facts = [time, *(explain_update(history, e.names[0], at) if e.property == "update" else ())]
     held = next((other for other in spans if other.until == span.since), None)
     if e.within is not None and held and (at > answer.failed_at or not q.is_met(q.steps.at(held.since - 1))):
         outcome = f"that held only from {format_seconds(held.since)} to {format_seconds(span.since)}; then {outcome}"
         if q.includes is None and span.until is None:  # containers that run only briefly are a real problem
             facts.append("If it need not last, use `reached_within`.")
-    causes = words.causes(span.since, at)
+    causes = texts.causes(span.since, at)
     if q.service and _is_first_start(e, period, history):
         later = format_duration(SECOND * ceil(period.length / SECOND + 1))
         causes.append(f"`steady` does not wait for containers with a `run` time; write `from: steady + {later}`.")
