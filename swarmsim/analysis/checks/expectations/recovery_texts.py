@@ -37,7 +37,7 @@ def explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> E
         of_services = f" of {join_and(sorted(other.service for other in others), 5)}" if service and not e.names else ""
         facts.append(f"{count_of(len(others), 'more outage')}{of_services} took too long, up to {longest}.")
     whole = period_at(outage_periods(history, service, view_of(e)), period.since) or period
-    if whole.since < period.since and not e.names:
+    if whole.since < period.since and not e.names and history.services.by_name[service].mode == "global":
         facts.append(
             f"That counts from {format_seconds(period.since)}, and leaves out the time in which a node was away."
         )
