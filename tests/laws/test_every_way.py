@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import re
 from concurrent.futures import ThreadPoolExecutor
-from importlib import import_module
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -119,7 +118,7 @@ def agreed_state(command: Command, keys: Keys, options: Keys, seed: int, strict:
 @pytest.fixture(autouse=True)
 def cheap_tools(monkeypatch: pytest.MonkeyPatch) -> None:
     """Try one smaller scenario, start no processes, load no other plugins and draw no figure."""
-    monkeypatch.setattr(import_module("swarmsim.tools.explore.shrink"), "MAX_RUNS", 2)
+    monkeypatch.setattr("swarmsim.tools.explore.shrink.MAX_RUNS", 2)
     monkeypatch.setattr(ParallelMap, "_new_pool", lambda self, _: ThreadPoolExecutor(1, initializer=self.prepare))
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     monkeypatch.setattr("swarmsim.cli.commands.sweep.figure_path", lambda *_: None)
@@ -151,19 +150,20 @@ def test_lost_data_fails_in_every_way(command: Command, keys: Keys, options: Key
 
 
 @pytest.mark.parametrize(
-    ("fault", "state"),
+    ("faults", "state"),
     [
-        ({"partition": "w1", "peers": "w2", "for": "1ms"}, "PASS"),
-        ({"partition": "w1", "port": 7946, "for": "1ms"}, "FAIL"),
-        ({"partition": "w1", "port": 7946, "for": "1m"}, "PASS"),
-        ({"partition": "w2", "port": 7946, "for": "1m"}, "FAIL"),
+        ([{"partition": "w1", "peers": "w2", "for": "1ms"}], "PASS"),
+        ([{"partition": "w1", "port": 7946, "for": "1ms"}], "FAIL"),
+        ([{"partition": "w1", "port": 7946, "for": "1m"}], "PASS"),
+        ([{"partition": "w2", "port": 7946, "for": "1m"}], "FAIL"),
+        ([{"partition": "w1", "port": 7946, "for": "1m"}, {"crash": "w2", "for": "50s"}], "PASS"),
     ],
 )
-def test_whether_a_fault_missed_does_not_depend_on_skipping_gossip(command: Command, fault: Keys, state: str) -> None:
+def test_whether_a_fault_missed_does_not_depend_on_gossip(command: Command, faults: list[Keys], state: str) -> None:
     keys = {
         "cluster": {"managers": 1, "workers": 2},
         "services": {"web": OTHER_SERVICES[4] | {"ports": ["80:80"]}},
-        "timeline": [{"at": "steady + 5s", **fault}],
+        "timeline": [{"at": "steady + 5s", **fault} for fault in faults],
         "expect": [{"service": "web", "running": 1}],
     }
 
