@@ -16,20 +16,21 @@ For a run with a crash point, `same_end.py` compares its `end_state.py` with tha
 
 Twelve mechanisms soften or qualify a verdict, in this order. Do not add another. Those in `explain.py` change only the
 outcome and the verdict *invariants*: a check or expectation that failed still fails, unless a script's excuse applies.
+A strict run that accepts one mechanism can still fail by another, as when a waived *convergence* hides a limitation.
 
     mechanism            applied in            effect                              a strict run
     -------------------  --------------------  ----------------------------------  ----------------------------------
     tolerated slot       checks/convergence    *convergence* allows the shortfall  fails if a service is left down
-    convergence: waived  checks/convergence    *convergence* passes                still judges the outcome
+    convergence: waived  checks/convergence    *convergence* passes                accepts it
     caveat               checks/expectations   a PASS says what it leaves out      fails
     nothing_happens      checks/expectations   no warning that it was not tested   accepts it
-    violates             checks/__init__.py    the check's FAIL becomes PASS       still judges the outcome
+    violates             checks/__init__.py    the check's FAIL becomes PASS       accepts it
     unsatisfiable        explain.py            the problem is no violation         fails if a service is left down
     limitation           explain.py            the problem is no violation         fails
     not judged           explain.py            the problem is no violation         fails
     component's waives   explain.py            it is dropped, or unsatisfiable     fails if a service is left down
-    script's excuse      explain.py            failed expectations, *convergence*  still fails for its own reasons
+    script's excuse      explain.py            failed expectations, *convergence*  accepts it
                                                and *applications* are dropped
     warning              checks/warnings.py    names input that had no effect      fails for the kinds in `MISSED`
-    reservation          checks/reservations   the summary of a PASS mentions it   has no rule for it
+    reservation          checks/reservations   the summary of a PASS mentions it   accepts it
 """
