@@ -1,7 +1,8 @@
 """Groups notes, the facts to report, into the lines of the printed timeline.
 
 Notes of the same kind, root cause and key go on one line if they occur within 100 ms. While the timeline has too many
-lines, the time window is widened for the combination that has the most.
+lines, the time window is widened for the combination that has the most. A line never reaches into the next *episode*,
+which begins with a fault or a command, and for the states of nodes also with an election.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from swarmsim.trace import events as ev
 from .notes import (
     FaultNote,
     Leaderless,
+    NodeNote,
     NodeReady,
     Note,
     StepNote,
@@ -59,6 +61,7 @@ class NoteGroup(Generic[T]):
     #: Groups that are reported at the end of this line instead of on their own.
     attached: list[NoteGroup[Any]] = field(default_factory=list)
     is_repeat: bool = False  # an earlier line has the same `GroupKey`
+    episode: Micros = 0  # the time at which the line's episode began
 
     @property
     def kind(self) -> type[T]:
@@ -96,10 +99,10 @@ def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
     windows: dict[GroupKey, Micros] = {}
     while True:
         groups = _attach_groups(_group_by_window(notes, windows))
-        line_counts = Counter((group.kind, group.root, group.key) for group in groups)
+        line_counts = Counter(((group.kind, group.root, group.key), group.episode) for group in groups)
         if not line_counts:
             return groups
-        [(busiest, count)] = line_counts.most_common(1)
+        [((busiest, _), count)] = line_counts.most_common(1)
         is_short_enough = count <= MAX_SIMILAR_LINES and len(groups) <= MAX_LINES
         if is_short_enough or count < 3:  # widening never affects the first line, so it needs two more to merge
             return groups
@@ -110,16 +113,25 @@ def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) ->
     """Group the notes. The first line for each key keeps the default window, so one occurrence is shown in full."""
     open_groups: dict[GroupKey, NoteGroup[Any]] = {}
     groups: list[NoteGroup[Any]] = []
+    entry_at = election_at = 0
     for note in notes:
         kind = type(note.fact)
+        if kind in (FaultNote, StepNote):
+            entry_at = note.at
+        elif kind is ev.BecameLeader:
+            election_at = note.at
+        episode = max(entry_at, election_at) if issubclass(kind, NodeNote) else entry_at
         key = (kind, note.root, note.key)
         group = open_groups.get(key)
-        default_window = WINDOW_BY_KIND.get(kind, DEFAULT_WINDOW)
-        window = windows.get(key, default_window) if group is not None and group.is_repeat else default_window
+        window = WINDOW_BY_KIND.get(kind, DEFAULT_WINDOW)
+        if group is not None and group.episode != episode:
+            window = DEFAULT_WINDOW
+        elif group is not None and group.is_repeat:
+            window = windows.get(key, window)
         if group is not None and note.at - group.notes[0].at <= window:
             group.notes.append(note)
             continue
-        group = open_groups[key] = NoteGroup([note], is_repeat=group is not None)
+        group = open_groups[key] = NoteGroup([note], is_repeat=group is not None, episode=episode)
         groups.append(group)
     return sorted(groups, key=lambda group: group.at)
 
