@@ -8,17 +8,18 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from itertools import takewhile
 
-from swarmsim.api.states import UPDATE_IN_PROGRESS
+from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeRole, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.blocks import block_lines
 from swarmsim.errors import SwarmsimError
+from swarmsim.swarm.agent.session import BACKOFF_MAX, RPC_TIMEOUT
 from swarmsim.text import count_of, format_names, join_and, suggest, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import ConvergenceWatch, FailingContainers, dispatch_events
 from ..checks.expectations.cause_texts import because_of, describe_duplicates_at
 from ..checks.expectations.outage_texts import explain_outage
-from ..checks.verdict import INVARIANTS, Verdict, format_seconds
+from ..checks.verdict import INVARIANTS, Verdict, format_exact, format_seconds
 from ..history import History, View
 from ..history.downtime import outage_periods
 from ..history.leaderless import faults_behind
@@ -91,6 +92,8 @@ def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, 
     lines += _chain_lines(history, subject, latest, at)
     if violation is not None:
         lines += _invariant_lines(verdicts, subject)
+    if violation is None and type(latest.event) is ev.NodeChanged:
+        lines += _session_lines(history, latest, at)
     if subject == "leader":
         lines += _quorum_lines(history, at)
     if subject in history.services.by_name and subject not in history.nodes.by_name:
@@ -110,6 +113,30 @@ def _chain_lines(history: History, subject: str, recorded: Recorded, at: Micros)
     if not earlier:
         lines.append("           the trace records no earlier cause")
     return lines
+
+
+def _session_lines(history: History, change: Recorded, at: Micros) -> list[str]:
+    """Explain a worker that is late, or was, because its agent also tries managers that do not answer."""
+    node, network = change.event.node, history.reachability
+    until = change.at if change.event.state is NodeState.READY else at
+    registered = _find_last(history, (ev.NodeRegistered,), until - 1, lambda e: e.node == node)
+    since = registered.at if registered else 0
+    kinds = (ev.SessionFailed, ev.HostCrashed, ev.HostStarted, ev.NodeStopped, ev.NodeLeft)
+    events = [r for r in history.trace.of(*kinds) if r.event.node == node and since < r.at < until]
+    is_trying = bool(events) and type(events[-1].event) in (ev.SessionFailed, ev.HostStarted)
+    if not is_trying or change.event.role is NodeRole.MANAGER or change.event.action == "REMOVE":
+        return []
+    waited = until - max(events[-1].at, *(time for time in history.nodes.leader.times if time <= until), 0)
+    known = network.membership.at(events[0].at).members
+    silent = [name for name in known if not network.is_up(name, until) or network.is_blocked(node, name, until)]
+    if waited < RPC_TIMEOUT or not history.nodes.leader.at(until) or not 0 < len(silent) < len(known):
+        return []
+    text = (
+        f"{node} had no session for {format_seconds(waited)} while the swarm had a leader. It tries the managers of "
+        f"its last session at random, including {join_and(silent)}, which it cannot reach. Each failed attempt takes "
+        f"up to {format_exact(RPC_TIMEOUT)}, plus a backoff of up to {format_exact(BACKOFF_MAX)}."
+    )
+    return wrap_each([text], "    ")
 
 
 def _invariant_lines(verdicts: Iterable[Verdict], subject: str) -> list[str]:

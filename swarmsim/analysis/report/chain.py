@@ -7,10 +7,20 @@ shown with its effect: which nodes are cut off, and which managers keep the quor
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ComponentCommand, NodeChanged, ServiceChanged, TaskChanged
+from swarmsim.trace.events import (
+    ComponentCommand,
+    HeartbeatExpired,
+    HostCrashed,
+    NodeChanged,
+    NodeRegistered,
+    ServiceChanged,
+    SessionFailed,
+    TaskChanged,
+)
 from swarmsim.trace.recorder import Recorded
 from ..checks.verdict import format_seconds
 from ..history import History
@@ -19,6 +29,13 @@ from .partitions import explain_partitions
 from .sentences import describe
 
 MAX_REACTION_TIME: Micros = 1_000_000
+#: The recorded cause can be about another node: the last of several that were written together, or the last dead
+#: manager that an agent tried. For these kinds of effect and cause, the node's own last event of a kind replaces it.
+OWN_CAUSES: dict[tuple[type, type], type] = {
+    (HeartbeatExpired, NodeChanged): NodeChanged,
+    (NodeRegistered, NodeChanged): NodeChanged,
+    (NodeChanged, HostCrashed): SessionFailed,
+}
 
 
 class ChainLink(NamedTuple):
@@ -29,7 +46,7 @@ class ChainLink(NamedTuple):
 def chain(history: History, seq: int) -> list[ChainLink]:
     """Return the event `seq` and its causes, latest first."""
     links: list[ChainLink] = []
-    for recorded in history.trace.chain(seq):
+    for recorded in _causes(history, seq):
         if links:  # a partition's effects are shown only where the partition is a cause
             links += [ChainLink(recorded.at, text) for text in partition_effects(history, recorded.seq)]
         links.append(link(history, recorded.seq))
@@ -40,6 +57,19 @@ def chain(history: History, seq: int) -> list[ChainLink]:
         if type(recorded.event) is ComponentCommand and not _is_reaction(history, recorded):
             break
     return links
+
+
+def _causes(history: History, seq: int) -> Iterator[Recorded]:
+    """Yield the event and its causes, with the corrections of `OWN_CAUSES`."""
+    trace = history.trace
+    while seq:
+        effect = trace[seq]
+        yield effect
+        seq = effect.cause
+        kind = OWN_CAUSES.get((type(effect.event), type(trace[seq].event))) if seq else None
+        if kind is not None and trace[seq].event.node != effect.event.node:
+            own = (r.seq for r in trace.of(kind) if r.event.node == effect.event.node and r.seq < effect.seq)
+            seq = max(own, default=seq)
 
 
 def _is_reaction(history: History, command: Recorded) -> bool:

@@ -129,3 +129,30 @@ def test_running_node_that_is_not_active_in_the_swarm_is_explained() -> None:
         "not active in the swarm: Swarm certificates have expired"
         in explain_causes(result.history, result.verdicts, "w1")[0]
     )
+
+
+def why_w1(*timeline: dict[str, object], at: int) -> str:
+    services = {"web": {"image": "nginx:1.27", "deploy": {"replicas": 5}}}
+    cluster = {"managers": 3, "workers": 2}
+    result = swarmsim.run(swarmsim.Scenario(cluster=cluster, services=services, timeline=list(timeline), duration="7m"))
+    return " ".join(" ".join(explain_causes(result.history, [], "w1", at * 1_000_000)).split())
+
+
+FORCED = ({"at": "10s", "crash": ["m2", "m3"]}, {"at": "200s", "init_swarm": "m1", "force_new_cluster": True})
+
+
+@pytest.mark.parametrize(
+    ("at", "cause", "waited"), [(270, "marks w1 UNKNOWN", "70.0 s"), (400, "the session of w1 with m2", "174.0 s")]
+)
+def test_a_late_worker_is_explained_by_the_dead_managers_that_it_tries(at: int, cause: str, waited: str) -> None:
+    text = why_w1(*FORCED, at=at)
+
+    assert cause in text
+    assert "w2" not in text
+    assert f"w1 had no session for {waited}" in text
+    assert "including m2 and m3, which it cannot reach" in text
+
+
+@pytest.mark.parametrize("verb", ["crash", "partition", "leave"])
+def test_dead_managers_are_not_blamed_for_a_worker_that_could_not_connect_anyway(verb: str) -> None:
+    assert "had no session" not in why_w1(*FORCED, {"at": "100s", verb: "w1", "name": "away"}, at=270)
