@@ -19,13 +19,14 @@ from typing import NamedTuple
 from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.objects import Network, Task
 from swarmsim.api.specs import ContainerSpec, Mount
-from swarmsim.api.states import TaskState
+from swarmsim.api.states import NodeRole, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.agent import mounts
 from swarmsim.swarm.agent.controller import NO_ATTACHMENT
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.swarm.store import MemoryStore
+from swarmsim.text import count_of, join_and
 from swarmsim.trace import events
 from ..checks.convergence import slots
 from ..checks.violation import Violation
@@ -40,6 +41,7 @@ class Reason(NamedTuple):
     name: str
     summary: str
     applies: Callable[[Violation, RunSnapshot], bool]
+    advise: Callable[[Violation, RunSnapshot], str] = lambda problem, run: ""
 
 
 def free_nodes(problem: Violation, run: RunSnapshot) -> list[str] | None:
@@ -62,18 +64,34 @@ def _no_suitable_node(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _no_address_left(problem: Violation, run: RunSnapshot) -> bool:
-    return _waits_for_address(problem, run) or _follows_rejection(problem, run)
+    return bool(_awaited_networks(problem, run)) or _follows_rejection(problem, run)
 
 
-def _waits_for_address(problem: Violation, run: RunSnapshot) -> bool:
-    """Return whether the task, or the load balancer of its node, waits for an address on a full network."""
+def _awaited_networks(problem: Violation, run: RunSnapshot) -> list[Network]:
+    """Return the full networks on which the task, or the load balancer of its node, waits for an address."""
     task = run.stuck_task(problem, TaskState.NEW, TaskState.ASSIGNED, TaskState.PREPARING)
     if task is None:
-        return False
+        return []
     networks = [network for network in run.store.networks.values() if _needs(task, network)]
     if task.state is not TaskState.NEW and (node := run.store.nodes.get(task.node_id)) is not None:
         networks = [n for n in networks if not any(a.network_id == n.id and a.addresses for a in node.attachments)]
-    return any(_is_full(network, run.store) for network in networks)
+    return [network for network in networks if _is_full(network, run.store)]
+
+
+def _advise_node_removal(problem: Violation, run: RunSnapshot) -> str:
+    """Name the nodes that are DOWN and whose tasks keep addresses of a full network (moby/moby#31694)."""
+    down = {node.id: node for node in run.store.nodes.values() if node.status.state is NodeState.DOWN}
+    stale = [task for task in run.store.tasks.values() if task.node_id in down and task.state <= TaskState.RUNNING]
+    for network in _awaited_networks(problem, run):
+        holders = [down[task.node_id] for task in stale if any(a.network_id == network.id for a in task.networks)]
+        if names := sorted({node.hostname for node in holders}):
+            demote = " Demote a manager first." if any(node.role is NodeRole.MANAGER for node in holders) else ""
+            return (
+                f"Network {network.name} still has addresses in use by {count_of(len(holders), 'task')} on "
+                f"{join_and(names)} (Down). `docker node rm {' '.join(names)}` frees them, but remove only a node that "
+                f"is lost for good.{demote}"
+            )
+    return ""
 
 
 def _follows_rejection(problem: Violation, run: RunSnapshot) -> bool:
@@ -297,7 +315,7 @@ REASONS = (
         _node_is_broken,
     ),
     Reason("no-suitable-node", "no node meets the task's constraints and has room for it", _no_suitable_node),
-    Reason("no-address-left", "a network of the service has no free address", _no_address_left),
+    Reason("no-address-left", "a network of the service has no free address", _no_address_left, _advise_node_removal),
     Reason("subnet-in-use", "a network of the service asks for a subnet that overlaps another's", _subnet_in_use),
     Reason("cannot-be-killed", "an old container survives SIGKILL until its host loses power", _cannot_be_killed),
     Reason("cannot-start", "the task's image, command, mounts or health check keep it from starting", _cannot_start),

@@ -29,7 +29,7 @@ class Failure(NamedTuple):
     verdict: Verdict
     explanation: Explanation
     excerpts: tuple[Excerpt, ...]
-    findings: tuple[Finding, ...] = ()  # the limitations and the blame that `explanation` includes
+    findings: tuple[Finding, ...] = ()  # the limitations, advice and blame that `explanation` includes
 
     def lines(self) -> list[str]:
         texts = (self.explanation.headline, *self.explanation.sentences)
@@ -44,7 +44,9 @@ class Failure(NamedTuple):
 def find_failures(result: RunResult) -> list[Failure]:
     """Return the verdicts that did not pass. The first one is the main one, and also has the causes that all share."""
     failures: list[Failure] = []
-    left = [f for f in result.judgement.findings if f.outcome is Outcome.LIMITATION or f.problem.responsible]
+    left = [
+        f for f in result.judgement.findings if f.outcome is Outcome.LIMITATION or f.advice or f.problem.responsible
+    ]
     for verdict, explanation in explain_all(result.verdicts, result.history):
         own = tuple(finding for finding in left if _explains(finding, verdict))
         left = [finding for finding in left if finding not in own]
@@ -69,6 +71,8 @@ def _describe_findings(findings: Sequence[Finding], explanation: Explanation) ->
     limitations = {finding.name: finding for finding in findings if finding.outcome is Outcome.LIMITATION}
     for name, finding in list(limitations.items())[:MAX_SHARED_CAUSES]:
         yield f"SwarmKit limitation `{name}`: {finding.reason}. {finding.advice}"
+    advice = dict.fromkeys(f.advice for f in findings if f.outcome is Outcome.UNSATISFIABLE and f.advice)
+    yield from islice(advice, MAX_SHARED_CAUSES)
     blamed = next((finding.problem for finding in findings if finding.problem.responsible), None)
     if blamed is not None and blamed.responsible not in explanation.text:
         yield f"It happened {blamed.responsible}." if blamed.component else f"{capitalize_first(blamed.responsible)}."
