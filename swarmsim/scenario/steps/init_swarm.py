@@ -28,6 +28,10 @@ class InitSwarm(DirectStep):
     """Initialize a swarm on a host, which becomes its first manager.
 
     A run follows one swarm at a time, so start with `cluster: {swarm: none}` unless you use `force_new_cluster`.
+
+    Docker forces a new cluster only on a running manager, so not on one that is locked or that started with an expired
+    certificate. It skips that check after you move `/var/lib/docker/swarm/docker-state.json` away and restart the
+    engine. `without_state_file` stands for this, without the time of the restart. It does not work with autolock.
     """
 
     verb: ClassVar[str] = "init_swarm"
@@ -40,6 +44,7 @@ class InitSwarm(DirectStep):
 
     init_swarm: RawSelector = Field(description="The host.")
     force_new_cluster: StrictBool = Field(False, description="Make a manager the only Raft member, keeping its state.")
+    without_state_file: StrictBool = Field(False, description="Let `force_new_cluster` start a stopped manager.")
 
     def detail(self, context: StepContext) -> str:
         return "force new cluster" if self.force_new_cluster else ""
@@ -54,7 +59,7 @@ class InitSwarm(DirectStep):
         daemon = Daemon(cluster, context.targets[0], context.cause)
         yield from cluster.await_engine(daemon.name)
         if self.force_new_cluster and daemon.node.in_swarm and daemon.host.up:
-            yield from daemon.force_new_cluster()
+            yield from daemon.force_new_cluster(self.without_state_file)
             return
         if cluster.founder and cluster.managers:
             # Docker's own error takes precedence.

@@ -40,7 +40,7 @@ These behaviours span several modules, and are the same in Docker:
   next session.
 - With autolock, a restarted manager stays locked until it gets the unlock key. Enabling autolock changes the key of the
   Raft log, and a snapshot under the new key replaces the earlier data.
-- `--force-new-cluster` keeps the services, nodes and tokens, even if the manager's certificate has expired. Old
+- `--force-new-cluster` keeps the services, nodes and tokens. The engine accepts it only on a running manager. Old
   managers that return discover that they were removed. A manager that was killed or lost power may have forgotten that
   its last entry was committed, and then drops that entry. After a graceful stop it keeps the entry.
 - The store lists objects by their random IDs, not by age. When a node's tasks reserve more than it has after a change,

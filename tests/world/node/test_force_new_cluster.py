@@ -93,7 +93,7 @@ def test_an_old_manager_that_stays_away_is_removed_like_any_node() -> None:
 def test_only_a_manager_can_force_a_new_cluster() -> None:
     swarm = swarmsim.Cluster(1, 1)
 
-    with pytest.raises(SwarmsimError, match="This node is not participating as a swarm manager"):
+    with pytest.raises(SwarmsimError, match="This node is not a swarm manager"):
         swarm.init_swarm("w1", force_new_cluster=True)
 
 

@@ -106,10 +106,18 @@ def _quorum_is_lost(problem: Violation, run: RunSnapshot) -> bool:
 
     A host that has rejoined appears twice in `members`, but only its new member runs, so `running` counts it once.
     """
+    if _managers_have_expired(problem, run):
+        return False
     members = _members(run.cluster)
     running = {*members} & {*_running_managers(run.cluster)}
     running -= _unlisted(run)
     return 2 * len(running) <= len(members) and _without_leader(problem, run)
+
+
+def _managers_have_expired(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether no manager runs, and the certificate of one has expired."""
+    has_expired = any(node.is_manager and _has_expired(node, run) for node in run.cluster.nodes.values())
+    return has_expired and not _running_managers(run.cluster) and _without_leader(problem, run)
 
 
 def _has_no_log(node: SwarmNode, run: RunSnapshot) -> bool:
@@ -292,7 +300,7 @@ def _demotion_is_blocked(problem: Violation, run: RunSnapshot) -> bool:
     return 2 * len({*others} & {*_running_managers(run.cluster)}) <= len(others)
 
 
-_RECOVER = "run `docker swarm init --force-new-cluster` on the manager with the newest state"
+_RECOVER = "run `docker swarm init --force-new-cluster` on the running manager with the newest state"
 _REJOIN = "Run `docker swarm leave --force` on the node, demote it if it is a manager, remove it, and join it again."
 
 LIMITATIONS = (
@@ -345,10 +353,15 @@ LIMITATIONS = (
     Limitation(
         "certificate-expired",
         "a node whose certificate expired while it was away cannot renew it, and stays Down",
-        "The node's certificate has expired, or its engine refused to start because its clock said so.",
-        f"If the node's clock was wrong, correct it and restart the engine. Otherwise {_REJOIN.lower()}",
+        "The node's certificate has expired, or its engine refused to start because its clock said so. "
+        "If it is a manager and no other manager runs, the whole swarm is affected.",
+        "If the node's clock was wrong, correct it and restart the engine. Otherwise, if the swarm has a leader, "
+        f"{_REJOIN.lower()} If no manager can start, do not leave: that deletes the swarm's state. Back up "
+        "/var/lib/docker/swarm on one manager, move docker-state.json out of it, and restart the engine. Only then "
+        "can you force a new cluster there, and not with autolock (`swarmsim run swarm-off-100-days`).",
         derived_from("`RenewTLSConfigNow` in ca/config.go needs a valid certificate to ask for the next one"),
-        _for_cut_off_node(_has_expired),
+        lambda problem, run: _for_cut_off_node(_has_expired)(problem, run) or _managers_have_expired(problem, run),
+        observed_on=("29.7.2",),
     ),
     Limitation(
         "new-root-missed",

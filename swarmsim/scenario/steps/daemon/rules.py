@@ -14,7 +14,7 @@ import ipaddress
 import re
 from collections.abc import Generator
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from swarmsim.api import docker_json
 from swarmsim.api.messages import ListManagers, ListObjects
@@ -24,11 +24,9 @@ from swarmsim.errors import LOCKED, NO_DAEMON, ApiError, ClientError, EngineErro
 from swarmsim.machine import Micros
 from swarmsim.swarm.ca.tokens import FINGERPRINT_MISMATCH, parse_join_token
 from swarmsim.swarm.manager.proxy import LOST_QUORUM_TICKS, NO_LEADER
+from swarmsim.world.cluster import NODE_IS_WORKER, Cluster
 from swarmsim.world.node import JoinOptions
 from ..base import CLIENT_TIMEOUT, ApiCalls
-
-if TYPE_CHECKING:
-    from swarmsim.world.cluster import Cluster
 
 #: How often a waiting request checks whether it can go on.
 POLL_INTERVAL: Micros = 10_000
@@ -41,7 +39,6 @@ JOIN_TIMED_OUT = (
     'Use the "docker info" command to see the current swarm status of your node.'
 )
 IN_A_SWARM = 'This node is already part of a swarm. Use "docker swarm leave" to leave this swarm and join another one.'
-NOT_PARTICIPATING = "This node is not participating as a swarm manager"
 NOT_IN_A_SWARM = "This node is not part of a swarm"
 LEAVE_LOCKED = "Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message."
 LEAVING_MANAGER = "You are attempting to leave the swarm on a node that is participating as a manager. "
@@ -163,11 +160,13 @@ class Daemon:
             if not cluster.initialized.triggered:  # the scenario's services wait for this, even if init fails
                 cluster.initialized.succeed()
 
-    def force_new_cluster(self) -> ApiCalls:
-        if self.node.is_locked:
+    def force_new_cluster(self, without_state_file: bool = False) -> ApiCalls:
+        """Force a new cluster. The engine requires a running manager, unless it started without docker-state.json."""
+        node = self.node
+        if not node.is_manager or not (node.runs_manager or without_state_file):
+            raise EngineError(NODE_IS_WORKER)
+        if without_state_file and node.manager.storage.unlock_key.key:
             raise EngineError(LOCKED)
-        if not self.node.is_manager:
-            raise EngineError(NOT_PARTICIPATING)
         yield from self.cluster.force_new_cluster(self.name, self.cause)
         yield from await_nodes(self.cluster, (self.name,), self.cause, reset_on_error=False)
 
