@@ -99,10 +99,11 @@ def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
     windows: dict[GroupKey, Micros] = {}
     while True:
         groups = _attach_groups(_group_by_window(notes, windows))
-        line_counts = Counter(((group.kind, group.root, group.key), group.episode) for group in groups)
+        keys = ((group.kind, group.root, group.key) for group in groups)
+        line_counts = Counter(key for key in keys if windows.get(key, 0) <= notes[-1].at)  # wider would merge no more
         if not line_counts:
             return groups
-        [((busiest, _), count)] = line_counts.most_common(1)
+        [(busiest, count)] = line_counts.most_common(1)
         is_short_enough = count <= MAX_SIMILAR_LINES and len(groups) <= MAX_LINES
         if is_short_enough or count < 3:  # widening never affects the first line, so it needs two more to merge
             return groups
