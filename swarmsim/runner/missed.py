@@ -39,6 +39,7 @@ if TYPE_CHECKING:
 
 MAX_NAMES = 4
 _IF_INTENDED = "if you expect no change, add nothing_happens: true"
+_OTHER_OUTAGES = f"all outages are due to earlier or later entries; to judge them, remove `after`; {_IF_INTENDED}"
 
 
 def find_missed(scenario: Scenario, history: History, verdicts: Sequence[Verdict]) -> list[Unused]:
@@ -97,6 +98,8 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     if e.restored_within is None:
         advice = "to check a recovery, use `restored_within`; " if e.subject == "service" else ""
         return f"its condition held throughout; {advice}{_IF_INTENDED}"
+    if e.subject == "leader" and e.after is not None and history.without_leader:
+        return _OTHER_OUTAGES
     if e.subject == "leader":
         return f"there was always a leader; to test it, write crash: leader; {_IF_INTENDED}"
     names = [name for name in e.names or history.services.by_name if name in history.services.by_name]
@@ -106,8 +109,8 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     if e.property != REACHABLE_WITHIN and lost_only_routes:
         return f"the desired replicas kept running; to test whether clients get an answer, use `{REACHABLE_WITHIN}`"
     was_disturbed = any(history.downtime[name].outages for name in names)
-    if e.after is not None and was_disturbed and any(_drained_before(fault, history) for fault in faults):
-        return f"no replica was missing in its period; to include the drain, remove `after`; {_IF_INTENDED}"
+    if e.after is not None and was_disturbed:
+        return _OTHER_OUTAGES
     if missed and names:
         return f"`{_event(missed[0]).entry}` {_describe_miss(missed[0], names, scenario, history)}; {_IF_INTENDED}"
     return f"no replica was lost in its period; add a fault such as kill: one of SERVICE; {_IF_INTENDED}"

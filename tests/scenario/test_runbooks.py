@@ -81,7 +81,7 @@ def test_the_target_of_another_step_is_the_same_node() -> None:
     ("steps", "after", "warning"),
     [
         ([DRAIN, REBOOT, ACTIVATE], {}, ""),
-        ([DRAIN, REBOOT, ACTIVATE], {"after": "reboot.end"}, "to include the drain"),
+        ([DRAIN, REBOOT, ACTIVATE], {"after": "reboot.end"}, "remove `after`"),
         ([DRAIN, {"wait": "10s", "activate": "each"}, REBOOT], {}, "`reboot` missed"),
     ],
 )

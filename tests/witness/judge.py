@@ -104,9 +104,18 @@ def _restored_within(expect: Keys, seen: Observed, times: Keys) -> str:
         return UNKNOWN
     anchor = expect["after"].partition(" + ")[0].removesuffix(".end")
     began = 0 if anchor == "steady" else time_of(anchor, seen)  # `steady` is no entry, so all outages count
+    last, later = _later_entries(expect, seen, after)
     return restored.verdict_after(
-        expect, seen, began, after, limit, lambda subject, start: _has_new_cause(subject, seen, after, start)
+        expect, seen, began, after, limit, lambda subject, start: _has_new_cause(subject, seen, last, start), later
     )
+
+
+def _later_entries(expect: Keys, seen: Observed, after: int) -> tuple[int, list[int]]:
+    """Return the last time at which an entry is not later than `after`, and when the later entries began."""
+    own = seen.entries.get(expect["after"].partition(" + ")[0].removesuffix(".end"))
+    starts = [entry.began for entry in seen.actions()]
+    last = after - 1 if own is not None and own.began < after == own.ended and after in starts else after
+    return last, [start for start in starts if start > last]
 
 
 def _has_new_cause(expect: Keys, seen: Observed, after: int, start: int) -> bool:
@@ -117,7 +126,7 @@ def _has_new_cause(expect: Keys, seen: Observed, after: int, start: int) -> bool
     """
     if not _excused(expect, seen, after, start):
         return False
-    if "leader" in expect or "suspect_earlier_entries" not in expect:
+    if "suspect_earlier_entries" not in expect:
         return True
     faults = [entry for entry in seen.entries.values() if _is(entry, *FAULTS) and entry.began is not None]
     is_sudden = any(entry.began == start for entry in faults)
@@ -148,7 +157,21 @@ def _within(expect: Keys, seen: Observed, after: int) -> str:
             if never_false and not expect.get("nothing_happens") and _missed_outage(expect, seen, after, deadline):
                 return UNKNOWN
             return UNKNOWN if end is None and _depends_on_crashing_containers(expect, seen) else PASS
+    if earliest == after and _is_ended_by_later_entry(expect, seen, after):
+        if expect.get("nothing_happens") or not _missed_outage(expect, seen, after, deadline):
+            return PASS
     return UNKNOWN if too_short else FAIL
+
+
+def _is_ended_by_later_entry(expect: Keys, seen: Observed, after: int) -> bool:
+    """Return whether the condition held from before `after` until a later entry ended it."""
+    start, end = next(_periods(expect, seen, after - 1), (after, None))
+    return start < after and end is not None and _has_later_cause(expect, seen, after, end)
+
+
+def _has_later_cause(expect: Keys, seen: Observed, after: int, at: int) -> bool:
+    last, later = _later_entries(expect, seen, after)
+    return any(time <= at for time in later) and _has_new_cause(expect, seen, last, at)
 
 
 def _may_end(expect: Keys, seen: Observed, start: int, end: int) -> bool:
@@ -203,6 +226,7 @@ def _missed_outage(expect: Keys, seen: Observed, after: int, deadline: int) -> b
     return any(
         after < end and all(holds(expect, sample, seen) for _, sample in seen.during(start - 1, after))
         for start, end in spans
+        if not _has_later_cause(expect, seen, after, start)
     )
 
 

@@ -34,25 +34,31 @@ def verdict_after(
     after: int,
     limit: int,
     is_explained: Callable[[dict[str, Any], int], bool],
+    later: list[int],
 ) -> str:
     """Judge an expectation with `after`, whose entry began at `first`.
 
-    `is_explained` says whether a related entry explains a subject's outage that begins at a given time.
+    `is_explained` says whether a related entry explains a subject's outage that begins at a given time. `later` has
+    the times at which later entries began. The samples cannot tell which replicas those took, so an outage ends at the
+    first of them, unless earlier entries are suspected.
     """
     services, states, has_outage = _services(expect, seen), [], False
+    is_suspicious = "suspect_earlier_entries" in expect
     for subject in [expect] if "leader" in expect else [expect | {"service": service} for service in services]:
-        whole = [
-            span for span in spans(subject, seen) if span[0] <= after + limit or not is_explained(subject, span[0])
-        ]
-        has_outage |= any(first < end for _, end in whole)
         is_one_of_all = "service" in subject and "service" not in expect
         returns = (
             without_absent_nodes(subject["service"], seen, "reachable_within" in expect)[1] if is_one_of_all else ()
         )
-        for start, end in spans(subject, seen, in_full=not is_one_of_all):
-            deadline = max(after, start if start in returns else 0) + limit
-            if first < end and (start <= deadline or not is_explained(subject, start)):
-                states.append(_timed((0, end), seen, deadline, 0))
+        timed = spans(subject, seen, in_full=not is_one_of_all)
+        for start, end in dict.fromkeys([*timed, *spans(subject, seen)]):
+            has_new_cause = is_explained(subject, start)
+            if end <= first or (has_new_cause and any(time <= start for time in later)):
+                continue
+            has_outage = True
+            deadline = max(after, start if start in returns or has_new_cause else 0) + limit
+            taken_over = [time for time in later if start < time and "service" in subject and not is_suspicious]
+            if (start, end) in timed:
+                states.append(_timed((0, min([end, *taken_over])), seen, deadline, 0))
     undecided = any(exit_code_is_unknown(name, seen) for name in services) or _never_ran(expect, seen)
     is_cut_short = seen.end < after + limit or any(entry.began is None for entry in seen.entries.values())
     return worst([*states, UNKNOWN if undecided or (is_cut_short and not has_outage) else PASS])

@@ -154,6 +154,7 @@ class BoundExpectation:
     batches: tuple[Batch, ...] = ()  # set if the anchor of `after` has several batches or repetitions
     nodes: tuple[str, ...] | None = None  # if set, only the service's containers on these nodes are counted
     per: str = ""  # a label, or `node`; the condition must hold for each of its values
+    entry: str = ""  # the label of the entry that `after` names, if any
 
 
 class Batch(NamedTuple):

@@ -120,3 +120,45 @@ def test_a_run_that_ends_before_the_deadline_without_an_outage_is_unknown() -> N
     block = {"at": "10s", "partition": "w1", "port": 7946}
 
     assert run({"reachable_within": "30s", "after": "partition"}, block, stop_at="12s").verdicts[0].state == "UNKNOWN"
+
+
+AGENT = {"agent": {"image": "agent:1", "deploy": {"mode": "global"}}}
+PINNED = {"agent": {"image": "agent:1", "deploy": {"placement": {"constraints": ["node.hostname==w2"]}}}}
+
+
+@pytest.mark.parametrize(("limit", "state"), [("1s", "FAIL"), ("20s", "PASS"), ("60s", "PASS")])
+@pytest.mark.parametrize("pace", [{}, {"every": "90s"}], ids=str)
+@pytest.mark.parametrize("services", [AGENT, PINNED], ids=["global", "pinned"])
+@pytest.mark.parametrize("verb", ["stop_engine", "crash"])
+def test_each_reboot_of_a_series_is_judged_by_its_own_replicas(
+    verb: str, services: Data, pace: Data, limit: str, state: str
+) -> None:
+    reboots = {"at": "steady + 5s", verb: "workers", "parallel": 1, "for": "1m", **pace}
+    expect = {"service": "agent", "restored_within": limit, "after": f"{verb}.end"}
+
+    assert run(expect, reboots, services=services, strict=verb == "stop_engine").state == state
+
+
+def test_the_next_reboot_does_not_hide_a_replica_that_is_late() -> None:
+    reboots = {"at": "10s", "stop_engine": "workers", "parallel": 1, "for": "1m"}
+    broken = {"at": "30s", "fail_tasks": "w1", "for": "80s"}
+    expect = {"service": "agent", "restored_within": "20s", "after": "stop_engine.end"}
+
+    assert run(expect, reboots, broken, services=AGENT).verdicts[0].state == "FAIL"
+
+
+@pytest.mark.parametrize(("start", "state"), [("1s", "PASS"), ("1m", "FAIL")])
+def test_an_outage_that_the_end_of_the_fault_causes_gets_the_whole_limit(start: str, state: str) -> None:
+    """The containers outlive the engine, which stops them when it starts again."""
+    crash = CRASH | {"how": "process", "for": "5s"}
+
+    result = run({"service": "db", "restored_within": "30s", "after": "crash"}, crash, start=start)
+
+    assert result.verdicts[0].state == state
+
+
+def test_an_expectation_that_ignores_every_outage_says_so() -> None:
+    result = run({"restored_within": "30s", "after": "steady"}, CRASH, strict=True)
+
+    assert not result.passed
+    assert "remove `after`" in result.unused[0].reason

@@ -265,10 +265,17 @@ def test_entry_on_the_same_node_does_not_excuse_a_container_that_exits_on_its_ow
     assert first_verdict(timeline, running(3, "5s", "create"), services=services, duration="40s").state == "FAIL"
 
 
-def test_a_failure_at_the_deadline_names_the_entry_that_caused_it() -> None:
+@pytest.mark.parametrize("limit", ["10s", "20s", "40s"])
+def test_a_condition_that_only_a_later_entry_breaks_passes_with_every_limit(limit: str) -> None:
     timeline = [{"at": "10s", "drain": "m1"}, {"at": "28s", "kill": "web.1"}]
 
-    assert "lost at 28.0 s, because of `kill" in first_verdict(timeline, running(3, "20s", "drain")).seen
+    assert first_verdict(timeline, running(3, limit, "drain")).state == "PASS"
+
+
+def test_a_later_election_does_not_excuse_a_node_that_has_crashed() -> None:
+    timeline = [{"at": "10s", "crash": "w1"}, {"at": "11s", "stop_engine": "leader"}]
+
+    assert first_verdict(timeline, {"node": "w1", "state": "ready", "within": "2m", "after": "crash"}).state == "FAIL"
 
 
 def test_a_registry_fault_that_delays_a_pull_is_related() -> None:
@@ -379,10 +386,10 @@ def test_outage_after_the_deadline_also_makes_the_verdict_unknown(between: list[
     assert first_verdict(timeline, running(3, "2s", "crash"), services=services).state == "UNKNOWN"
 
 
-def test_an_outage_after_a_later_entry_also_makes_the_verdict_unknown() -> None:
+def test_an_outage_of_a_later_entry_leaves_the_expectation_untested() -> None:
     timeline = [{"at": "10s", "crash": "m3"}, {"at": "60s", "kill": "web.1"}]
 
-    assert first_verdict(timeline, running(3, "30s", "crash")).state == "UNKNOWN"
+    assert first_verdict(timeline, running(3, "30s", "crash")).undisturbed
     assert first_verdict(timeline, running(3, "30s", "crash") | {"nothing_happens": True}).state == "PASS"
 
 

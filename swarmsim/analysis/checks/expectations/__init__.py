@@ -5,6 +5,7 @@
     levels, restored, counters        the three families of judges
     quantity                          the value over time that `levels` judges
     recoveries                        the outages that `restored` judges, and their deadlines
+    later_entries                     the effects that an expectation with `after` ignores
     placement                         the judge of `running` and `serving` with `nodes` or `per`
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
     level_texts, recovery_texts,

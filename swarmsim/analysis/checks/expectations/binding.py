@@ -109,6 +109,7 @@ class ScenarioBinding:
             restored_within=source.restored_within,
             nodes=nodes,
             per=source.per,
+            entry=self._label(anchor.entry) if anchor is not None and anchor.entry else "",
         )
 
     def _resolve_time(self, point: TimeRef | None, missing: list[str]) -> Micros | None:

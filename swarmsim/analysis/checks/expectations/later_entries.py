@@ -6,8 +6,10 @@ as the next reboot of a series does. Nothing here depends on the expectation's l
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import Counter
 from functools import partial
+from operator import attrgetter
 from typing import NamedTuple
 
 from swarmsim.analysis.history import History, View
@@ -15,8 +17,17 @@ from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.outage_causes import event_behind
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, merge_periods, running_total
 from swarmsim.api.values import Micros
+from swarmsim.trace import events
 from .. import related
 from ..verdict import BoundExpectation
+
+_CHANGES = (
+    events.NodeChanged,
+    events.ServiceChanged,
+    events.TaskChanged,
+    events.ContainerStarted,
+    events.ContainerExited,
+)
 
 
 class Absence(NamedTuple):
@@ -31,21 +42,43 @@ class LaterEntries:
 
     def __init__(self, e: BoundExpectation, history: History) -> None:
         assert e.after is not None, f"`{e.text}` has no `after` time"
-        self._history = history
+        self.history = history
         self._after = e.after
-        own = [action.ended_at or FOREVER for action in history.entries.actions if action.at == e.from_]
         #: When the entry that `after` names was over.
-        self.own_end = max(own, default=FOREVER)
+        self.own_end = history.entries.ended.get(e.entry, FOREVER)
+        is_after_its_end = e.after == self.own_end > history.entries.began[e.entry]
         #: The earliest time at which a later entry can begin.
-        self.since = e.after if e.from_ < e.after and e.after in own else e.after + 1
+        self.since = e.after if is_after_its_end else e.after + 1
 
     def includes(self, cause: related.Disturbance) -> bool:
         return cause.at > self._after if cause.is_end else cause.at >= self.since
 
-    def last_related(self, relation: related.Relation, change: Micros) -> related.Disturbance | None:
-        """Return the last later entry that can explain a change at this time."""
-        last = related.last_related(self._history, relation, self.since - 1, change)
-        return last if last is not None and self.includes(last) else None
+    def behind_change(self, relation: related.Relation, at: Micros) -> related.Disturbance | None:
+        """Return the later entry that explains a change of a value, unless an earlier one has an effect just then."""
+        history = self.history
+        first, last = (bisect_left(history.trace.events, time, key=attrgetter("at")) for time in (at, at + 1))
+        changes = (recorded for recorded in history.trace.events[first:last] if type(recorded.event) in _CHANGES)
+        causes = [cause for recorded in changes if (cause := related.root_of(history, recorded.seq))]
+        latest = related.last_related(history, relation, self.since - 1, at)
+        if latest is None or any(cause.action.at < self.since for cause in causes or [latest]):
+            return None
+        return latest
+
+    def is_still_hit_by_earlier(self, service: str, node: str, since: Micros) -> bool:
+        """Return whether an earlier entry stops a container of the service, or takes the node, from `since` on."""
+        exits = [
+            r
+            for r in self.history.trace.of(events.ContainerExited)
+            if r.event.service == service or r.event.node == node
+        ]
+        writes = [r for r in self.history.trace.of(events.NodeChanged) if r.event.node == node]
+        causes = (related.root_of(self.history, r.seq) for r in (*exits, *writes) if r.at >= since)
+        return any(cause is not None and cause.at < self.since for cause in causes)
+
+    def has_caused_outage(self, service: str, since: Micros) -> bool:
+        """Return whether a later entry caused the outage, which the end of an earlier fault is not."""
+        cause = self.behind_outage(service, since)
+        return cause is not None and cause.action.at >= self.since
 
     def behind_outage(self, service: str, since: Micros, view: View = View.AVAILABLE) -> related.Disturbance | None:
         """Return the later entry, or the later end of a fault, that explains an outage. `service` is "" for the leader.
@@ -53,32 +86,39 @@ class LaterEntries:
         That needs a related entry (see `related`), and the recorded causes of the outage must not lead to an earlier
         entry. If they lead to no entry, no earlier network fault may still be active.
         """
-        history = self._history
-        relation = partial(related.to_service, service) if service else related.to_leader
-        cause = recorded_cause(service, since, view, history)
-        if since < self.since or (cause is not None and not self.includes(cause)):
+        if since < self.since:
             return None
-        last = self.last_related(relation, since)
-        if last is None or not service:
+        history = self.history
+        cause = history.derived(recorded_cause, service, since, view)
+        last = history.derived(_last_related, service, since)
+        if last is None or not self.includes(last) or not self.includes(cause or last):
+            return None
+        if not service:
             return last
         faults = history.reachability.partitions.at(since).faults
         if cause is None and any(history.trace[fault.seq].at < self.since for fault in faults):
             return None
         return cause or last
 
-    def shortfalls(self, service: str, view: View, begun_from: Micros) -> list[Period]:
-        """Return the periods in which the service lacks only replicas that later entries took, from `begun_from` on."""
-        history, changes = self._history, Counter[Micros]()
-        for period, cause in history.derived(_absences, service, view):
-            if cause.action.at >= max(self.since, begun_from):
-                changes[period.since] += 1
-                changes[period.until] -= 1
-        available, desired = history.replicas.of(service).counts[view], history.services.by_name[service].desired
-        spans = joint_spans(self.since, FOREVER, running_total(changes), available, desired)
-        return merge_periods(Period(at, until) for at, until, (taken, has, needs) in spans if taken >= needs - has > 0)
+
+def periods_lost_to_entries(history: History, service: str, view: View, earliest: Micros) -> list[Period]:
+    """Return the periods in which the service lacks only replicas that entries took which began from `earliest` on."""
+    changes = Counter[Micros]()
+    for period, cause in history.derived(_absences, service, view):
+        if cause.action.at >= earliest:
+            changes[period.since] += 1
+            changes[period.until] -= 1
+    available, desired = history.replicas.of(service).counts[view], history.services.by_name[service].desired
+    spans = joint_spans(earliest, FOREVER, running_total(changes), available, desired)
+    return merge_periods(Period(at, until) for at, until, (taken, has, needs) in spans if taken >= needs - has > 0)
 
 
-def recorded_cause(service: str, at: Micros, view: View, history: History) -> related.Disturbance | None:
+def _last_related(history: History, service: str, at: Micros) -> related.Disturbance | None:
+    relation = partial(related.to_service, service) if service else related.to_leader
+    return related.last_related(history, relation, -1, at)
+
+
+def recorded_cause(history: History, service: str, at: Micros, view: View) -> related.Disturbance | None:
     """Return the earliest entry to which the causes of the missing replicas lead, if they lead to any."""
     if related.reaches_run_time(service, history, at):
         return None  # the entry that started the container did not make it exit

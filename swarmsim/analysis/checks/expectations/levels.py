@@ -11,8 +11,8 @@ A *related entry* is a fault or step that can explain a change of the value (see
 
 The condition of a `within` may end early only if a related entry began, or a related fault ended, after it was reached.
 No entry explains the loss of a replica whose recorded causes lead to an earlier one. If the condition held both at
-`after` and just before, and then becomes false until the deadline, it fails whatever entries come in between. If it is
-never false, it is UNKNOWN if it has missed an outage (see `_missed_outage`).
+`after` and just before, and then becomes false until the deadline, it fails unless a later entry caused that (see
+`later_entries`). If it is never false, it is UNKNOWN if it has missed an outage (see `_missed_outage`).
 
 If the run ends before the deadline, a `within` is decided only if the condition was reached anew, and then ended after
 a related entry. If the run ends before `until`, the expectation is decided only if it has already failed. A `within` on
@@ -35,6 +35,7 @@ from swarmsim.text import join_and
 from .. import related
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds
 from .answer import Answer, Property, empty_period
+from .later_entries import LaterEntries
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans
 
 
@@ -102,12 +103,22 @@ class LevelProperty(Property):
             answer = _judge_within(window, q, history, end)
         else:
             answer = _judge_reached(window, q, end, e.nothing_happens)
-        if answer.state is not PASS or e.nothing_happens:
+        if answer.state is PASS:
+            is_never_false = _held(q, e.after - 1, min(window.deadline, end) + 1)
+            return self._judge_never_false(answer, e, q, history) if is_never_false else answer
+        if e.must_last and not low and (entry := _held_until_later_entry(e, q, history)):
+            held = self._judge_never_false(Answer(PASS, f"held throughout, until {entry}"), e, q, history)
+            return held if held.state is PASS else answer
+        return answer
+
+    def _judge_never_false(self, answer: Answer, e: BoundExpectation, q: Quantity, history: History) -> Answer:
+        """Qualify the PASS of a condition that already held before `after`, and so may have tested nothing."""
+        assert e.after is not None, f"`{e.text}` has no `after` time"
+        if e.nothing_happens:
             return answer
-        if not _held(q, e.after - 1, min(window.deadline, end) + 1):
-            return answer
-        # The condition held from before `after` until the deadline, so the expectation may have tested nothing.
-        outage = _missed_outage(self.outages(e, history), e.after, q)
+        later, service = LaterEntries(e, history), e.names[0] if e.subject == "service" else ""
+        outages = [outage for outage in self.outages(e, history) if not later.has_caused_outage(service, outage.since)]
+        outage = _missed_outage(outages, e.after, q)
         if outage is None:
             return answer._replace(undisturbed=True)
         seen = f"it was never false, so it says nothing about the outage that began at {format_seconds(outage.since)}"
@@ -145,6 +156,20 @@ def _judge_at_end(q: Quantity, end: Micros) -> Answer:
 def _held(q: Quantity, start: Micros, stop: Micros) -> bool:
     """Return whether the condition held at every instant of [start, stop)."""
     return all(q.is_met(value) for _, _, value in q.steps.spans(start, stop))
+
+
+def _held_until_later_entry(e: BoundExpectation, q: Quantity, history: History) -> related.Disturbance | None:
+    """Return the later entry that ended the condition, if it had held since before `after`."""
+    assert e.after is not None, f"`{e.text}` has no `after` time"
+    span = condition_spans(q, max(0, e.after - 1), history.end)[0]
+    if not span.is_met or span.until is None:
+        return None
+    later = LaterEntries(e, history)
+    if q.service and related.is_lost_to_earlier_entry(history, q.service, later.since - 1, span.until):
+        return None
+    if later.is_still_hit_by_earlier(q.service, q.node, span.until):
+        return None  # the later entry only came first
+    return later.behind_change(q.relation, span.until)
 
 
 def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity) -> Period | None:

@@ -23,6 +23,7 @@ from .answer import Answer, Property, counts_of, outage_view, service_in
 from .cause_texts import describe_stalled_leader
 from .caveats import NO_COMMIT
 from .counters import EventCount, LeaderChanges, LostRequests
+from .later_entries import LaterEntries
 from .levels import LevelProperty, is_counted
 from .quantity import Quantity
 from .restored import RestoredWithin
@@ -126,6 +127,9 @@ class LeaderProperty(LevelProperty):
         if e.within is not None and e.after is not None:
             since = min(end, e.after + e.within[1])
             until = since + 1
+            stall = period_at(history.without_leader, since)
+            if stall is not None and LaterEntries(e, history).has_caused_outage("", stall.since):
+                return answer
         else:
             since, until = (end if e.at_end else e.from_), e.until or end + 1
         remark = describe_stalled_leader(history, Period(since, until))

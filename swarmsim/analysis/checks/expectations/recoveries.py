@@ -26,12 +26,18 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.absent_nodes import absent_nodes
 from swarmsim.analysis.history.downtime import outage_periods
 from swarmsim.analysis.history.requests import MAX_LOSS_GAP
-from swarmsim.analysis.history.step_function import FOREVER, Period, merge_periods, subtract_periods
+from swarmsim.analysis.history.step_function import (
+    FOREVER,
+    Period,
+    joint_spans,
+    merge_periods,
+    period_at,
+    subtract_periods,
+)
 from swarmsim.api.values import Micros
 from .. import related
 from ..verdict import BoundExpectation
-from . import later_entries
-from .later_entries import LaterEntries
+from .later_entries import LaterEntries, periods_lost_to_entries
 
 REACHABLE_WITHIN = "reachable_within"
 
@@ -69,7 +75,7 @@ def recoveries(e: BoundExpectation, history: History, in_full: bool = False) -> 
         result += _in_period(leaderless, e, history)
     else:
         for name in services_of(e, history):
-            result += _in_period(_of_service(name, view_of(e), history, in_full or bool(e.names)), e, history)
+            result += _in_period(history.derived(_of_service, name, view_of(e), in_full or bool(e.names)), e, history)
     return sorted(result, key=lambda recovery: recovery.since)
 
 
@@ -91,7 +97,8 @@ def _without_later_entries(recovery: RecoveryPeriod, later: LaterEntries, view: 
     is_new = recovery.is_resumed or later.behind_outage(service, recovery.since, view) is not None
     if service and (is_new or not recovery.is_crash_loop):
         # Even a new outage can hide a replica that an earlier entry takes with a delay.
-        holes = later.shortfalls(service, view, begun_from=later.since if is_new else later.own_end)
+        earliest = later.since if is_new else max(later.since, later.own_end)
+        holes = later.history.derived(periods_lost_to_entries, service, view, earliest)
         periods = list(subtract_periods(periods, holes))
     parts = []
     for since, until in periods:
@@ -112,8 +119,15 @@ def is_covered(recovery: RecoveryPeriod, e: BoundExpectation) -> bool:
     return recovery.since >= e.from_ or recovery.is_crash_loop
 
 
-def recorded_cause(recovery: RecoveryPeriod, view: View, history: History) -> related.Disturbance | None:
-    return later_entries.recorded_cause(recovery.service, recovery.since, view, history)
+def is_starting_at(at: Micros, name: str, e: BoundExpectation, history: History) -> bool:
+    """Return whether replicas that are missing at this time were not taken or added by a later entry."""
+    available, desired = history.replicas.of(name).counts[View.AVAILABLE], history.services.by_name[name].desired
+    spans = joint_spans(0, FOREVER, available, desired)
+    shortfalls = merge_periods(Period(since, until) for since, until, (has, needs) in spans if has < needs)
+    shortfall = period_at(shortfalls, at)
+    assert shortfall is not None, f"{name} has all its replicas at {at}"
+    parts = _without_later_entries(RecoveryPeriod(name, *shortfall), LaterEntries(e, history), View.AVAILABLE)
+    return any(part.since <= at < part.until and not part.is_resumed for part in parts)
 
 
 def view_of(e: BoundExpectation) -> View:
@@ -143,7 +157,7 @@ def services_of(e: BoundExpectation, history: History) -> list[str]:
     return [name for name in names if name in services and not services[name].is_job]
 
 
-def _of_service(name: str, view: View, history: History, in_full: bool) -> list[RecoveryPeriod]:
+def _of_service(history: History, name: str, view: View, in_full: bool) -> list[RecoveryPeriod]:
     """Return the service's crash loops, and its outages that are not part of a crash loop."""
     loops, outages = history.crash_loops.of(name, view), outage_periods(history, name, view)
     returns: set[Micros] = set()
@@ -177,5 +191,5 @@ def lost_requests(name: str, history: History) -> list[Period]:
 
 def is_late_only_for_absent_nodes(e: BoundExpectation, name: str, history: History) -> bool:
     """Return whether a service that failed the expectation would pass without the time in which nodes were away."""
-    parts = _in_period(_of_service(name, view_of(e), history, in_full=False), e, history)
+    parts = _in_period(_of_service(history, name, view_of(e), in_full=False), e, history)
     return not any(is_late(part, e, history.end) for part in parts)

@@ -18,6 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.constraints import explain_unplaced_services
@@ -42,13 +43,14 @@ from .caveats import (
     loses_requests,
     removed_ports,
 )
+from .later_entries import LaterEntries, recorded_cause
 from .recoveries import (
     REACHABLE_WITHIN,
     RecoveryPeriod,
     deadline_of,
     is_covered,
     is_late,
-    recorded_cause,
+    is_starting_at,
     recoveries,
     services_of,
     view_of,
@@ -94,10 +96,10 @@ def _describe_excluded_clients(e: BoundExpectation, history: History, end: Micro
     replicas = history.replicas
     if all(replicas.is_direct(task) for name in services_of(e, history) for task in replicas.of(name).tasks):
         return ""
+    until = (e.until or FOREVER) if e.after is None else LaterEntries(e, history).since
     for period, nodes in sorted(excluded_clients(history).items()):
         recovery = RecoveryPeriod("", *period)
-        is_in_period = e.from_ < period.until and period.since < (e.until or FOREVER)
-        if is_in_period and period.since <= deadline_of(recovery, e) and is_late(recovery, e, end):
+        if e.from_ < period.until and period.since < until and is_late(recovery, e, end):
             time = f"for {format_seconds(min(period.until, end) - period.since)} from {format_seconds(period.since)}"
             return f"clients on {join_and(nodes)} were left out {time}, because overlay traffic or gossip was blocked"
     return ""
@@ -108,6 +110,10 @@ def _describe_removed_port(e: BoundExpectation, history: History, end: Micros) -
     for name in services_of(e, history):
         for port, period in removed_ports(history, name):
             if not (e.from_ < period.until and period.since < (e.until or FOREVER)):
+                continue
+            if e.after is not None and LaterEntries(e, history).behind_change(
+                partial(related.to_service, name), period.since
+            ):
                 continue
             if period.until == FOREVER:
                 return f"{name} stopped publishing port {port} at {format_seconds(period.since)}"
@@ -144,7 +150,8 @@ def _describe_uncounted(e: BoundExpectation, history: History, end: Micros) -> I
     for name in services_of(e, history):
         service, record = history.services.by_name[name], history.replicas.of(name)
         if e.after is not None and (deadline := e.after + (e.restored_within or 0)) <= end:
-            if (count := record.counts[View.AVAILABLE].at(deadline)) < (desired := service.desired.at(deadline)):
+            count, desired = record.counts[View.AVAILABLE].at(deadline), service.desired.at(deadline)
+            if count < desired and is_starting_at(deadline, name, e, history):
                 yield f"{name} had only {count} of {desired} replicas at the deadline, because the others were starting"
         if (at := first_finish(history, name, e.from_, e.until or FOREVER)) is not None:
             yield f"{name} used to keep running, and by {format_seconds(at)} a replica had exited with code 0"
@@ -309,7 +316,7 @@ def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History
             cause = related.root_of(history, event_behind(history, loss).seq)
         elif blocks and loses_requests(recovery.service, recovery.since, history):
             cause = related.root_of(history, blocks[-1].seq)
-        cause = cause or recorded_cause(recovery, view_of(e), history)
+        cause = cause or recorded_cause(history, recovery.service, recovery.since, view_of(e))
     cause = cause or related.last_related(history, recovery.relation, -1, recovery.since)
     return "" if cause is None else f" (after {cause})"
 
