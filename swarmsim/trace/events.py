@@ -774,6 +774,7 @@ class TaskNotPlaced(NamedTuple):
     lacks: tuple[tuple[str, int, int], ...] = ()
     declined_by: str = ""  # the user's placement, if it chose none of the suitable nodes
     declined: tuple[str, ...] = ()  # these nodes
+    never_suitable: tuple[str, ...] = ()  # the IDs of unavailable nodes that would refuse it even if available
 
     @property
     def holder_explanation(self) -> str:
@@ -1177,7 +1178,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable"),
     ObjectChanged: ("encrypted",),
     ServiceChanged: ("has_host_port", "rollback_pace"),
-    TaskNotPlaced: ("lacks", "declined_by", "declined"),
+    TaskNotPlaced: ("lacks", "declined_by", "declined", "never_suitable"),
 }
 
 #: All event classes, in the order of this file.

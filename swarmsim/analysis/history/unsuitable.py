@@ -76,9 +76,10 @@ def unsuitable_nodes(history: History, service: str, status: Status, at: Micros)
 
 
 def _refused_anyway(history: History, constraints: tuple[str, ...], decision: TaskNotPlaced) -> set[str]:
-    """Return the nodes whose loss did not keep the task pending, because they did not get it while available."""
+    """Return the nodes whose loss did not keep the task pending, because they refused it or would have."""
     first = next(r for r in history.trace.of(TaskNotPlaced) if r.event.task == decision.task)
-    return {name for name, state in _stored_states(history, constraints, first.at).items() if state is None}
+    never = {r.event.node for r in history.trace.of(NodeChanged) if r.event.id in decision.never_suitable}
+    return never | {name for name, state in _stored_states(history, constraints, first.at).items() if state is None}
 
 
 def _stored_states(history: History, constraints: tuple[str, ...], at: Micros) -> dict[str, UnsuitableNode | None]:

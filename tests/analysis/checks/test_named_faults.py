@@ -86,6 +86,12 @@ def test_a_fault_is_not_blamed_for_a_task_that_did_not_fit_before(verb: str) -> 
     assert "reserves 100GiB" in seen and f"`{verb}" not in seen
 
 
+def test_a_fault_is_not_blamed_for_a_later_task_that_is_too_large_for_its_node() -> None:
+    timeline: list[Data] = [{"at": "10s", "crash": "w1"}, {"at": "40s", "scale": "web", "replicas": 1}]
+
+    assert "`crash" not in failure(TOO_LARGE | {"replicas": 0}, timeline, {"running": 1})
+
+
 def test_a_fault_is_blamed_for_a_task_that_would_have_fitted() -> None:
     timeline: list[Data] = [{"at": "10s", "crash": "w1"}, {"at": "40s", "scale": "web", "replicas": 3}]
 

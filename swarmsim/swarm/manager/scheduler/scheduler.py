@@ -32,7 +32,7 @@ from .node_info import NodeInfo, reservations
 from .node_set import NodeSet
 from .pipeline import PASSED, FilterPipeline
 from .placement import CustomPlacer, Placement
-from .shortages import shortages
+from .shortages import never_suitable, shortages
 from .spread import Choice, Spread, map_order
 from .starts_on import first_node
 from .tree import DecisionTree, Refusals, TreeCache
@@ -363,12 +363,13 @@ class Scheduler(Machine):
         """Add to the events of one group what the reports need, and Docker's error does not say."""
         changed = next((decision.old for decision in refused if decision.new is not decision.old), None)
         lacks = () if changed is None else shortages(changed, self.nodes.infos.values(), self.store)
+        never = () if changed is None else tuple(never_suitable(changed, self.nodes.infos.values(), self.store))
         for decision in refused:
             event = decision.event
             if isinstance(event, TaskNotPlaced) and event.task in declined:
                 event = event._replace(declined_by=type(self._placement).__name__, declined=declined[event.task])
-            elif isinstance(event, TaskNotPlaced) and lacks:
-                event = event._replace(lacks=lacks)
+            elif isinstance(event, TaskNotPlaced) and (lacks or never):
+                event = event._replace(lacks=lacks, never_suitable=never)
             yield decision._replace(event=event)
 
     def _placer(self, group: list[Task], tree: DecisionTree, rng: Random) -> Spread | CustomPlacer:

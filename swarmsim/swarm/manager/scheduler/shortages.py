@@ -24,6 +24,16 @@ def shortages(task: Task, nodes: Iterable[NodeInfo], store: MemoryStore) -> tupl
     return tuple((name, reserved, free) for (name, reserved), free in sorted(most_free.items()))
 
 
+def never_suitable(task: Task, nodes: Iterable[NodeInfo], store: MemoryStore) -> Iterator[str]:
+    """Yield the IDs of the unavailable nodes that would refuse the task even if they were available and empty."""
+    for info in nodes:
+        if not info.ready:
+            empty = NodeInfo(info.node)
+            empty.ready, empty.volumes = True, info.volumes
+            if FilterPipeline(requirements_of(task, store)).process(empty) != PASSED:
+                yield info.node.id
+
+
 def _amounts(task: Task, info: NodeInfo) -> Iterator[tuple[str, int, int]]:
     reserved = reservations(task)
     yield "cpus", reserved.nano_cpus, max(0, info.nano_cpus)
