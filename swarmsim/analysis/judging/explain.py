@@ -133,7 +133,7 @@ def _classify(candidate: Candidate) -> Finding:
     if run is not None:
         for reason in REASONS:
             if reason.applies(problem, run):
-                return Finding(problem, Outcome.UNSATISFIABLE, reason.name, reason.summary)
+                return Finding(problem, Outcome.UNSATISFIABLE, reason.name, reason.summary, reason.advise(problem, run))
         for limitation in LIMITATIONS:
             if limitation.applies(problem, run):
                 return Finding(problem, Outcome.LIMITATION, limitation.name, limitation.summary, limitation.advice)
