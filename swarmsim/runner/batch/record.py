@@ -227,7 +227,7 @@ def seeds_argument(seeds: Sequence[int]) -> str:
 
 
 def verdict_line(verdict: Verdict) -> str:
-    """Format a verdict, such as `line 14: web running 8 within 60s after partition.end: 7 from 85.3 s to the end`."""
+    """Format a verdict, such as `line 14: web running 8: expected web to have 8 running containers …`."""
     return f"{f'line {verdict.line}: ' if verdict.line else ''}{verdict.name}: {verdict.seen}"
 
 

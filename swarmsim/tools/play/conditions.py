@@ -158,7 +158,9 @@ def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evide
 def _check_expectation(expectation: Expectation, evidence: Evidence) -> str:
     scenario = evidence.result.scenario.copy_with(expect=[expectation])
     verdict = judge(scenario, evidence.result.trace, evidence.result.history)[0]
-    return "" if verdict.passed else f"{verdict.name}: {verdict.seen}"
+    if verdict.passed:
+        return ""
+    return f"{verdict.name}: {verdict.seen}" if verdict.explanation is None else verdict.explanation.headline
 
 
 def validate_message_type(kind: Any, path: Path, problems: ProblemCollector) -> None:
