@@ -80,7 +80,7 @@ class Result:
         """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
 
         `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `command`, `set`, `expectation`, `component`,
-        `method` or `file`. JSON reports have these under the key `unused`.
+        `method`, `file`, `repeated` or `no-wait`. JSON reports have these under the key `unused`.
         """
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         warnings = [*unused_settings(self.scenario, self.cluster), *self.unused_in_run]
