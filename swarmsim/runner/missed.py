@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
 MAX_NAMES = 4
 _IF_INTENDED = "if you expect no change, add nothing_happens: true"
-_OTHER_OUTAGES = f"all outages are due to earlier or later entries; to judge them, remove `after`; {_IF_INTENDED}"
+_OTHER_OUTAGES = "all outages are due to earlier or later entries; to judge them, remove `after`"
 
 
 def find_missed(scenario: Scenario, history: History, verdicts: Sequence[Verdict]) -> list[Unused]:

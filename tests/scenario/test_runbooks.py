@@ -66,6 +66,38 @@ def test_an_expectation_must_hold_for_each_node(after: str, passes: bool) -> Non
     assert run(runbook(DRAIN, REBOOT, ACTIVATE, every="2m"), services={"db": db}, expect=expect).passed is passes
 
 
+def test_a_recovery_cannot_be_timed_from_the_start_of_a_whole_runbook() -> None:
+    with pytest.raises(ScenarioError, match="only the runbook's first step"):
+        run(runbook(DRAIN, REBOOT, name="patch"), expect=[{"restored_within": "30s", "after": "patch"}])
+
+
+@pytest.mark.parametrize("verb", ["stop_engine", "crash"])
+@pytest.mark.parametrize("limit", [{"restored_within": "30s"}, {"running": 1, "within": "30s"}], ids=str)
+def test_a_reboot_just_after_a_drain_does_not_hide_the_outage_of_the_drain(verb: str, limit: dict[str, Any]) -> None:
+    db = {"image": "db:1", "deploy": {"placement": {"constraints": ["node.hostname == w1"]}}}
+    steps = runbook(DRAIN, {verb: "each", "for": "5m"}, {"activate": "each"})
+
+    result = run(steps, services={"db": db}, expect=[{"service": "db", "after": "drain", **limit}])
+
+    assert result.verdicts[0].state == "FAIL"
+
+
+def test_a_reboot_is_not_blamed_for_a_node_that_stays_drained() -> None:
+    web = {"image": "web:1", "deploy": {"placement": {"constraints": ["node.role == worker"]}}}
+
+    seen = run(runbook(DRAIN, REBOOT), services={"web": web}, expect=[{"restored_within": "3m"}]).verdicts[0].seen
+
+    assert "due to `drain w1`" in seen
+
+
+def test_the_time_without_a_quorum_is_told_apart_from_the_time_without_any_manager() -> None:
+    reboots = runbook({"stop_engine": "each", "for": "3m"}, for_each="managers", every="1m")
+
+    result = run(reboots, managers=3, expect=[{"leader": "any", "restored_within": "45s"}])
+
+    assert "there was no quorum; for " in result.verdicts[0].seen
+
+
 def test_the_target_of_another_step_is_the_same_node() -> None:
     expect = [{"node": "drain.target", "state": "down", "reached_within": "25s", "after": "reboot"}]
 

@@ -87,6 +87,7 @@ def _stored_states(history: History, constraints: tuple[str, ...], at: Micros) -
     states: dict[str, UnsuitableNode | None] = {}
     ids: dict[str, str] = {}  # by host, which gets a new ID each time that it joins
     has_matched: set[str] = set()
+    availability_set: dict[str, Recorded] = {}  # by ID; a drained node is still drained after a reboot
     for write in history.trace.of(NodeChanged):
         e: NodeChanged = write.event
         if write.at > at:
@@ -94,6 +95,8 @@ def _stored_states(history: History, constraints: tuple[str, ...], at: Micros) -
         if not e.hostname or (ids.get(e.node, e.id) != e.id and e.state is not NodeState.READY):
             continue  # it is still joining, or is the old node of a host that has joined again
         ids[e.node] = e.id
+        if e.id not in availability_set or availability_set[e.id].event.availability is not e.availability:
+            availability_set[e.id] = write
         is_match = True
         with suppress(ConstraintError):  # the scheduler ignores constraints that it cannot parse
             is_match = meets(e, constraints)
@@ -105,7 +108,8 @@ def _stored_states(history: History, constraints: tuple[str, ...], at: Micros) -
         elif state is None:
             states[e.node] = None
         elif before is None or before.state is not state:
-            states[e.node] = UnsuitableNode(e.node, state, write if e.node in has_matched else None)
+            since = availability_set[e.id] if state in (Unsuitability.DRAINED, Unsuitability.PAUSED) else write
+            states[e.node] = UnsuitableNode(e.node, state, since if e.node in has_matched else None)
     return states
 
 

@@ -149,6 +149,9 @@ def _parse_expectation(
         return None
     _check_period(model, path, problems)
     after = getattr(model, "after", None)
+    if recovery_key and known and check_anchors and after and after.anchor in known.entries.runbooks:
+        hint = f"remove `after` to judge every outage, or name a step, or write after: {after.anchor}.end"
+        problems.add((*path, "after"), f"`after: {after.anchor}` would judge only the runbook's first step; {hint}")
     reached_within = getattr(model, "reached_within", None)
     # An unknown anchor adds no problem if an earlier expectation on the same line has it too.
     batches = (

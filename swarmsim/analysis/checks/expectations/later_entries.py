@@ -9,6 +9,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import Counter
 from functools import partial
+from itertools import chain
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -16,6 +17,9 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.outage_causes import event_behind
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, merge_periods, running_total
+from swarmsim.analysis.history.tasks import TaskHistory
+from swarmsim.api.grouping import group_by
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from .. import related
@@ -95,6 +99,10 @@ class LaterEntries:
             return None
         if not service:
             return last
+        if not all(
+            self.includes(absence.cause) for absence in history.derived(_absences, service, view).get(since, ())
+        ):
+            return None
         faults = history.reachability.partitions.at(since).faults
         if cause is None and any(history.trace[fault.seq].at < self.since for fault in faults):
             return None
@@ -104,7 +112,7 @@ class LaterEntries:
 def periods_lost_to_entries(history: History, service: str, view: View, earliest: Micros) -> list[Period]:
     """Return the periods in which the service lacks only replicas that entries took which began from `earliest` on."""
     changes = Counter[Micros]()
-    for period, cause in history.derived(_absences, service, view):
+    for period, cause in chain.from_iterable(history.derived(_absences, service, view).values()):
         if cause.action.at >= earliest:
             changes[period.since] += 1
             changes[period.until] -= 1
@@ -129,9 +137,11 @@ def recorded_cause(history: History, service: str, at: Micros, view: View) -> re
     return min(filter(None, causes), key=lambda cause: cause.at, default=None)
 
 
-def _absences(history: History, service: str, view: View) -> list[Absence]:
+def _absences(history: History, service: str, view: View) -> dict[Micros, list[Absence]]:
+    """Return the absences that an entry caused, by the time at which they began."""
     record = history.replicas.of(service)
     losses = {(loss.replica, loss.at): loss for loss in record.losses[view]}
+    tasks = group_by(history.tasks.by_id.values(), lambda task: task.last.name)
     absences = []
     for name, replica in record.replicas.items():
         spans = replica.status.spans(0, FOREVER)
@@ -141,5 +151,14 @@ def _absences(history: History, service: str, view: View) -> list[Absence]:
             if loss is None or related.reaches_run_time(service, history, loss.at):
                 continue
             if cause := related.root_of(history, event_behind(history, loss).seq):
-                absences.append(Absence(period, cause))
-    return absences
+                running = (task for task in tasks.get(name, ()) if task.container.at(loss.at - 1))
+                commands = filter(None, (_command_that_stopped(task, history) for task in running))
+                absences.append(Absence(period, min([cause, *commands], key=attrgetter("at"))))
+    return group_by(absences, lambda absence: absence.period.since)
+
+
+def _command_that_stopped(task: TaskHistory, history: History) -> related.Disturbance | None:
+    """Return the command, such as a drain, that would have stopped the task if a fault had not been faster."""
+    stop = next((write for write in task.events if write.event.desired is TaskState.SHUTDOWN), None)
+    cause = None if stop is None else related.root_of(history, stop.seq)
+    return cause if cause is not None and isinstance(cause.action.event, events.StepSent) else None

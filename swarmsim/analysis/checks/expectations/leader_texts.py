@@ -38,6 +38,8 @@ def explain_quorum(history: History, period: Period) -> Iterator[str]:
     longest = max(lacking, key=lambda span: span.period.length)
     is_partial = total < 0.9 * length
     text = _describe_lack(longest.working, longest.members)
+    if (same := sum(span.period.length for span in lacking if span.working == longest.working)) < 0.9 * total:
+        text = f"there was no quorum; for {format_length(same)}, {text}"
     yield f"For {format_length(total)} of that time, {text}." if is_partial else f"{capitalize_first(text)}."
     yield from _explain_inactive(history, longest.period.since)
     rest = Period(lacking[-1].period.until, spans[-1].period.until)
