@@ -150,7 +150,7 @@ def _repeats_for_ever(task: Task, ends: int) -> bool:
     """Return whether the slot will always get another task. `ends` counts its tasks that have ended by themselves."""
     policy, behaviour = task.spec.restart or RestartPolicy(), task.spec.container.behaviour
     if policy.condition is RestartCondition.NONE:
-        return False
+        return ends > 1  # a job's orchestrator fills the slot all the same
     outlives_window = behaviour.run is not None and 0 < (policy.window or 0) <= min(behaviour.run)
     if 0 < policy.max_attempts <= MAX_RETRIES and not outlives_window:
         return ends > policy.max_attempts + 1  # the `window` has forgotten some attempts

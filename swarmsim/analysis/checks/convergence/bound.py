@@ -92,7 +92,9 @@ PARTS = {
         f"Stopping a global task that is still pending takes {format_duration(MAX_STOP_TIME)}",
     ),
     "jobs": Part(
-        "a job's containers exit by themselves", f"rounds × (pull and start + `x-sim: run` + {format_duration(MARGIN)})"
+        "a job's containers exit by themselves",
+        f"rounds × (pull and start + `x-sim: run` + {format_duration(MARGIN)}), "
+        "with one more round after a refused restart",
     ),
     "applications": Part(
         "a container fails its requests",
@@ -122,6 +124,7 @@ class ConvergenceBound:
         self._update_delays: dict[str, Micros] = {}  # the same for the delays of each service's updates
         self._component_grace: Micros = 0  # the longest heartbeat timeout that a user's component has chosen
         self._restarted: set[str] = set()  # services that had a task restarted
+        self._not_restarted: set[str] = set()  # services whose policy has refused a restart
         self.last_disturbance: Micros = 0  # the time of the last disturbance
         self.disturbed = False  # whether a timeline entry has fired; the setup at 0s does not count
         self.affects_manager = self.affects_node = self.stops_tasks = self.has_fault = self.changes_role = False
@@ -170,6 +173,7 @@ class ConvergenceBound:
             events.NetworkSyncAwaited: self._network_syncs.on_awaited,
             events.NetworkSyncEnded: self._network_syncs.on_ended,
             events.RestartScheduled: self._on_restart_scheduled,
+            events.RestartRefused: self._on_restart_refused,
             events.DelayChosen: self._on_delay_chosen,
             events.GraceChosen: self._on_grace_chosen,
         }
@@ -211,6 +215,9 @@ class ConvergenceBound:
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         self._restarted.add(service_of(recorded.event.name))
+
+    def _on_restart_refused(self, recorded: Recorded) -> None:
+        self._not_restarted.add(service_of(recorded.event.name))
 
     def _on_delay_chosen(self, recorded: Recorded) -> None:
         e: events.DelayChosen = recorded.event
@@ -349,7 +356,7 @@ class ConvergenceBound:
                 update = max(update, max(0, self._rollback_at - self.last_disturbance) + self._update_time(rollback))
         if update:
             parts.append(("update", update))
-        jobs = max((_job_duration(service) for service in services if service.mode.endswith("job")), default=0)
+        jobs = max((self._job_duration(service) for service in services if service.mode.endswith("job")), default=0)
         if jobs:
             parts.append(("jobs", jobs))
         if self._reactions:
@@ -374,6 +381,15 @@ class ConvergenceBound:
         replace_time = max((_stop_time(s.stop_grace) + s.restart_delay + s.start_time for s in services), default=0)
         return sum(self._boots.get(needed, 0) + within + replace_time for needed, within in self._reactions.items())
 
+    def _job_duration(self, job: events.ServiceChanged) -> Micros:
+        """Return how long a job's containers run (x-sim `run`), round after round, or 0 if they never exit."""
+        if not job.run_time:
+            return 0
+        rounds = ceil(job.completions / max(job.replicas, 1)) or 1
+        if job.service in self._not_restarted:
+            rounds += 1  # the orchestrator fills the slot all the same, when another task completes
+        return rounds * (job.start_time + job.run_time + MARGIN)
+
     def _update_time(self, service: events.ServiceChanged) -> Micros:
         """Return batches × (delay + monitor + the time to stop and start one task)."""
         tasks = self.node_count if service.mode.startswith("global") else service.replicas
@@ -394,14 +410,6 @@ class ConvergenceBound:
         """Return a text such as `bound 64.7s = detection 16.5s + registration 30s + ...`."""
         parts = " + ".join(f"{name} {format_duration(us)}" for name, us in self.parts() if us)
         return f"bound {format_duration(self.total)} = {parts}"
-
-
-def _job_duration(job: events.ServiceChanged) -> Micros:
-    """Return how long a job's containers run (x-sim `run`), round after round, or 0 if they never exit."""
-    if not job.run_time:
-        return 0
-    rounds = ceil(job.completions / max(job.replicas, 1)) or 1
-    return rounds * (job.start_time + job.run_time + MARGIN)
 
 
 def _stop_time(grace: Micros) -> Micros:

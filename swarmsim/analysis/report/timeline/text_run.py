@@ -56,7 +56,7 @@ def _unavailable_suffix(history: History) -> str:
 
 
 def format_steady(group: NoteGroup[ev.SteadyReached], history: History) -> list[str]:
-    nonempty = [s for s in history.services.by_name.values() if s.at(group.at).desired]
+    nonempty = [s for s in history.services.by_name.values() if s.at(group.at).desired or s.running.at(group.at)]
     long_running = [s for s in nonempty if s.event is not None and not s.event.ends_alone]
     if not nonempty:
         return ["steady: no tasks are desired yet"]
