@@ -125,7 +125,7 @@ def test_lost_requests_can_be_expected(lost: Any, expected: str) -> None:
     first, second = swarmsim.run(scenario, seed=1).verdicts[:2]
 
     assert (first.state, second.state) == (expected, "PASS")
-    assert "the first at 14.9" in first.seen or "the first at 15.0" in first.seen
+    assert {"PASS": "the first at 14.9 s", "FAIL": "lost for 6.3 s from 14.9 s"}[expected] in first.seen
 
 
 def test_lost_requests_are_unknown_without_a_client() -> None:

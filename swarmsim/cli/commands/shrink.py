@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -20,6 +21,7 @@ from .seeds import seed_option
 from .unused_options import echo_assumed_cluster
 
 if TYPE_CHECKING:
+    from swarmsim.analysis.checks import Verdict
     from swarmsim.scenario.loader import Scenario
 
 #: The folder for scenarios that are kept as regression tests.
@@ -85,15 +87,15 @@ def shrink(
     with_failure = minimal.result.scenario.data if again.overrides.failure else minimal.data
     summary = describe_reduction(scenario.data, with_failure)
     question = [f"Question: {scenario.question}"] if scenario.question else []
-    failure = next((str(verdict) for verdict in minimal.result.verdicts if not verdict.passed), "")
+    failures = [_one_line(verdict) for verdict in minimal.result.verdicts if not verdict.passed]
+    failure = next(iter(failures), "")
     source = " ".join([file, *RunSpec(file, overrides).arguments()])
     comments = [*question, f"Source:   {source} with seed {seed}, {summary}", f"Failed:   {' '.join(failure.split())}"]
     data = relocate_paths(with_recorded_command(minimal.data, script), scenario.file, path)
     outputs.write("scenario", [as_file(data, comments)])
     echo_assumed_cluster(scenario)
-    for verdict in minimal.result.verdicts:
-        if not verdict.passed:
-            echo(verdict)
+    for line in failures:
+        echo(line)
     echo(f"{path} written after {minimal.runs} runs: {summary}")
     if {**minimal.data, "seed": seed} == {**scenario.data, "seed": seed}:
         echo(f"nothing was removed, because {file} is already minimal")
@@ -101,6 +103,13 @@ def shrink(
     state = minimal.result.state  # the verdict is the scenario's, whereas the exit code says that it was minimized
     echo(last_line(f"{state}: {count_checks(minimal.result.verdicts, state)} in {path}", code=0))
     return 0
+
+
+def _one_line(verdict: Verdict) -> str:
+    """Format a verdict without the causes that a failed expectation lists."""
+    if verdict.explanation is None or verdict.always:
+        return str(verdict)
+    return str(replace(verdict, seen=verdict.explanation.headline))
 
 
 def _check_failure_repeats(minimal: Scenario, failure: str, is_regression: bool) -> None:

@@ -177,7 +177,7 @@ def test_a_crash_during_the_first_start_counts_from_the_crash() -> None:
     result = run(service, {"at": "10s", "crash": "w1", "for": "100s"})
 
     (outage,) = result.history.downtime["app"].outages
-    assert (outage.since, outage.until) == (10 * S, result.history.services.by_name["app"].started[-1])
+    assert (outage.since, outage.until) == (10 * S, result.history.services.by_name["app"].started[1])
     assert result.history.downtime["app"].down / S == pytest.approx(12, abs=0.5)  # the pull takes 2 s
     assert "unaffected" not in "\n".join(line.text for line in full_lines(result))
 

@@ -154,7 +154,8 @@ def test_command_writes_a_scenario_that_fails_without_options(file: Path, capsys
     assert app.main(["shrink", "big.yaml", "--seed", "3"]) == 0
     out = capsys.readouterr().out.splitlines()
 
-    assert out[0].startswith("FAIL     web running 4 within 12s after boom: only after ")
+    assert out[0].startswith("FAIL     web running 4 within 12s after boom: expected web to have 4 running")
+    assert out[0].endswith("but it had 2")
     assert out[1].startswith("big.small.yaml written after ")
     assert out[2] == "again: swarmsim run big.small.yaml --seed 3"
     assert app.main(["test", "big.small.yaml"]) == 1, "its seed stands in it"

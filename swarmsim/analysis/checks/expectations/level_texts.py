@@ -37,6 +37,7 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
         return Explanation(f"{expected}, but that was already true {time}", (), tuple(texts.causes(met_at, met_at)))
     spans = condition_spans(q, start, history.end)
     false_spans = [span for span in spans if not span.is_met and (span.until is None or at < span.until)]
+    assert false_spans, f"`{e.text}` failed at {at}, but its condition holds from then on"
     if e.within is None and not e.at_end:
         span, *more = _worst_first(e, q, false_spans, history.end)
         at, period = span.since, Period(span.since, min(span.until or history.end, e.until or FOREVER))
