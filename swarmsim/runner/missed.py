@@ -76,9 +76,10 @@ def _before_steady(scenario: Scenario, history: History, passed: Sequence[Expect
 
 
 def _ended_before_exit(scenario: Scenario, history: History, passed: Sequence[Expectation]) -> Iterator[Unused]:
-    counts = (e for e in passed if e.subject == "service" and e.aspect in ("running", "serving"))
+    counts = (e for e in passed if e.subject == "service" and e.aspect in ("running", "serving", "started"))
     for e in counts if scenario.duration is None else ():
-        if e.from_ is None or e.until is not None or e.nothing_happens:
+        has_period = e.from_ is not None or e.aspect == "started"
+        if not has_period or e.until is not None or e.nothing_happens:
             continue
         if any(c.service == e.target and not c.has_precedent for c in history.crash_loops.timed_containers()):
             reason = "the run ended before a container reached the end of its `run` time; set `until` or `duration`"
