@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from swarmsim.analysis.checks import BoundExpectation, History, ScenarioBinding
+from swarmsim.analysis.checks import BoundExpectation, History, ScenarioBinding, related
 from swarmsim.analysis.checks.expectations.evaluation import evaluate
 from swarmsim.analysis.checks.expectations.properties import judge_of
 from swarmsim.analysis.checks.expectations.quantity import condition_spans
@@ -49,6 +49,8 @@ def is_exception(e: BoundExpectation, history: History) -> bool:
         held = condition_spans(quantity, part.after - 1, history.end)[0]
         if not held.is_met or held.until is None:
             return False
+        if quantity.service and related.is_lost_to_earlier_entry(history, quantity.service, part.after, held.until):
+            continue
         changes = history.trace.of(ContainerStarted, ContainerExited, NodeChanged)
         causes = [history.entry_behind(change.seq) for change in changes if change.at >= held.until]
         if not any(cause is not None and cause.at <= part.after for cause in causes):

@@ -50,7 +50,7 @@ def test_a_node_without_a_running_manager_refuses(timeline: list[dict[str, Any]]
 def test_the_advice_for_an_expired_swarm_brings_its_services_back(managers: int) -> None:
     findings = run(OFF, managers=managers).judgement.findings
     others = ["w1", "m2", "m3"][:managers]
-    rejoin = [{"at": "126m", "leave": others, "force": True}, {"at": "127m", "join": others}]
+    rejoin: list[dict[str, Any]] = [{"at": "126m", "leave": others, "force": True}, {"at": "127m", "join": others}]
     repaired = run(OFF, force("m1", without_state_file=True), *rejoin, managers=managers)
 
     assert {finding.name for finding in findings} == {"certificate-expired"}
