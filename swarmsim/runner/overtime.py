@@ -57,6 +57,8 @@ class Overtime:
             names = _services(e, scenario, history)
             if e.within is not None and e.must_last and isinstance(e.expected, tuple):
                 times += self._lasting_deadlines(e, names, history, converged)
+            if e.property == "serving" and e.at_end and self._awaits_gossip(e.names, history):
+                awaits_gossip |= evaluate(e, history, now).state is FAIL
             for part in [batch for _, batch in e.batches] or [e]:
                 if part.restored_within is None or part.missing:
                     continue
@@ -88,6 +90,8 @@ class Overtime:
         """Return whether an expectation might need more time. This test spares most runs a second `History`."""
         is_settled = converged and not any(service.ends_alone for service in self._bound.services.values())
         if any(e.restored_within is not None for e in scenario.expect):
+            return True
+        if any(e.aspect == "serving" and not (e.after or e.from_ or e.until) for e in scenario.expect):
             return True
         return not is_settled and any(e.within is not None for e in scenario.expect)
 

@@ -11,6 +11,9 @@ from tests.support import nightly
 from . import runbooks
 from .runbooks import SECOND, Data
 
+#: In this case, gossip restores a route only after the managers have converged.
+ROUTE_RETURNS_LATE = 3154
+
 
 def case(seed: int) -> Data:
     """Most expectations are on the end, because a deadline would keep the run going."""
@@ -40,7 +43,7 @@ def states(result: swarmsim.Result) -> dict[str, str]:
     return {verdict.name: verdict.state for verdict in result.verdicts}
 
 
-@pytest.mark.parametrize("seed", range(nightly.size(30, 1000)))
+@pytest.mark.parametrize("seed", [*range(nightly.size(30, 1000)), ROUTE_RETURNS_LATE])
 def test_a_run_that_ends_by_itself_has_the_verdicts_of_a_much_longer_one(seed: int) -> None:
     data = case(seed)
 
