@@ -1,6 +1,6 @@
 """Asks the simulated cluster whether it is at rest, so that a run without `duration` does not end too early.
 
-The swarm is *at rest* when none of this work is under way, however long it takes:
+The swarm is *at rest* when none of this work is under way, up to the limits below:
 
 - An engine is starting.
 - An agent is looking for a manager, and knows one that it can reach.

@@ -94,7 +94,7 @@ class LaterEntries:
             return None
         history = self.history
         cause = history.derived(recorded_cause, service, since, view)
-        last = history.derived(_last_related, service, since)
+        last = history.derived(last_related_entry, service, since)
         if last is None or not self.includes(last) or not self.includes(cause or last):
             return None
         if not service:
@@ -121,7 +121,8 @@ def periods_lost_to_entries(history: History, service: str, view: View, earliest
     return merge_periods(Period(at, until) for at, until, (taken, has, needs) in spans if taken >= needs - has > 0)
 
 
-def _last_related(history: History, service: str, at: Micros) -> related.Disturbance | None:
+def last_related_entry(history: History, service: str, at: Micros) -> related.Disturbance | None:
+    """Return the last entry that can explain an outage at this time. `service` is "" for the leader."""
     relation = partial(related.to_service, service) if service else related.to_leader
     return related.last_related(history, relation, -1, at)
 

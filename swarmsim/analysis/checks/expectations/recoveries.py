@@ -19,7 +19,6 @@ with `after`. The PASS has a caveat if it depends on that.
 from __future__ import annotations
 
 from bisect import bisect_right
-from functools import partial
 from typing import NamedTuple
 
 from swarmsim.analysis.history import History, View
@@ -35,7 +34,6 @@ from swarmsim.analysis.history.step_function import (
     subtract_periods,
 )
 from swarmsim.api.values import Micros
-from .. import related
 from ..verdict import BoundExpectation
 from .later_entries import LaterEntries, periods_lost_to_entries
 
@@ -58,10 +56,6 @@ class RecoveryPeriod(NamedTuple):
         if self.until == FOREVER:
             return end - self.since
         return self.until - self.since
-
-    @property
-    def relation(self) -> related.Relation:
-        return partial(related.to_service, self.service) if self.service else related.to_leader
 
 
 def recoveries(e: BoundExpectation, history: History, in_full: bool = False) -> list[RecoveryPeriod]:

@@ -43,7 +43,7 @@ from .caveats import (
     loses_requests,
     removed_ports,
 )
-from .later_entries import LaterEntries, recorded_cause
+from .later_entries import LaterEntries, last_related_entry, recorded_cause
 from .recoveries import (
     REACHABLE_WITHIN,
     RecoveryPeriod,
@@ -317,7 +317,7 @@ def _after_entry(recovery: RecoveryPeriod, e: BoundExpectation, history: History
         elif blocks and loses_requests(recovery.service, recovery.since, history):
             cause = related.root_of(history, blocks[-1].seq)
         cause = cause or recorded_cause(history, recovery.service, recovery.since, view_of(e))
-    cause = cause or related.last_related(history, recovery.relation, -1, recovery.since)
+    cause = cause or last_related_entry(history, recovery.service, recovery.since)
     return "" if cause is None else f" (after {cause})"
 
 
