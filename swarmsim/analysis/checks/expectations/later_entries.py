@@ -97,11 +97,10 @@ class LaterEntries:
         last = history.derived(last_related_entry, service, since)
         if last is None or not self.includes(last) or not self.includes(cause or last):
             return None
-        if not service:
-            return last
-        if not all(
-            self.includes(absence.cause) for absence in history.derived(_absences, service, view).get(since, ())
-        ):
+        if not service and last.at == since:
+            return last  # it took the leader at once
+        absences = history.derived(_absences, service, view).get(since, ()) if service else ()
+        if not all(self.includes(absence.cause) for absence in absences):
             return None
         faults = history.reachability.partitions.at(since).faults
         if cause is None and any(history.trace[fault.seq].at < self.since for fault in faults):
