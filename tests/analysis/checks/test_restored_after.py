@@ -169,12 +169,15 @@ def test_an_expectation_that_ignores_every_outage_says_so() -> None:
     [
         ({"loss": "managers", "share": "90%"}, {"duplicate": "m3", "share": "1%"}, "FAIL"),
         ({"delay": "managers", "by": "20s"}, {"duplicate": "m3", "share": "1%"}, "FAIL"),
-        ({"delay": "m3", "by": "1ms"}, {"at": "100s", "crash": "m1..m2"}, "PASS"),
+        ({"delay": "m3", "by": "1ms"}, {"crash": "m1..m2"}, "PASS"),
+        ({"slow": "managers", "by": "20s"}, {"duplicate": "m3", "share": "1%"}, "FAIL"),
+        ({"slow": "m3", "by": "1ms"}, {"crash": "m1..m2"}, "PASS"),
     ],
     ids=str,
 )
-def test_under_a_link_fault_only_a_sudden_loss_of_the_leader_is_excused(first: Data, later: Data, state: str) -> None:
+def test_a_later_entry_excuses_only_the_elections_that_it_caused(first: Data, later: Data, state: str) -> None:
     timeline = [{"at": "10s", "name": "first", "for": "3m", **first}, {"at": "10.5s", "for": "2m", **later}]
     expect = {"leader": "any", "restored_within": "60s", "after": "first"}
 
-    assert run(expect, *timeline, cluster={"managers": 3}, services={}).verdicts[0].state == state
+    for seed in (1, 6):
+        assert run(expect, *timeline, cluster={"managers": 3}, services={}, seed=seed).verdicts[0].state == state

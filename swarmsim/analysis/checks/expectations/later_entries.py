@@ -88,7 +88,7 @@ class LaterEntries:
         """Return the later entry, or the later end of a fault, that explains an outage. `service` is "" for the leader.
 
         That needs a related entry (see `related`), and the recorded causes of the outage must not lead to an earlier
-        entry. If they lead to no entry, no earlier network fault may still be active.
+        entry. If they lead to no entry, no earlier network fault or `slow` may still be active.
         """
         if since < self.since:
             return None
@@ -102,10 +102,17 @@ class LaterEntries:
         absences = history.derived(_absences, service, view).get(since, ()) if service else ()
         if not all(self.includes(absence.cause) for absence in absences):
             return None
-        faults = history.reachability.partitions.at(since).faults
-        if cause is None and any(history.trace[fault.seq].at < self.since for fault in faults):
+        if cause is None and self._has_earlier_fault_on_messages(since):
             return None
         return cause or last
+
+    def _has_earlier_fault_on_messages(self, at: Micros) -> bool:
+        """Return whether an earlier fault still drops or delays messages. A timeout does not record it as its cause."""
+        history = self.history
+        if any(history.trace[fault.seq].at < self.since for fault in history.reachability.partitions.at(at).faults):
+            return True
+        slowdowns = (action for action in history.entries.actions if getattr(action.event, "kind", "") == "slow")
+        return any(action.at < self.since and action.is_active_in(Period(at, at + 1)) for action in slowdowns)
 
 
 def periods_lost_to_entries(history: History, service: str, view: View, earliest: Micros) -> list[Period]:
@@ -127,7 +134,10 @@ def last_related_entry(history: History, service: str, at: Micros) -> related.Di
 
 
 def recorded_cause(history: History, service: str, at: Micros, view: View) -> related.Disturbance | None:
-    """Return the earliest entry to which the causes of the missing replicas lead, if they lead to any."""
+    """Return the earliest entry to which the causes of the missing replicas or leader lead, if they lead to any."""
+    if not service:
+        steps_down = (r for r in history.trace.of(events.SteppedDown) if r.at == at)
+        return next((related.root_of(history, r.seq) for r in steps_down), None)
     if related.reaches_run_time(service, history, at):
         return None  # the entry that started the container did not make it exit
     missing = shortfall(history, service, at, view)
