@@ -19,6 +19,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.checks.convergence.retries import MAX_RETRIES
+from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.objects import Task
 from swarmsim.api.specs import RestartCondition, RestartPolicy
 from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState, TaskState
@@ -38,7 +39,7 @@ MAX_RECONNECTION_TIME: Micros = 600 * SECOND
 MAX_LOST_SESSIONS = 10
 #: The longest time that messages and writes take between two steps of a task.
 MAX_GAP: Micros = SECOND // 2
-#: A swarm never rests if it works for this long, or gives one slot this many tasks, while the run waits for it.
+#: A swarm never rests if it works for this long, and a service never does if one of its slots gets this many tasks.
 MAX_WORK_TIME: Micros = 7 * 86_400 * SECOND
 MAX_TASKS_PER_SLOT = MAX_RETRIES + 1
 _ENDS = (TaskState.COMPLETE, TaskState.FAILED, TaskState.REJECTED)
@@ -97,11 +98,12 @@ class RestWatch:
         return handshake(client.host.credentials, server.host.credentials, client.wall_clock, server.wall_clock) is None
 
     def _has_work_on_services(self) -> bool:
-        tasks, is_updating = list(self._tasks_in_progress()), False
+        tasks = list(self._tasks_in_progress())
+        updating: list[str] = []
         if leader := self._cluster.leader():
             store = self._cluster.store(leader)
             tasks += self._tasks_between_steps(store)
-            is_updating = self._is_reconciling(leader)
+            updating += self._services_being_written(leader)
             drivers = self._cluster.hosts[leader].drivers.values()
             for timer in (name for driver in drivers for name in driver.timer_names()):
                 match timer:
@@ -110,23 +112,27 @@ class RestWatch:
                     case ("update", service_id, *_) if service_id in store.services:
                         # A start-first update whose tasks fail starts over for ever, with the status COMPLETED.
                         status = store.services[service_id].update_status
-                        is_updating |= status is None or status.state in UPDATE_IN_PROGRESS
-        if not tasks and not is_updating:
+                        if status is None or status.state in UPDATE_IN_PROGRESS:
+                            updating.append(store.services[service_id].spec.name)
+        if not tasks and not updating:
             return False
         changes = self._events_since(self._bound.last_disturbance, TaskChanged)
-        if max(Counter(e.name for e in changes if e.action == "CREATE").values(), default=0) > MAX_TASKS_PER_SLOT:
-            return False
+        created = Counter(e.name for e in changes if e.action == "CREATE")
+        endless = {service_of(slot) for slot, count in created.items() if count > MAX_TASKS_PER_SLOT}
         ends = Counter(e.name for e in changes if e.now in _ENDS and e.was is not e.now)
-        return is_updating or any(not _repeats_for_ever(task, ends[task.name]) for task in tasks)
+        working = [service_of(task.name) for task in tasks if not _repeats_for_ever(task, ends[task.name])]
+        return any(service not in endless for service in (*updating, *working))
 
     def _events_since(self, since: Micros, *kinds: type) -> list[Any]:
         return [recorded.event for recorded in self._cluster.trace.of(*kinds) if recorded.at >= since]
 
-    def _is_reconciling(self, leader: str) -> bool:
-        """Return whether the leader is writing just after a change of a service, such as the end of a rollback."""
+    def _services_being_written(self, leader: str) -> list[str]:
+        """Return the services that have just changed, as at the end of a rollback, if the leader is still writing."""
         raft = self._cluster.nodes[leader].raft
         assert raft is not None, f"{leader} leads without a Raft member"
-        return raft.proposer.is_locked and bool(self._events_since(self._cluster.env.now - MAX_GAP, ServiceChanged))
+        if not raft.proposer.is_locked:
+            return []
+        return [e.service for e in self._events_since(self._cluster.env.now - MAX_GAP, ServiceChanged)]
 
     def _tasks_in_progress(self) -> Iterator[Task]:
         for name, engine in self._cluster.engines.items():

@@ -1,6 +1,6 @@
 """Generates scenarios with repeated and overlapping faults, managers, slow updates, jobs and global services.
 
-Every swarm comes to rest: no container is restarted for ever, and no link stays lossy.
+Except for the service `loop`, every swarm comes to rest: no container is restarted for ever, and no link stays lossy.
 """
 
 from __future__ import annotations
@@ -32,7 +32,22 @@ def scenario(rng: Random) -> Data:
             {"at": "first + 8m", "init_swarm": "m1", "force_new_cluster": True},
         ]
     cluster = {"managers": managers, "workers": 3}
-    return {"seed": rng.randrange(1000), "cluster": cluster, "services": _services(rng), "timeline": timeline}
+    data: Data = {"seed": rng.randrange(1000), "cluster": cluster, "services": _services(rng), "timeline": timeline}
+    return with_noise(data, Random(data["seed"]))
+
+
+def with_noise(data: Data, rng: Random) -> Data:
+    """Sometimes add a fault that loses or delays messages, and a service in a crash loop."""
+    if rng.random() < 0.3:
+        node = rng.choice(["w1", "w2", "m1", "managers"])
+        faults = [
+            {"loss": node, "share": rng.choice(["10%", "90%"])},
+            {rng.choice(["delay", "slow"]): node, "by": rng.choice(["1ms", "2s", "20s"])},
+        ]
+        data["timeline"].append({"at": f"steady + {rng.randint(1, 40)}s", "for": "1m", **rng.choice(faults)})
+    if rng.random() < 0.15:
+        data["services"]["loop"] = {"image": "loop:1", "x-sim": {"run": "2s", "exit": 1}}
+    return data
 
 
 def anchors(data: Data) -> list[str]:

@@ -27,6 +27,13 @@ def test_a_run_waits_for_an_update_that_is_still_monitored(mode: Data, delay: st
     assert run(mode | {"update_config": {"delay": delay}}, UPDATE, expect=[COMPLETED]).passed
 
 
+def test_a_crash_loop_does_not_end_the_wait_for_another_service() -> None:
+    web = {"image": "web:1", "deploy": {"replicas": 2, "update_config": {"delay": "10m"}}}
+    services = {"web": web, "loop": {"image": "loop:1", "x-sim": {"run": "2s", "exit": 1}}}
+
+    assert run({}, UPDATE, services=services, expect=[COMPLETED]).verdicts[0].passed
+
+
 def test_a_trigger_waits_for_an_update_that_is_still_monitored() -> None:
     result = run({"replicas": 2, "update_config": {"delay": "90s"}}, UPDATE, {"when": COMPLETED, "kill": "web.1"})
 
