@@ -223,6 +223,7 @@ class Scenario:
         """
         data, known, stack, deploys = self.data, self.known, self.stack, self.deploys
         can_resolve = bool(self.cluster and stack)
+        known.lacks_entries = not all_parsed
         self.timeline = entries.resolve_entries(drafts, known, time_limit, problems, stack, can_resolve, deploys)
         known_to_expect = known  # expectations may also name the hosts and services that live entries introduce
         items = data["timeline"] if isinstance(data.get("timeline"), list | tuple) else ()

@@ -170,6 +170,7 @@ def test_nodes_and_entries_may_be_called_each_and_do() -> None:
     ("rest", "line", "message"),
     [
         ("do: []", 5, "at least one step"),
+        ("do: []\nexpect: [{node: drain.target, state: ready}]", 5, "at least one step"),
         ("do:", 5, "at least one step"),
         ("name: a", 3, "at least one step"),
         ("drain: each", 5, "belongs in a step"),

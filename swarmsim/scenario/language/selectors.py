@@ -151,6 +151,7 @@ class KnownNames:
     images: Sequence[str] = ()  # the services' images that are named by tag
     roles_unknown: bool = False  # only the run can show whether a host is in a swarm, and in which role
     allows_any_service: bool = False  # a user's command may create services, so any service name is accepted
+    lacks_entries: bool = False  # an entry was invalid, so a name that is not in `entries` may be right
 
     @property
     def names(self) -> list[str]:
@@ -330,6 +331,8 @@ def _parse_count_of(count: str, group: str, known: KnownNames) -> CountOf:
 
 def _parse_target(entry: str, known: KnownNames) -> TargetOf:
     assert known.entries is not None, "no timeline to look in"
+    if known.lacks_entries:
+        return TargetOf(entry)
     if entry in known.entries.runbooks or entry.endswith(".end"):
         raise ValueError(f"`{entry}.target`: `{entry}` is not a step or a fault; name one, or write the nodes")
     referenced = known.entries.find(entry)
