@@ -15,6 +15,12 @@ from .values import Micros
 
 MAX_JITTER: Micros = 500_000
 DEFAULT_PERIOD: Micros = 5_000_000
+#: The shortcuts for long runs begin at this time. They draw other random numbers, and so would change a short run.
+LONG_RUN: Micros = 3_600_000_000
+#: In a long run, about this many skipped heartbeats are drawn one by one, before `_jump` takes over.
+REPLAYED_HEARTBEATS = 60
+#: How far a session's average period may be from the configured one in `_jump`, as a share of the jitter.
+MAX_DRIFT = 0.03
 
 
 class Pulse(NamedTuple):
@@ -54,8 +60,30 @@ def catch_up(pulse: Pulse, session_id: str, out: StreamSource) -> Pulse:
     at, period, mean, _ = pulse
     if at + period > out.now:
         return pulse
-    stream = out.stream(f"heartbeat/{session_id}/{at}")
+    name = f"heartbeat/{session_id}/{at}"
+    stream = out.stream(name)
+    replay_until = max(LONG_RUN, at + REPLAYED_HEARTBEATS * mean)
     while at + period <= out.now:
         at += period
+        if at > replay_until:
+            return _jump(at, mean, name, out)
         period = random_period(mean, stream)
     return Pulse(at, period, mean)
+
+
+def _jump(start: Micros, mean: Micros, name: str, out: StreamSource) -> Pulse:
+    """Return the latest heartbeat of a schedule that begins at `start`, without drawing the earlier ones.
+
+    The periods come in pairs of a fixed length, each of which is split at random. The schedule thus does not depend on
+    when it is read. The length differs a little between sessions, so that they drift apart as real ones do.
+    """
+    jitter = min(MAX_JITTER, mean)
+    drift = int(out.stream(f"{name}/drift").uniform(-MAX_DRIFT, MAX_DRIFT) * jitter)
+    length = 2 * (mean + drift)
+    pair, elapsed = divmod(out.now - start, length)
+    spread = jitter - abs(drift)
+    first = mean + drift + out.stream(f"{name}/{pair}").randint(-spread, spread)
+    at = start + pair * length
+    if elapsed < first:
+        return Pulse(at, first, mean)
+    return Pulse(at + first, length - first, mean)
