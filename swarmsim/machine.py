@@ -255,6 +255,14 @@ class Outbox:
         """
         raise NotImplementedError
 
+    def absent(self, node: str) -> bool:
+        """Return whether the engine on `node` is off in a long run, so that messages to it may be skipped."""
+        return False
+
+    def excuse(self, node: str) -> None:
+        """Declare that the swarm has settled without an `absent` manager. `quiet` ignores it until it is back."""
+        raise NotImplementedError
+
     def can_send(self, node: str) -> bool:
         """Return False while this manager's connection to the manager on `node` is down and a message has failed."""
         return True

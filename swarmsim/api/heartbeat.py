@@ -21,6 +21,8 @@ LONG_RUN: Micros = 3_600_000_000
 REPLAYED_HEARTBEATS = 60
 #: How far a session's average period may be from the configured one in `_jump`, as a share of the jitter.
 MAX_DRIFT = 0.03
+#: After this long, the timing of retries that are some seconds apart no longer depends on when they began.
+REPLAYED_RETRIES: Micros = 200_000_000
 
 
 class Pulse(NamedTuple):
@@ -53,6 +55,11 @@ def first_pulse(session_id: str, out: StreamSource, mean: Micros = DEFAULT_PERIO
     stream = out.stream(f"heartbeat/{session_id}")
     period = random_period(mean, stream)
     return Pulse(-int(stream.random() * period), period, mean)
+
+
+def replay_start(since: Micros, now: Micros, rng: Random) -> Micros:
+    """Return the time from which to draw the retries that were skipped `since` then, in order to find the next one."""
+    return max(since, now - rng.randint(REPLAYED_RETRIES, 2 * REPLAYED_RETRIES))
 
 
 def catch_up(pulse: Pulse, session_id: str, out: StreamSource) -> Pulse:

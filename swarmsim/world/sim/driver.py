@@ -410,6 +410,12 @@ class DriverOutbox(Outbox):
     def quiet(self, *nodes: str) -> bool:
         return self.network.is_quiet(self.host.name, *nodes)
 
+    def absent(self, node: str) -> bool:
+        return self.network.is_absent(node, self.host.name)
+
+    def excuse(self, node: str) -> None:
+        self.network.excused.add(node)
+
     def can_send(self, node: str) -> bool:
         return not self.network.peers.has_failed(self.host.name, node)
 

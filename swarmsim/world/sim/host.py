@@ -79,6 +79,7 @@ class Host:
     # -- health --
     def set_up(self, up: bool) -> None:
         self.up = up
+        self.network.excused.discard(self.name)
         self._report_health()
 
     @property

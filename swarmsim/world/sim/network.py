@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 import simpy
 
+from swarmsim.api.heartbeat import LONG_RUN
 from swarmsim.api.values import Micros
 from swarmsim.machine import OUT_OF_BAND, REPLY, STREAM, Address, Disturbed, Transport
 from swarmsim.trace.events import MessageDropped
@@ -187,6 +188,8 @@ class Network:
         self.on_change: list[Callable[[str, int], None]] = []  # each is called with the arguments of `wake_sleepers`
         #: Hosts that are off, unresponsive or have a disk fault. Replaced on change, because gossip keeps the old dict.
         self.disturbed_hosts: dict[str, None] = {}
+        #: Managers that are off, and that a leader with a quorum has found inactive. `is_quiet` ignores them.
+        self.excused: set[str] = set()
         # The network is not quiet before this time, because messages that faults delayed are still in flight.
         self._late_until: Micros = 0
         self._links: dict[tuple[str, str, int], NetworkLink] = {}  # by port, so gossip never affects other traffic
@@ -509,6 +512,7 @@ class Network:
         """Wake the machines that skip heartbeats or probes, because the host `node` changed, or a rule if it is ""."""
         for callback in self.on_change:
             callback(node, cause)
+        self.peers.wake(cause)
         for address in list(self.sleepers):
             host = self.hosts[address.node]
             if host.up:
@@ -521,7 +525,13 @@ class Network:
         if self.peers.down and self.peers.has_outage_among(nodes):
             return False
         disturbed = self.disturbed_hosts
-        return not disturbed or all(node not in disturbed for node in nodes)
+        return not disturbed or all(node not in disturbed or node in self.excused for node in nodes)
+
+    def is_absent(self, node: str, sender: str) -> bool:
+        """Return whether `node` is off in a long run, and nothing else affects what `sender` sends to it."""
+        if self.env.now < LONG_RUN or self.hosts[node].up:
+            return False
+        return not self._is_unreliable((sender, node), PORT_CONTROL)
 
     def _is_unreliable(self, nodes: Collection[str], port: int) -> bool:
         """Return whether a packet to `port` can be lost or delayed between two of `nodes` that are up."""
@@ -590,6 +600,7 @@ class Network:
 
         A reachable host sees the reset after the node's earlier messages. Other hosts see it once they are reachable.
         """
+        self.peers.wake(cause)
         for name, host in self.hosts.items():
             if name != node and host.up:
                 self._reset(name, node, cause)

@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING
 
 import simpy
 
+from swarmsim.api.heartbeat import replay_start
 from swarmsim.machine import SECOND, STREAM, Call, Micros
 from swarmsim.trace.events import ConnectionDelayed
 from . import rng
@@ -127,6 +128,11 @@ class Peers:
         for outage in list(self.down.values()):
             outage.record_delay(cause)
 
+    def wake(self, cause: int) -> None:
+        """Resume the dials that are being skipped, because a host or a rule has changed."""
+        for outage in self.down.values():
+            outage.wake(cause)
+
     def on_manager_start(self, node: str, other: str) -> None:
         """Update the connections between `other` and a starting manager. Each side dials the other."""
         for pair in ((node, other), (other, node)):
@@ -155,6 +161,7 @@ class ConnectionOutage:
         self._recorded: Micros = 0  # the last `_next_try` that was recorded in the trace
         self._phase = "retransmits"
         self._cause = 0
+        self._wakeup: simpy.Event | None = None  # set while dials are being skipped
         self.env.process(self._run())
 
     def add(self, packet: Packet) -> None:
@@ -275,10 +282,13 @@ class ConnectionOutage:
     def _dial(self) -> Steps:
         """Redial until the peer accepts a connection (grpc-go clientconn.go `resetTransportAndUnlock`)."""
         backoff, jitter = float(BACKOFF), 0.0
+        started_at = self.env.now
         while True:
-            started_at = self.env.now
-            times, limit = (SYN_TIMES, DIAL_LIMIT) if self._receives_from_peer() else (ARP_TIMES, ARP_LIMIT)
+            needs_arp = started_at < self.env.now or not self._receives_from_peer()  # see `_skip_dials`
+            times, limit = (ARP_TIMES, ARP_LIMIT) if needs_arp else (SYN_TIMES, DIAL_LIMIT)
             for offset in (*times, limit):
+                if started_at + offset < self.env.now:
+                    continue  # this packet was skipped
                 if offset:
                     yield self._sleep_until(started_at + offset)
                 if self._is_over():
@@ -286,9 +296,28 @@ class ConnectionOutage:
             if not self.peers.is_current(self) or self.peers.can_connect(self.src, self.dst):
                 return
             self._fail()
-            yield self._sleep_until(self.env.now + int(backoff * (1 + jitter)))
+            started_at = self.env.now + int(backoff * (1 + jitter))
+            if backoff == MAX_BACKOFF and self.network.is_absent(self.dst, self.src):
+                started_at = yield from self._skip_dials(started_at)
+            yield self._sleep_until(started_at)
             backoff = min(backoff * BACKOFF_FACTOR, MAX_BACKOFF)
             jitter = self.random_source.uniform(-BACKOFF_JITTER, BACKOFF_JITTER)
+
+    def _skip_dials(self, started_at: Micros) -> Generator[simpy.Event, None, Micros]:
+        """Wait for `wake`. Return the start of the next dial, or of an earlier one that is still waiting for ARP."""
+        duration = 0 if self.network.has_power(self.dst) else ARP_LIMIT
+        self._wakeup = simpy.Event(self.env)
+        yield self._wakeup
+        started_at = replay_start(started_at, self.env.now, self.random_source)
+        while started_at + duration < self.env.now:
+            jitter = self.random_source.uniform(-BACKOFF_JITTER, BACKOFF_JITTER)
+            started_at += duration + int(MAX_BACKOFF * (1 + jitter))
+        return started_at
+
+    def wake(self, cause: int) -> None:
+        if self._wakeup is not None:
+            self._wakeup.succeed()
+            self._wakeup, self._cause = None, cause
 
     def _fail(self) -> None:
         self._fails_fast = True

@@ -80,6 +80,7 @@ class RaftNodeState(Machine):
         self._skipping_since: Micros | None = None  # while heartbeats are skipped, the time of the last real tick
         self._disturbed_at: Micros = -1  # when the last `Disturbed` message arrived, or -1
         self._sleeping_followers: tuple[str, ...] = ()  # the hosts that this leader told to skip heartbeats
+        self._absent: dict[int, str] = {}  # Raft ID -> host, for the members that were off when skipping began
         self._deferred_proposal: Proposal | None = None  # proposed if the leadership transfer fails
         self._pending_proposals: dict[int, tuple[Proposal, Callable[[int], None]]] = {}  # by `id(proposal)`
         self._last_contact: dict[int, Micros] = {}  # Raft ID -> when that peer's last message arrived
@@ -155,7 +156,9 @@ class RaftNodeState(Machine):
         """
         if id in self._disconnected or not self._out.can_send(self.group.host(id)):
             return False
-        if self._skipping_since is not None or self.now < self._assumes_active_until:
+        if self._skipping_since is not None:
+            return id not in self._absent
+        if self.now < self._assumes_active_until:
             return True
         return id in self._last_contact and self.now - self._last_contact[id] <= INACTIVE_AFTER
 

@@ -4,13 +4,20 @@ While no fault affects the managers (`out.quiet`), every heartbeat is answered a
 tells its followers to sleep (`SkipHeartbeats`), and stops its own ticker. It wakes them when it loses leadership or the
 membership changes, and any network change wakes all members. A member that wakes advances its Raft core (`self.raw`) as
 if all the skipped ticks had happened.
+
+In a long run, a leader also skips heartbeats while a minority of the members is off (`out.absent`), once it has found
+them inactive. It then excuses them, so that its followers and the agents can skip their heartbeats too.
 """
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
+from swarmsim.api.heartbeat import LONG_RUN
 from swarmsim.api.messages import ResumeHeartbeats, SkipHeartbeats
 from swarmsim.machine import OUT_OF_BAND, Address, Micros, Outbox
 from swarmsim.swarm.raft.messages import NONE
+from swarmsim.swarm.raft.quorum import VoteResult, joint_vote
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.swarm.raft.state import LEADER
 from .state import RaftNodeState
@@ -19,15 +26,34 @@ from .state import RaftNodeState
 class TickingLayer(RaftNodeState):
     def _can_skip_heartbeats(self, out: Outbox) -> bool:
         is_idle_leader = not self._processing_ready and self.is_raft_leader and self.leadership_signaled
-        if not is_idle_leader or not self._all_caught_up():
+        if not is_idle_leader:
+            return False
+        absent = self.absent_members(out)
+        if not self._all_caught_up(absent):
             return False
         if self.proposer.is_locked:
             return False  # ticks are needed to detect a lock that is never released
         members = self.members()  # a removed leader keeps leading, but the others ignore it
+        if absent:
+            if not self.has_quorum_without(absent) or any(map(self.is_active, absent)):
+                return False
+            for host in absent.values():
+                out.excuse(host)
         return self.node in members and out.quiet(*members)
+
+    def absent_members(self, out: Outbox) -> dict[int, str]:
+        if out.now < LONG_RUN:
+            return {}  # saves a question about each member at each tick
+        return {id: member.host for id, member in self.group.members.items() if out.absent(member.host)}
+
+    def has_quorum_without(self, absent: Collection[int]) -> bool:
+        conf = self.raw.conf
+        votes = {id: id not in absent for id in self.raw.progress}
+        return joint_vote(conf.voters, conf.voters_outgoing, votes) is VoteResult.WON
 
     def _start_skipping(self, out: Outbox) -> None:
         self._skipping_since = self._last_tick
+        self._absent = self.absent_members(out)
         out.cancel_timer("tick")
         if self.is_raft_leader:
             self._sleeping_followers = tuple(host for host in self.members() if host != self.node)
@@ -47,10 +73,13 @@ class TickingLayer(RaftNodeState):
         else:
             out.send(src, ResumeHeartbeats(), OUT_OF_BAND)
 
-    def _all_caught_up(self) -> bool:
-        """Return whether every member is connected and has the whole log."""
+    def _all_caught_up(self, absent: Collection[int]) -> bool:
+        """Return whether every member that is not `absent` is connected and has the whole log."""
         last_index = self.raw.log.last_index
-        return all(p.match_index == last_index and id not in self._disconnected for id, p in self.raw.progress.items())
+        return all(
+            id in absent or (record.match_index == last_index and id not in self._disconnected)
+            for id, record in self.raw.progress.items()
+        )
 
     def _wake(self, out: Outbox) -> None:
         """Resume ticking, and advance the core as if every skipped tick and heartbeat had happened."""
@@ -64,10 +93,11 @@ class TickingLayer(RaftNodeState):
         leader = self.raw.leader_id
         interval = tick * self.spec.heartbeat_tick
         if leader == self.id:
-            skip_healthy_ticks(self.raw, skipped, since_heartbeat=0)
+            skip_healthy_ticks(self.raw, skipped, since_heartbeat=0, absent=self._absent)
             last_heartbeat = since + (skipped * tick // interval) * interval
             for id in self.raw.progress:
-                self._last_contact[id] = max(self._last_contact.get(id, 0), last_heartbeat)
+                if id not in self._absent:
+                    self._last_contact[id] = max(self._last_contact.get(id, 0), last_heartbeat)
         elif leader:
             skipped_heartbeats = (out.now - self._last_contact[leader]) // interval
             self._last_contact[leader] += skipped_heartbeats * interval
@@ -98,17 +128,20 @@ class TickingLayer(RaftNodeState):
                 out.blame(host, self._last_contact.get(leader, 0))
 
 
-def skip_healthy_ticks(raw: RawNode, ticks: int, since_heartbeat: int) -> None:
-    """Advance a core by `ticks` ticks during which every heartbeat was delivered and answered.
+def skip_healthy_ticks(raw: RawNode, ticks: int, since_heartbeat: int, absent: Collection[int] = ()) -> None:
+    """Advance a core by `ticks` ticks during which every heartbeat was answered, except by the `absent` members.
 
     `since_heartbeat` is how many of these ticks came after the last heartbeat that a follower received.
     """
     if raw.role is LEADER:
         raw.heartbeat_elapsed = (raw.heartbeat_elapsed + ticks) % raw.config.heartbeat_tick
         quorum_checks, raw.election_elapsed = divmod(raw.election_elapsed + ticks, raw.config.election_tick)
-        for record in raw.progress.values():
+        for id, record in raw.progress.items():
             # CheckQuorum clears this flag, and the next heartbeat response sets it again.
-            record.recent_active = record.recent_active or ticks > 0
+            if id not in absent:
+                record.recent_active = record.recent_active or ticks > 0
+            elif quorum_checks:
+                record.recent_active = False
         if quorum_checks:
             raw.lead_transferee = NONE
     elif since_heartbeat < ticks:
