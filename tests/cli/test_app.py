@@ -713,6 +713,6 @@ def test_run_explains_a_node_too(folder: Path, capsys: pytest.CaptureFixture[str
 
     out = capsys.readouterr().out
     assert out.startswith(
-        "w1 at 90000.0 s: w1 and the other nodes cannot decrypt each other's gossip: its keys are 86400.0 s old"
+        "w1 at 1 d 1 h: w1 and the other nodes cannot decrypt each other's gossip: its keys are 1 d old"
     )
-    assert "3600.000  because a fault starts: partition w1 from m1" in out
+    assert "01h00m00.000s  because a fault starts: partition w1 from m1" in out

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.records import dataclass
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import UNITS, Micros, format_duration
 from swarmsim.text import count_of
 from swarmsim.trace.recorder import Recorded
 from .violation import Violation
@@ -56,7 +56,7 @@ class Broken(NamedTuple):
     def describe(self, check: str) -> str:
         """Return the text to print after the check's name. The property is left out if it equals that name."""
         prefix = "" if self.property == check else f"{self.property}: "
-        return f"{prefix}{self.text} at {self.at / 1e6:.3f} s (event {self.seq})"
+        return f"{prefix}{self.text} at {format_timestamp(self.at, ' s')} (event {self.seq})"
 
 
 class Explanation(NamedTuple):
@@ -204,10 +204,21 @@ def count_checks(verdicts: Sequence[Verdict], state: str) -> str:
 
 
 def format_seconds(us: Micros) -> str:
-    """Format a time for reports, such as `11.1 s`. A time that would round to 0.0 s is given in milliseconds."""
+    """Format a time for reports, such as `20 ms`, `11.1 s` or, from an hour up, `3 d 2 h 11.1 s`."""
+    if us >= UNITS["h"]:
+        return format_exact(round(us, -5))
     if 0 < us < 50_000:
         return f"{max(1, round(us / 1000))} ms"
     return f"{us / 1e6:.1f} s"
+
+
+def format_timestamp(us: Micros, unit: str = "") -> str:
+    """Format a time for a column: `11.100` followed by `unit` or, from an hour up, `3d02h00m11.100s`."""
+    if us < UNITS["h"]:
+        return f"{us / 1e6:.3f}{unit}"
+    minutes, rest = divmod(round(us, -3), UNITS["m"])
+    hours = f"{minutes // 1440}d{minutes // 60 % 24:02}h".removeprefix("0d")
+    return f"{hours}{minutes % 60:02}m{rest / 1e6:06.3f}s"
 
 
 def format_length(us: Micros) -> str:

@@ -19,7 +19,7 @@ from swarmsim.trace.recorder import Recorded
 from ..checks import ConvergenceWatch, FailingContainers, dispatch_events
 from ..checks.expectations.cause_texts import because_of, describe_duplicates_at
 from ..checks.expectations.outage_texts import explain_outage
-from ..checks.verdict import INVARIANTS, Verdict, format_exact, format_seconds
+from ..checks.verdict import INVARIANTS, Verdict, format_exact, format_seconds, format_timestamp
 from ..history import History, View
 from ..history.downtime import outage_periods
 from ..history.leaderless import faults_behind
@@ -108,8 +108,9 @@ def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, 
 def _chain_lines(history: History, subject: str, recorded: Recorded, at: Micros) -> list[str]:
     first, *earlier = chain(history, recorded.seq)
     lines = [f"{subject} at {format_seconds(at)}: {first.text} (at {format_seconds(first.at)})"]
+    width = max(9, len(format_timestamp(first.at)))
     for cause in earlier:
-        lines += wrap(cause.text, WIDTH, f"{cause.at / 1e6:9.3f}  because ", " " * 19)
+        lines += wrap(cause.text, WIDTH, f"{format_timestamp(cause.at):>{width}}  because ", " " * (width + 10))
     if not earlier:
         lines.append("           the trace records no earlier cause")
     return lines

@@ -18,6 +18,7 @@ from swarmsim.scenario.language.selectors import NodeNames, SelectorList
 from swarmsim.terminal import Line
 from swarmsim.text import align_table, wrap
 from swarmsim.trace.events import FaultStarted
+from ..checks.verdict import format_timestamp
 from ..history import History
 from ..history.nodes import RaftRole
 
@@ -68,7 +69,7 @@ class NodeGrid:
     def __init__(self, history: History, scenario: Scenario | None) -> None:
         self.history = history
         names = list(history.nodes.by_name)
-        self.time_width = max(8, len(f"{history.end / 1e6:.3f}"))
+        self.time_width = max(8, len(format_timestamp(history.end)))
         headings = dict(zip(names, short_names(names), strict=True))
         numbers = [n.term if history.is_raft_only else n.running for n in history.nodes.by_name.values()]
         self._digits = max((len(str(max(number.values))) for number in numbers), default=1)
@@ -98,7 +99,7 @@ class NodeGrid:
         if self.hidden:
             cells.append(self._hidden_cell(show_all))
         first_part, *later_parts = self.wrap_row(mark, texts)
-        first_line, fillers = self._line(f"{at / 1e6:.3f}", cells, first_part), self._fillers()
+        first_line, fillers = self._line(format_timestamp(at), cells, first_part), self._fillers()
         return [first_line, *(self._line("", fillers, part) for part in later_parts)]
 
     def wrap_row(self, mark: str, texts: Sequence[str]) -> list[str]:

@@ -17,7 +17,7 @@ from swarmsim.api.values import Micros
 from swarmsim.text import align_table, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded, Trace, to_json_value
-from ..checks.verdict import format_seconds
+from ..checks.verdict import format_seconds, format_timestamp
 from ..history import History, View
 from ..history.metrics import METRICS, Reading
 from .chain import chain
@@ -114,7 +114,7 @@ def _with_causes(name: str, history: History, recorded: Recorded | None) -> Iter
     links = chain(history, recorded.seq)
     for n, link in enumerate(links):
         if n < MAX_CAUSES or n == len(links) - 1:
-            start = f"  {' ' if n else name} {link.at / 1e6:9.3f}  {'because ' if n else ''}"
+            start = f"  {' ' if n else name} {format_timestamp(link.at):>9}  {'because ' if n else ''}"
             yield from wrap(link.text, WIDTH, start, " " * 23)
         elif n == MAX_CAUSES:
             yield f"{'':15}({len(links) - MAX_CAUSES - 1} more)"

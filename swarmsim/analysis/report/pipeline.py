@@ -9,6 +9,7 @@ from __future__ import annotations
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import format_names, natural_key, suggest, wrap
+from ..checks.verdict import format_timestamp
 from ..history import History
 from ..history.tasks import TaskHistory
 from .columns import WIDTH
@@ -33,7 +34,7 @@ def pipeline(history: History, subject: str) -> list[str]:
 def task_table(history: History, task: TaskHistory, until: Micros) -> list[str]:
     """Return the table of one task's steps up to the time `until`."""
     last = task.last
-    time_width = max(9, len(f"{until / 1e6:.3f}"))
+    time_width = max(9, len(format_timestamp(until)))
     heading = f"{'seconds':>{time_width}}  {'stage':<12}  Raft index  "
     lines = [f"{last.name} (task {last.task[:ID_LENGTH]})", f"{heading}event"]
     for seq in history.pipeline.steps[last.task]:
@@ -43,7 +44,7 @@ def task_table(history: History, task: TaskHistory, until: Micros) -> list[str]:
         stage = action.stage if action else ""
         index = recorded.event.index if type(recorded.event) in WRITES else ""
         text = with_short_digests(describe(recorded.event, action)).removeprefix(f"the {stage} " if action else "")
-        columns = f"{recorded.at / 1e6:{time_width}.3f}  {stage:<12}  {index:>10}  "
+        columns = f"{format_timestamp(recorded.at):>{time_width}}  {stage:<12}  {index:>10}  "
         lines += wrap(text, WIDTH, columns, " " * (len(heading) + 2))
     return lines
 

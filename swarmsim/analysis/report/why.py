@@ -18,7 +18,7 @@ from swarmsim.text import count_of
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Recorded, Trace
 from ..checks.expectations.evaluation import EXPECTATION
-from ..checks.verdict import Explanation, Verdict
+from ..checks.verdict import Explanation, Verdict, format_timestamp
 from ..history import History
 from ..history.constraints import explain_for_service, explain_for_task
 from ..history.missing import shortfall
@@ -114,7 +114,7 @@ def _is_task(history: History, name: str) -> bool:
 
 
 def _format_decision(recorded: Recorded) -> str:
-    event, at = recorded.event, f"{recorded.at / 1e6:.3f}"
+    event, at = recorded.event, format_timestamp(recorded.at)
     if isinstance(event, TaskPlaced):
         lines = [f"{at}  {event.name} → {event.node}: {event.why}"]
         lines += [_format_rank(rank, i, event.tied) for i, rank in enumerate(event.ranks)]

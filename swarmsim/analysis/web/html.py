@@ -28,7 +28,7 @@ from swarmsim.world.cluster import ClusterDescription
 from ..checks.explanations import explain_all
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
-from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time
+from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time, format_timestamp
 from ..history import History
 from ..report.columns import format_cell, short_names
 from ..report.lost_data import find_missing_data
@@ -291,7 +291,7 @@ def _timeline_row(history: History, names: Sequence[str], at: int, seq: int, mar
     text = f'<a href="#e={seq}">{escape(f"{mark} {headline}" if mark else headline)}</a>'
     text += "".join(f'<div class="more">{escape(line)}</div>' for line in details)
     cells = "".join(f'<td class="cell">{escape(_cell(history, name, at))}</td>' for name in names)
-    return f'<tr data-at="{at}" data-seq="{seq}"><td>{at / 1e6:.3f}</td>{cells}<td>{text}</td></tr>'
+    return f'<tr data-at="{at}" data-seq="{seq}"><td>{format_timestamp(at)}</td>{cells}<td>{text}</td></tr>'
 
 
 def _cell(history: History, name: str, at: int) -> str:

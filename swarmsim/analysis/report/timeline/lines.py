@@ -11,7 +11,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
-from swarmsim.analysis.checks.verdict import Broken
+from swarmsim.analysis.checks.verdict import Broken, format_seconds
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, natural_key
 from swarmsim.trace import events as ev
@@ -167,8 +167,8 @@ def last_suffix(group: NoteGroup[Any]) -> str:
     if group.last_at - first_at <= 1_000_000:
         return ""
     if group.kind in RUNNING_TOTALS:
-        return f", the first at {first_at / 1e6:.1f} s"
-    return f", the last at {group.last_at / 1e6:.1f} s"
+        return f", the first at {format_seconds(first_at)}"
+    return f", the last at {format_seconds(group.last_at)}"
 
 
 def task_names(group: NoteGroup[Any]) -> str:

@@ -98,7 +98,7 @@ def format_ready(group: NoteGroup[NodeReady], history: History) -> list[str]:
     tasks = f"old {join_commas(names)}" if len(names) <= 4 else f"{len(names)} old tasks"
     owner = for_count(len(group.notes), "its", "their")
     become = for_count(len(names), "becomes", "become")
-    return [f"{text}; {owner} {tasks} {become} {states} at {old[-1].ended_at / 1e6:.1f} s"]
+    return [f"{text}; {owner} {tasks} {become} {states} at {format_seconds(old[-1].ended_at)}"]
 
 
 class _OldTask(NamedTuple):
