@@ -123,7 +123,7 @@ class LiveActions:
         # Use `stop_at` if entries or expectations are still to come, because `duration` would be rejected.
         original_may_go_on = original.stops_early or original.duration is None or now < original.duration
         has_open_expectations = bool(original.expect) and original_may_go_on
-        stops_early = has_open_expectations or any(state.fired_at is None for state in states)
+        stops_early = has_open_expectations or original.has_rates or any(state.fired_at is None for state in states)
         data = {key: value for key, value in original.data.items() if key not in _REWRITTEN_KEYS}
         data["timeline"] = list(self.entries)
         if original.data.get("expect"):

@@ -35,7 +35,7 @@ from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.language.selectors import KnownNames
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import format_names
-from swarmsim.trace.events import RunEnded
+from swarmsim.trace.events import FailuresEnded, RunEnded
 from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.world.cluster import Cluster, ClusterDescription
 from swarmsim.world.sim.clock import call_later, trigger
@@ -84,7 +84,7 @@ class Simulation:
         from swarmsim.analysis.checks import ConvergenceBound, ConvergenceWatch
 
         start_time = time.perf_counter()
-        self.scenario = scenario
+        self.scenario = scenario = scenario.with_drawn(())
         self.seed = scenario.seed if seed is None else seed
         self.live = live
         self._calls = call_counts(scenario.components)
@@ -150,8 +150,14 @@ class Simulation:
         return self._finish(ended.observer, start_time)
 
     def _finish(self, observer: InvariantObserver | None, start_time: float) -> Result:
-        scenario = self.scenario
-        ended_at, reason = self._run_until_end()
+        ended_at, reason = self._run_until_end(self.scenario.duration)
+        if self.scenario.has_rates and ended_at == self.timeline.failures_end:
+            from .rates import end_of_recovery
+
+            self.trace.record(FailuresEnded(), ended_at, 0)
+            if reason == "duration" and (end := end_of_recovery(self.timeline)) > ended_at:
+                ended_at, reason = self._run_until_end(end)
+        scenario = self.scenario.with_drawn(self.timeline.drawn)
         self._events_before_end = len(self.trace)
         self.timeline.close(ended_at)
         is_watched = observer is not None or self.cluster.network.observer is not None
@@ -194,9 +200,9 @@ class Simulation:
         self.trace.listeners.append(on_event)
         return condition_met
 
-    def _run_until_end(self) -> tuple[Micros, str]:
+    def _run_until_end(self, duration: Micros | None) -> tuple[Micros, str]:
         """Run until the scenario ends or a condition is met. Return the end time and the reason."""
-        env, duration = self.env, self.scenario.duration
+        env = self.env
         finished, condition_met = self._watch.ended, self._condition_met
         if duration is not None:
             finished = simpy.Event(env)
@@ -355,7 +361,7 @@ class Simulation:
 
     def result(self, file: str = "Scenario") -> Result:
         """Return the result of the run as if it ended now. Its trace is a copy, but its cluster is the live object."""
-        scenario = self.export(file)
+        scenario = self.export(file).with_drawn(self.timeline.drawn)
         if is_observed(scenario):  # invariants must observe a run from its start, and end it at the first violation
             return _run(scenario, self.seed)
         trace, reason = self.trace.copy(), self.stopped or "duration"

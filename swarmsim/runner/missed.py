@@ -96,6 +96,8 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     if e.property == "lost":
         reason = why_requests_prove_nothing(e.names[0], history)
         return f"{reason}; send requests throughout the disturbance; {_IF_INTENDED}"
+    if e.property == "uptime":
+        return f"nothing failed; add a fault such as {{crash: nodes, mtbf: 30d, mttr: 1h}}; {_IF_INTENDED}"
     if e.restored_within is None:
         advice = "to check a recovery, use `restored_within`; " if e.subject == "service" else ""
         return f"its condition held throughout; {advice}{_IF_INTENDED}"
@@ -133,7 +135,7 @@ def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[
     by_first_label: dict[str, list[TimelineAction]] = {}  # a repeated entry misses only if all its repetitions do
     for fault in _faults(history):
         label = _event(fault).entry
-        if label in entries:
+        if label in entries and entries[label].rate is None:
             by_first_label.setdefault(entries[label].repeats or label, []).append(fault)
     for label, faults in by_first_label.items() if names else ():
         hits_watched = any(not _event(f).tasks and not watched.isdisjoint(_event(f).hit_nodes) for f in faults)

@@ -27,6 +27,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 import simpy
 
+from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ApiError
 from swarmsim.scenario.deployment.deploys import created_objects, external_objects, first_deploy, stack_items
@@ -72,6 +73,7 @@ class EntryState:
     error: str = ""  # for a step: Docker's error if it was refused
     injection: Injection | None = None  # for a fault that has started
     started_seq: int = 0  # for a fault: the seq of its FaultStarted event
+    has_begun_to_draw: bool = False  # for an entry with a rate, which may never fire all the same
 
     @property
     def is_active(self) -> bool:
@@ -248,9 +250,15 @@ class TimelineRunner:
         if run_end is not None and start_time > run_end and not self.scenario.stops_early:
             self._mark_not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
             return
-        yield self._event_at(start_time, BEGIN_PRIORITY + entry.order)
+        yield self.event_at(start_time, BEGIN_PRIORITY + entry.order)
         yield from self._make_up_for_pause(anchor_time, BEGIN_PRIORITY + entry.order)
         if state.reason:
+            return
+        if entry.rate is not None:
+            from .rates import RateRunner
+
+            state.has_begun_to_draw = True
+            RateRunner(self, entry, entry.rate).start()
             return
         node = self.triggers.nodes.get(entry.label) if self.triggers is not None else None
         self.targets.pop(NODE_OF_EVENT, None)
@@ -269,7 +277,7 @@ class TimelineRunner:
         """Prolong a wait that began at `since` and ends now, by the time for which the timeline has stood still."""
         due = self.env.now
         if self._pause is not None and (delay := (yield from self._pause.delay(since))):
-            yield self._event_at(max(due + delay, self.env.now), priority)
+            yield self.event_at(max(due + delay, self.env.now), priority)
 
     def _is_part_of_state(self, entry: TimelineEntry) -> bool:
         """Return whether the entry crashes the nodes that are down from the start."""
@@ -284,7 +292,7 @@ class TimelineRunner:
     ) -> Generator[simpy.Event, Any, str]:
         """Wait for the entry's `when` condition. Return "" when it holds, or the reason why it never will."""
         if since > self.env.now:
-            yield self._event_at(since, BEGIN_PRIORITY + entry.order)
+            yield self.event_at(since, BEGIN_PRIORITY + entry.order)
             yield from self._make_up_for_pause(anchor, BEGIN_PRIORITY + entry.order)
         assert self.triggers is not None, f"{entry.label} has a condition, and nobody looks"
         awaited = self.triggers.wait(entry)
@@ -328,7 +336,7 @@ class TimelineRunner:
         assert at is not None, f"{time_ref} came without a time"
         return at
 
-    def _event_at(self, when: Micros, priority: float) -> simpy.Event:
+    def event_at(self, when: Micros, priority: float) -> simpy.Event:
         event = simpy.Event(self.env)
         trigger(self.env, event, priority, when - self.env.now)
         return event
@@ -345,6 +353,21 @@ class TimelineRunner:
         state = self.states[entry.label] = self._new_state(entry)
         ImmediateProcess(self.env, launch(state), entry.label).start()
         return state
+
+    # -- faults with a rate --
+    def prepare_now(self, entry: TimelineEntry) -> ProcessBody:
+        """Add a failure that was drawn for now, and return what runs it. Raise `NoMatch` if it has no target."""
+        launch = self._prepare(entry, _Draws(self.seed, entry))
+        return launch(self.states.setdefault(entry.label, self._new_state(entry)))
+
+    @property
+    def failures_end(self) -> Micros:
+        """The time by which all drawn failures are repaired. `stop_at` only interrupts them."""
+        return FOREVER if self.scenario.stops_early else self.scenario.duration or FOREVER
+
+    @property
+    def drawn(self) -> list[TimelineEntry]:
+        return [state.entry for state in self.states.values() if state.entry.is_drawn]
 
     # -- resolving targets and firing --
     def _prepare(self, entry: TimelineEntry, draws: _Draws) -> Callable[[EntryState], ProcessBody]:
@@ -425,7 +448,7 @@ class TimelineRunner:
         began, priority = self.env.now, END_PRIORITY + state.entry.order
         if self._pause is not None and state.entry.is_crash_point:
             ImmediateProcess(self.env, self._pause.run(self.targets[state.entry.label], duration), "pause").start()
-        yield self._event_at(began + duration, priority)
+        yield self.event_at(began + duration, priority)
         if self._pause is not None and not state.entry.is_crash_point:
             yield from self._make_up_for_pause(began, priority)
             started = self.trace[state.started_seq].event
@@ -496,7 +519,7 @@ class TimelineRunner:
         """Record the entries that have not fired by the end of the run, in the trace or in a `copy` of it."""
         trace = self.trace if copy is None else copy
         for state in self.states.values():
-            if state.fired_at is None and not state.reason:
+            if state.fired_at is None and not state.reason and not state.has_begun_to_draw:
                 anchor = state.entry.at.anchor
                 when = state.entry.when
                 if when is not None:

@@ -120,7 +120,7 @@ def acts_of(cluster: Cluster) -> Acts:
 def _unused_faults(scenario: Scenario, timeline: TimelineRunner, has_traffic: bool) -> Iterator[Unused]:
     for state in timeline.states.values():
         entry, fault = state.entry, state.entry.action
-        if not isinstance(fault, Fault):
+        if not isinstance(fault, Fault) or entry.is_drawn or state.has_begun_to_draw:
             continue
         if state.injection is None:
             reason = state.reason or ("" if scenario.stops_early else "the run ended before it began")

@@ -10,6 +10,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Mapping, Sequence
 from copy import copy
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -254,6 +255,10 @@ class Scenario:
         cross_checks.check_volume_plugins(planned_entries, self.hosts, problems)
         cross_checks.check_platforms_declared(self.cluster, self.timeline, self.expect, self.services, problems)
         cross_checks.check_x_sim_nodes(self.services, self.known, problems)
+        if self.has_rates and not problems.collected:
+            from .sections.rates import check_rates
+
+            check_rates(self, problems)
 
     def _stack_warnings(self, from_options: bool) -> list[str]:
         """Return the warnings about services. With `from_options`, they suggest command-line options, not keys."""
@@ -289,6 +294,15 @@ class Scenario:
         scenario = copy(self)
         vars(scenario).update(attributes)
         return scenario
+
+    def with_drawn(self, drawn: Sequence[TimelineEntry]) -> Scenario:
+        """Return a copy whose entries with a rate have these later repetitions, instead of those of any other run."""
+        if not self.has_rates:
+            return self
+        timeline = [*(entry for entry in self.timeline if not entry.is_drawn), *drawn]
+        anchors = AnchorResolver(timeline, self.anchors.duration)
+        expect = [replace(e, batches=anchors.batches(e.after)) if e.after else e for e in self.expect]
+        return self.copy_with(timeline=timeline, anchors=anchors, expect=expect)
 
     def then(self, timeline: Sequence[Mapping[str, Any]]) -> Scenario:
         """Return a copy with these entries appended to the timeline. The services are not read again."""
@@ -329,6 +343,10 @@ class Scenario:
             restored=tuple(rule for rule in self.restored if rule not in scenario.without),
             origin=self.origin._replace(is_changed=self.origin.is_changed or keys != self.data),
         )
+
+    @property
+    def has_rates(self) -> bool:
+        return any(entry.rate is not None for entry in self.timeline)
 
     @property
     def is_size_assumed(self) -> bool:

@@ -44,6 +44,10 @@ class SteadyReached(NamedTuple):
     """For the first time, all nodes are READY and all services have converged. Emitted by runner/watch."""
 
 
+class FailuresEnded(NamedTuple):
+    """The `duration` is over, and so are all faults with `mtbf`. Uptime ends here. Emitted by runner/live."""
+
+
 class StateRestored(NamedTuple):
     """The swarm is in the state of the scenario's `now` section, and its orchestrators start. Emitted by the runner.
 

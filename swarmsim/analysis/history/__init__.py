@@ -239,6 +239,11 @@ class History:
     def crash_loops(self) -> CrashLoops:
         return CrashLoops(self)
 
+    @property
+    def measured_until(self) -> Micros:
+        """The end of the run, without the time that it added to recover from its last failures with a rate."""
+        return self.entries.failures_ended_at or self.end
+
     @cached_property
     def without_leader(self) -> list[Period]:
         """The periods in which no leader could commit a write."""

@@ -48,9 +48,11 @@ class EntryHistory:
         self.by_seq: dict[int, TimelineAction] = {}
         self._open: dict[str | int, TimelineAction] = {}  # by a fault's entry, a step's seq, or a host's name
         self.steady_at: Micros | None = None
+        self.failures_ended_at: Micros | None = None  # in a run with rates
         self.restored: Recorded | None = None  # the `StateRestored`, before which nothing is measured
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             events.SteadyReached: self._on_steady,
+            events.FailuresEnded: self._on_failures_ended,
             events.StateRestored: self._on_restored,
             events.EntryNotFired: self._on_not_fired,
             events.ClientStarted: self._on_client_started,
@@ -65,6 +67,9 @@ class EntryHistory:
     def _on_steady(self, recorded: Recorded) -> None:
         if self.steady_at is None:
             self.steady_at = recorded.at
+
+    def _on_failures_ended(self, recorded: Recorded) -> None:
+        self.failures_ended_at = recorded.at
 
     def _on_restored(self, recorded: Recorded) -> None:
         self.restored = recorded

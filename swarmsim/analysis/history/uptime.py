@@ -40,7 +40,7 @@ def uptime_of(history: History, name: str, since: Micros | None = None, until: M
     """
     if since is None:
         since = history.entries.steady_at
-    until = min(until, history.end)
+    until = min(until, history.measured_until)
     if since is None or since >= until:
         return None
     if name == LEADER:

@@ -21,6 +21,7 @@ from .cluster_schema import ClusterConfig
 from .network_and_raft import NETWORKS
 from .now_schema import ServiceKeys
 from .properties import RECOVERY_KEYS
+from .rates import MAX_FAILURES, RATE_KEYS
 from .repetition import MAX_REPETITIONS, REPEAT_KEYS
 from .runbooks import MAX_ENTRIES, RUNBOOK_KEYS
 from .schema import (
@@ -91,7 +92,14 @@ ENTRY_KEYS = {
         {"type": "integer", "minimum": 2, "maximum": MAX_REPETITIONS},
         "How often the entry begins in total. It requires `every`.",
     ),
-    "every": _key(_DURATION, "The time from the start of one repetition or batch to the start of the next."),
+    "every": _key(DURATIONS_SCHEMA, "The time from the start of one repetition or batch to the start of the next."),
+    "mtbf": _key(
+        _DURATION,
+        "Repeat a fault at random from `at` on, or from `steady`. This is the mean time from a repair of each node or "
+        f"container to its next failure. A run can have about {MAX_FAILURES} such failures. See docs/uptime.md.",
+    ),
+    "mttr": _key(_DURATION, "With `mtbf`, the mean of an exponential time to repair. It replaces `for`."),
+    "together": _key({"type": "boolean"}, "With `mtbf`, the targets fail all at once instead of independently."),
     "parallel": _key(
         {"type": "integer", "minimum": 1},
         "Act on the nodes in batches of this size. Without `every`, a batch begins when the previous one has "
@@ -116,7 +124,7 @@ FOR_EACH_KEYS = {
         "own `when` and `wait`. `each` stands for the node, and `agent.each` for a global service's task on it.",
     ),
 }
-_HAS_START = {"anyOf": [{"required": ["at"]}, {"required": ["when"]}]}
+_HAS_START = {"anyOf": [{"required": ["at"]}, {"required": ["when"]}, {"required": ["mtbf"]}]}
 
 
 def json_schema() -> dict[str, Any]:
@@ -139,7 +147,7 @@ def json_schema() -> dict[str, Any]:
     entries = [_entry_schema(schema_of(VERBS[verb]), verb) for verb in VERBS]
     defs["RunbookStep"] = {
         "oneOf": [{"$ref": f"#/properties/timeline/items/oneOf/{n}"} for n in range(len(entries))],
-        "propertyNames": {"not": {"enum": ["at", "live", *REPEAT_KEYS]}},
+        "propertyNames": {"not": {"enum": ["at", "live", *REPEAT_KEYS, *RATE_KEYS]}},
     }
     keys = {key: (ENTRY_KEYS | FOR_EACH_KEYS)[key] for key in RUNBOOK_KEYS}
     entries.append({**_MAPPING, "properties": keys, "required": list(FOR_EACH_KEYS), "additionalProperties": False})

@@ -26,6 +26,7 @@ class PropertyKind(Enum):
     LEADER = auto()
     LEADER_CHANGES = auto()
     RECOVERY_TIME = auto()
+    UPTIME = auto()
 
     @property
     def is_counter(self) -> bool:
@@ -35,7 +36,7 @@ class PropertyKind(Enum):
     @property
     def is_state(self) -> bool:
         """True if it has a value at every point in time, so that `when` can wait for it."""
-        return not self.is_counter and self is not PropertyKind.RECOVERY_TIME
+        return not self.is_counter and self not in (PropertyKind.RECOVERY_TIME, PropertyKind.UPTIME)
 
 
 class PropertyRow(NamedTuple):
@@ -44,7 +45,7 @@ class PropertyRow(NamedTuple):
     kind: PropertyKind
     description: str = ""  # for the reference and for editors
     noun: str = ""  # what it counts, in the singular; `{state}` stands for the expectation's `state`
-    value_type: Literal["counts", "duration", "update state", "node state", "nodes"] = "counts"
+    value_type: Literal["counts", "duration", "percentage", "update state", "node state", "nodes"] = "counts"
 
 
 _SERVICE_PROPERTIES = {
@@ -94,6 +95,11 @@ _SERVICE_PROPERTIES = {
         "Like `restored_within`, but a replica counts only while a client on another node gets an answer from it.",
         value_type="duration",
     ),
+    "uptime": PropertyRow(
+        PropertyKind.UPTIME,
+        "The lowest share of the time in which the service is not down. `from` is `steady` by default.",
+        value_type="percentage",
+    ),
 }
 _NODE_PROPERTIES = {
     "state": PropertyRow(
@@ -107,6 +113,11 @@ _LEADER_PROPERTIES = {
         PropertyKind.RECOVERY_TIME,
         "With `leader: any`, every period without a leader that can commit ends within this time.",
         value_type="duration",
+    ),
+    "uptime": PropertyRow(
+        PropertyKind.UPTIME,
+        "With `leader: any`, the lowest share of the time in which a leader can commit.",
+        value_type="percentage",
     ),
 }
 

@@ -11,11 +11,12 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 from swarmsim.api.records import dataclass
-from swarmsim.api.values import Micros, is_integer, parse_duration
+from swarmsim.api.values import Micros, is_integer, parse_duration_range
 from swarmsim.text import describe_value, quoted_number_error
 from ..faults.base import Fault
 from . import selectors
 from .problems import Path, ProblemCollector
+from .rates import Rate
 from .selectors import KnownNames
 from .time_refs import RunbookStep, TimeRef, entry_path
 
@@ -26,7 +27,7 @@ MAX_REPETITIONS = 1_000
 class Repeat(NamedTuple):
     """The values of an entry's `every`, `times` and `parallel` keys."""
 
-    every: Micros | None = None
+    every: tuple[Micros, Micros] | None = None
     times: int = 1
     parallel: int | None = None
 
@@ -65,6 +66,7 @@ class EntryDraft:
     has_own_at: bool = True
     runbook: Runbook | None = None
     step: RunbookStep | None = None
+    rate: Rate | None = None
 
     @property
     def path(self) -> tuple[Any, ...]:
@@ -99,17 +101,16 @@ def parse_repeat(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Probl
     return Repeat(every, data.get("times", 1), data.get("parallel"))
 
 
-def _parse_interval(value: Any) -> Micros:
-    micros: Micros = parse_duration(value)
-    if not micros:
+def _parse_interval(value: Any) -> tuple[Micros, Micros]:
+    low, high = parse_duration_range(value)
+    if not high:
         raise ValueError(f"`{value}` is not a valid interval; write 10s")
-    return micros
+    return low, high
 
 
 def expand_repetitions(draft: EntryDraft) -> list[EntryDraft]:
     """Return the entry and its repetitions, `times` entries in total."""
-    every = draft.repeat.every or 0
-    return [draft, *(_nth_copy(draft, n, _after_first(draft, n * every)) for n in range(1, draft.repeat.times))]
+    return [draft, *(_nth_copy(draft, n, _nth_start(draft, n)) for n in range(1, draft.repeat.times))]
 
 
 def expand_batches(draft: EntryDraft, known: KnownNames, problems: ProblemCollector) -> list[EntryDraft]:
@@ -132,7 +133,7 @@ def expand_batches(draft: EntryDraft, known: KnownNames, problems: ProblemCollec
         if not batches:
             batches.append(replace(draft, action=action))
         elif every is not None:
-            batches.append(_nth_copy(draft, n, _after_first(draft, n * every), action))
+            batches.append(_nth_copy(draft, n, _nth_start(draft, n), action))
         else:
             batches.append(_nth_copy(draft, n, TimeRef(f"{batches[-1].label}.end"), action))
     return batches or [draft]
@@ -168,9 +169,13 @@ def _nth_copy(draft: EntryDraft, n: int, at: TimeRef, action: Any = None) -> Ent
     return replace(draft, name=name, label=name, at=at, action=action, when=None, wait=(0, 0), repeats=draft.label)
 
 
-def _after_first(draft: EntryDraft, delay: Micros) -> TimeRef:
-    """Return the time `delay` after the first entry starts, anchored to that entry if its start is not fixed."""
-    at = draft.at
+def _nth_start(draft: EntryDraft, n: int) -> TimeRef:
+    """Return the start of repetition `n`. It is anchored to an earlier one unless the first has a fixed start."""
+    assert draft.repeat.every is not None
+    low, high = draft.repeat.every
+    if low != high:
+        return TimeRef(nth_label(draft.label, n - 1), low, high)
+    at, delay = draft.at, n * low
     if draft.when is None and at.low == at.high:
         return at.plus(delay, delay)
     return TimeRef(draft.label, delay, delay)

@@ -15,6 +15,7 @@ from swarmsim.world.sim.registry import pull_errors
 from ..faults.base import Fault
 from ..steps.base import Step
 from .expectation import Expectation
+from .rates import Rate
 from .time_refs import RunbookStep, TimeRef, entry_path
 
 __all__ = ["EventCondition", "Expectation", "TimelineEntry"]
@@ -65,6 +66,7 @@ class TimelineEntry:
     repeats: str = ""  # for a later batch or repetition of an entry, the label of the first one
     has_own_at: bool = True  # False if `at` is the default of an entry with `when`
     step: RunbookStep | None = None  # set if it comes from the `do` of a `for_each`
+    rate: Rate | None = None  # set for an entry with `mtbf`, and for the repetitions that a run has drawn from it
 
     @property
     def path(self) -> tuple[Any, ...]:
@@ -79,6 +81,10 @@ class TimelineEntry:
     def stream(self) -> str:
         """The name of the entry's random stream. Each entry has its own, so editing others does not affect it."""
         return self.name or f"{self.verb} {self.ordinal}"
+
+    @property
+    def is_drawn(self) -> bool:
+        return self.rate is not None and bool(self.repeats)
 
     @property
     def is_fault(self) -> bool:

@@ -13,7 +13,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from swarmsim.api.values import Micros
 from .problems import ProblemCollector
 from .repetition import EntryDraft, Runbook, node_batches, nth_label
 from .selectors import EACH, KnownNames
@@ -56,21 +55,27 @@ def _schedule(entry: EntryDraft, runbook: Runbook, n: int, earlier: list[EntryDr
             entry.when = runbook.when
             entry.wait = (runbook.wait[0] + entry.wait[0], runbook.wait[1] + entry.wait[1])
     elif begins_batch and runbook.repeat.every is not None:
-        entry.at = _batch_start(runbook, n * runbook.repeat.every, entry)
+        entry.at = _batch_start(runbook, n, entry)
     else:
         entry.at = TimeRef(f"{earlier[-1].label}.end" if earlier[-1].has_end else earlier[-1].label)
     if entry.when is None:
         entry.at, entry.wait = entry.at.plus(*entry.wait), (0, 0)
 
 
-def _batch_start(runbook: Runbook, delay: Micros, first_step: EntryDraft) -> TimeRef:
-    """Return the time `delay` after the runbook's start. If that is not fixed, count back from the first step."""
-    if runbook.when is None and runbook.at.low == runbook.at.high:
-        return runbook.at.plus(delay, delay)
-    delay -= first_step.wait[0]
+def _batch_start(runbook: Runbook, n: int, first_step: EntryDraft) -> TimeRef:
+    """Return the start of batch `n`. If that is not fixed, count back from the first step of an earlier batch."""
+    assert runbook.repeat.every is not None
+    low, high = runbook.repeat.every
+    if low != high:
+        start = TimeRef(nth_label(first_step.repeats, n - 1), low, high)
+    elif runbook.when is None and runbook.at.low == runbook.at.high:
+        return runbook.at.plus(n * low, n * low)
+    else:
+        start = TimeRef(first_step.repeats, n * low, n * low)
+    wait = first_step.wait[0]
     if first_step.when is not None:  # otherwise the wait is added again
-        delay = max(delay, 0)
-    return TimeRef(first_step.repeats, delay, delay)
+        wait = min(wait, start.low)
+    return start.plus(-wait, -wait)
 
 
 def _for_nodes(step: EntryDraft, nodes: list[str], labels: Mapping[str, str], problems: ProblemCollector) -> EntryDraft:

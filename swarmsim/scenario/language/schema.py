@@ -93,6 +93,16 @@ def as_list(value: Any) -> list[Any]:
     return list(value) if isinstance(value, list | tuple) else [value]
 
 
+def _check_uptime(value: Any) -> str:
+    """Return the percentage as it is written, because a float would lose its last nines."""
+    if re.fullmatch(r"0\.\d+|1(\.0+)?", str(value)):
+        raise ValueError(f"`{value}` could be a fraction or a percentage; write {float(value) * 100:.12g}%")
+    if not re.fullmatch(r"\d+(\.\d+)?%", str(value)):
+        raise ValueError(f"`{value}` is not a percentage; write the lower limit, such as 99.9%")
+    parse_percentage(value)
+    return str(value)
+
+
 def _parse_time_ref(value: Any) -> TimeRef:
     return time_refs.parse(value)
 
@@ -225,6 +235,7 @@ class _LeaderKeys(TimingKeys):
 _VALUE_FIELDS = {
     "counts": CountsField,
     "duration": DurationField | None,
+    "percentage": Annotated[Any, BeforeValidator(_check_uptime), WithJsonSchema({**_STRING, "title": "percentage"})],
     "update state": UpdateStateField | None,
     "node state": Literal["ready", "down", "unknown", "disconnected"] | None,
     "nodes": NodesField,

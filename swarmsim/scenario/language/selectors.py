@@ -127,6 +127,10 @@ class TaskSelector:
     name: str | None = None
     text: str = ""
 
+    @property
+    def is_whole_service(self) -> bool:
+        return self.count is None and self.name is None
+
 
 #: Selects the node that is named in the event for which the entry waited.
 NODE_OF_EVENT = "node of event"

@@ -172,6 +172,8 @@ class AnchorResolver:
         if entry is not None:
             return entry
         matches = self._by_verb.get(anchor, [])
+        if len(matches) == 1 and getattr(matches[0], "rate", None):
+            raise ValueError(f"`{anchor}` has a rate and a name; write `{matches[0].label}`")
         if len(matches) == 1:
             return matches[0]
         if matches:

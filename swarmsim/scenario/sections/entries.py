@@ -20,9 +20,11 @@ from swarmsim.errors import ScenarioError
 from swarmsim.text import closest_match, describe_value
 from ..compose.reader import KeyPath
 from ..deployment.deploys import check_known_stack, stacks
+from ..faults.base import Fault
 from ..faults.wipe import Wipe
 from ..language import selectors, time_refs
 from ..language.problems import ProblemCollector, unknown_key
+from ..language.rates import RATE_KEYS, parse_rate
 from ..language.repetition import REPEAT_KEYS, EntryDraft, Runbook, expand_batches, expand_repetitions, parse_repeat
 from ..language.resolved import TimelineEntry
 from ..language.runbooks import RUNBOOK_KEYS, expand_runbook
@@ -42,8 +44,11 @@ _NOT_IN_STEPS = {
     **dict.fromkeys(("for_each", "do"), "`for_each` cannot be nested, so write a second entry"),
     "at": "a step begins when the one before it has ended, so write wait: 30s",
     **dict.fromkeys(REPEAT_KEYS, "a step happens once for each node; `parallel` and `every` go beside `for_each`"),
+    **dict.fromkeys(RATE_KEYS, "a fault with a rate is an entry of its own"),
     "live": "remove it",
 }
+#: The keys that are not given to the verb's model.
+_TIMING_KEYS = ("at", "name", "when", "wait", *REPEAT_KEYS, *RATE_KEYS)
 
 
 def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft], bool]:
@@ -141,6 +146,11 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
     if verb is None:
         return None
     problems_before = len(problems.collected)
+    rate = parse_rate(verb, data, path, problems)
+    if len(problems.collected) > problems_before:
+        return None
+    if rate is not None:
+        data = {"at": time_refs.STEADY, **data}
     wait = _parse_wait(data, path, problems)
     at = _parse_start(verb, data, path, problems)
     name = data.get("name")
@@ -149,7 +159,9 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
     if "name" in data and not isinstance(name, time_refs.OptionEntryName):
         problems.check_key((*path, "name"), check_name, name)
     repeat = parse_repeat(data, path, problems)
-    action_keys = {key: value for key, value in data.items() if key not in ("at", "name", "when", "wait", *REPEAT_KEYS)}
+    action_keys = {key: value for key, value in data.items() if key not in _TIMING_KEYS}
+    if "mttr" in data:
+        action_keys["for"] = data["mttr"]  # each failure replaces this mean with its own time
     _check_unknown_keys(verb, data, path, problems)
     if len(problems.collected) > problems_before:  # do not let the model report the unknown keys again
         action_keys = {k: v for k, v in action_keys.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
@@ -174,6 +186,7 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
         repeat=repeat,
         has_own_at="at" in data,
         step=step,
+        rate=rate,
     )
 
 
@@ -199,7 +212,8 @@ def _parse_wait(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollect
 
 def _entry_keys(verb: str) -> list[str]:
     settings = [field.alias or name for name, field in VERBS[verb].model_fields.items() if name != verb]
-    return ["at", "when", "wait", verb, *settings, "name", *REPEAT_KEYS]
+    rate_keys = RATE_KEYS if issubclass(VERBS[verb], Fault) else ()
+    return ["at", "when", "wait", verb, *settings, "name", *REPEAT_KEYS, *rate_keys]
 
 
 def _check_unknown_keys(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> None:
@@ -303,6 +317,7 @@ def resolve_entries(
             repeats=draft.repeats,
             has_own_at=draft.has_own_at,
             step=draft.step,
+            rate=draft.rate,
         )
         timeline.append(entry)
     _check_created_once(timeline, stack, problems)

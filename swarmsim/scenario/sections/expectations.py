@@ -23,7 +23,7 @@ from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY
 from ..language.resolved import EventCondition, Expectation
 from ..language.schema import SUBJECTS, AllServices, TimingKeys, format_counts
 from ..language.selectors import KnownNames
-from ..language.time_refs import AnchorResolver
+from ..language.time_refs import STEADY, AnchorResolver, TimeRef
 from ..language.vocabulary import FUTURE_KEYS
 
 _RESTORED_HINT = "to check that the replicas are restored, write restored_within: 30s"
@@ -152,6 +152,9 @@ def _parse_expectation(
     if recovery_key and known and check_anchors and after and after.anchor in known.entries.runbooks:
         hint = f"remove `after` to judge every outage, or name a step, or write after: {after.anchor}.end"
         problems.add((*path, "after"), f"`after: {after.anchor}` would judge only the runbook's first step; {hint}")
+    from_ = getattr(model, "from_", None)
+    if aspect == "uptime" and from_ is None:
+        from_ = TimeRef(STEADY)
     reached_within = getattr(model, "reached_within", None)
     # An unknown anchor adds no problem if an earlier expectation on the same line has it too.
     batches = (
@@ -169,7 +172,7 @@ def _parse_expectation(
         error=getattr(model, "error", None) or "",
         within=_within_range(getattr(model, "within", None) or reached_within),
         after=after,
-        from_=getattr(model, "from_", None),
+        from_=from_,
         until=getattr(model, "until", None),
         nothing_happens=getattr(model, "nothing_happens", False),
         must_last=reached_within is None,
@@ -286,7 +289,11 @@ def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems
     present = {key for key in TimingKeys.model_fields if getattr(model, key, None) is not None} - {"nothing_happens"}
     within_key = "reached_within" if "reached_within" in present else "within"
     row = PROPERTIES.get(subject, {}).get(aspect)
-    if present >= {"within", "reached_within"}:
+    if aspect == "uptime" and present & {within_key, "after"}:
+        problems.add(path, "`uptime` has no deadline; use from: and until: to set its period")
+    elif aspect == "uptime" and getattr(model, "leader", "any") != "any":
+        problems.add((*path, aspect), "`uptime` applies to a service, or to leader: any")
+    elif present >= {"within", "reached_within"}:
         problems.add((*path, within_key), "`within` and `reached_within` in one expectation; keep one of them")
     elif present & {within_key, "after"} and present & {"from_", "until"}:
         text = f"`{within_key}` and `after` cannot be combined with `from` and `until`; write two expectations"

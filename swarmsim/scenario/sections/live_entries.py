@@ -72,7 +72,7 @@ class LiveEntryReader:
         """Parse an entry, or return None if it is invalid. Later entries can refer to it only after `register`."""
         path = ("timeline", index)
         problems_before = len(problems.collected)
-        for key in ("when", "for_each", *REPEAT_KEYS):
+        for key in ("when", "for_each", "mtbf", *REPEAT_KEYS):
             if key in data:
                 problems.add((*path, key), f"`{key}` is not possible in a live action; use a loop or a process")
         is_inline = "create" in data and "service" in data  # the entry itself defines the service

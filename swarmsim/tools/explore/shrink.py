@@ -22,7 +22,10 @@ from itertools import islice
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim._compat import accepts_old_names
+from swarmsim.api.values import format_duration
 from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.language.rates import RATE_KEYS
+from swarmsim.trace.events import FaultStarted
 from .reductions import ALL_REDUCTIONS, FEWER_ENTRIES, Reduction, YamlDict, with_rounded_times
 
 if TYPE_CHECKING:
@@ -112,8 +115,29 @@ def _shrink(
     start = scenario if has_script else result.scenario  # a replay may have adjusted it
     reductions = (*FEWER_ENTRIES, with_rounded_times) if has_script else ALL_REDUCTIONS
     keys = _without_failure(start, failure) if failure else start.data
+    if start.has_rates and not failure and fails(written := with_failures_written_out(result)):
+        keys = written
     data, runs = minimize({**keys, "seed": seed}, fails, progress, reductions)
     return Shrunk(data, replace(result, counts_similar_runs=True), runs)
+
+
+def with_failures_written_out(result: Result) -> YamlDict:
+    """Return the scenario's keys with one entry for each failure that the run drew, instead of the rates."""
+    data = result.scenario.data
+    entries = {entry.label: entry for entry in result.scenario.timeline if entry.rate is not None}
+    timeline = [entry for entry in data["timeline"] if "mtbf" not in entry]
+    for recorded in result.trace.of(FaultStarted):
+        fault: FaultStarted = recorded.event
+        if fault.entry not in entries:
+            continue
+        keys = data["timeline"][entries[fault.entry].index]
+        settings = {key: keys[key] for key in keys if key not in ("at", "when", "wait", "name", *RATE_KEYS)}
+        targets = fault.tasks or fault.nodes
+        settings[fault.kind] = targets[0] if len(targets) == 1 else list(targets)
+        if fault.duration is not None:
+            settings["for"] = format_duration(fault.duration)
+        timeline.append({"at": format_duration(recorded.at), **settings})
+    return {**data, "timeline": timeline, "duration": format_duration(result.ended_at)}
 
 
 def needed_failure(result: Result) -> tuple[str, ...]:

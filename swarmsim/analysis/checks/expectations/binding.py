@@ -43,6 +43,8 @@ class ScenarioBinding:
     def entries(self) -> list[EntryToCheck]:
         entries = []
         for entry in self.scenario.timeline:
+            if entry.rate is not None:
+                continue  # some seeds draw no failure
             refused = getattr(entry.action, "refused", None) or ""  # only steps have this key
             entries.append(EntryToCheck(entry.label, entry.line, refused, is_request=entry.verb == "api"))
         return entries
@@ -84,6 +86,8 @@ class ScenarioBinding:
         after = self._resolve_time(anchor, missing)
         from_ = self._resolve_time(source.from_, missing)
         until = self._resolve_time(source.until, missing)
+        if source.aspect == "uptime" and until is None:
+            until = self.scenario.anchors.duration  # a run that is stopped earlier proves nothing about the rest
         if source.restored_within is not None and anchor is not None and anchor.entry:
             # Outages count from the beginning of the entry, even if the deadline counts from its end.
             from_ = self.entry_history.began.get(self._label(anchor.entry))

@@ -27,6 +27,7 @@ from .later_entries import LaterEntries
 from .levels import LevelProperty, is_counted
 from .quantity import Quantity
 from .restored import RestoredWithin
+from .uptime import UptimeLimit
 
 
 class ServiceCount(LevelProperty):
@@ -189,6 +190,7 @@ JUDGES: dict[PropertyKind, Property] = {
     PropertyKind.LEADER: LeaderProperty(),
     PropertyKind.LEADER_CHANGES: LeaderChanges(),
     PropertyKind.RECOVERY_TIME: RestoredWithin(),
+    PropertyKind.UPTIME: UptimeLimit(),
 }
 
 

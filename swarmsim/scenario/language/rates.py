@@ -1,0 +1,78 @@
+"""Parses the keys of a fault that happens at a rate: `mtbf`, `mttr` and `together` (docs/uptime.md).
+
+Such an entry is a repeated entry whose repetitions depend on the seed, so `runner/rates.py` draws them during the run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from swarmsim.api.values import Micros, parse_duration, parse_duration_range
+from ..faults.base import Fault
+from .problems import Path, ProblemCollector
+from .selectors import NodeNames, flatten, is_static
+from .vocabulary import VERBS
+
+RATE_KEYS = ("mtbf", "mttr", "together")
+#: The most failures that the rates of a scenario may give on average.
+MAX_FAILURES = 20_000
+
+
+class Rate(NamedTuple):
+    mtbf: Micros
+    mttr: Micros | None  # None if the fault has `for`, or needs no repair
+    together: bool
+
+    def sources(self, selector: Any) -> dict[str, Any]:
+        """Divide a selector into the parts that fail independently, by the name of each one's random stream."""
+        if self.together:
+            return {"together": selector}
+        sources: dict[str, Any] = {}
+        for number, part in enumerate(flatten(selector)):
+            if is_static(part):
+                sources |= {name: NodeNames((name,)) for name in part.names}
+            else:
+                sources[getattr(part, "name", None) or f"selector {number}"] = part
+        return sources
+
+
+def parse_rate(verb: str, data: Mapping[Any, Any], path: Path, problems: ProblemCollector) -> Rate | None:
+    """Return None if the entry has no rate, or after a problem."""
+    keys = [key for key in RATE_KEYS if key in data]
+    if not keys:
+        return None
+    if text := _why_not_possible(verb, keys[0], data):
+        problems.add((*path, keys[0]), text)
+        return None
+    mtbf = problems.check_key((*path, "mtbf"), _parse_mean, data["mtbf"])
+    mttr = problems.check_key((*path, "mttr"), _parse_mean, data["mttr"]) if "mttr" in data else None
+    return None if mtbf is None else Rate(mtbf, mttr, data.get("together", False))
+
+
+def _why_not_possible(verb: str, key: str, data: Mapping[Any, Any]) -> str:
+    kind = VERBS[verb]
+    if not issubclass(kind, Fault):
+        return f"`{key}` applies only to faults; to repeat `{verb}` at random times, write every: 1d..3d, times: 10"
+    if "mtbf" not in data:
+        return f"`{key}` requires `mtbf`, the mean time from a repair to the next failure; write mtbf: 30d"
+    for other in ("every", "times", "parallel", "crash_point"):
+        if other in data:
+            return f"`mtbf` and `{other}` cannot be used in the same entry"
+    if not isinstance(data.get("together", False), bool):
+        return "`together` must be true or false"
+    if "mttr" in data and "for" in data:
+        return "`mttr` and `for` both give the time to repair; keep one of them"
+    if "for_" not in kind.model_fields:
+        return f"`{verb}` happens at once and needs no repair; remove `mttr`" if "mttr" in data else ""
+    if "mttr" not in data and data.get("for") is None and verb != "unhealthy":  # that one ends with its container
+        return "`mtbf` requires a time to repair; write mttr: 1h, or for: 30m..2h"
+    return ""
+
+
+def _parse_mean(value: Any) -> Micros:
+    if value == 0 or not max(parse_duration_range(value)):
+        raise ValueError("a mean time must be more than zero; for example, write 12h")
+    if ".." in value:
+        raise ValueError(f"`{value}` is a range, but the times already vary around this mean; write one duration")
+    return parse_duration(value)

@@ -1,0 +1,94 @@
+"""The expectation `uptime`, and how an uptime is printed."""
+
+from __future__ import annotations
+
+import pytest
+
+from swarmsim.analysis.history.uptime import format_uptime
+from swarmsim.errors import ScenarioError
+from tests.scenario.test_rates import Data, run, scenario
+
+CRASH = {"at": "10m", "crash": "w1", "for": "10m"}
+
+
+@pytest.mark.parametrize(
+    ("keys", "state"),
+    [
+        ({"uptime": "99.2%"}, "PASS"),
+        ({"uptime": "99.31%"}, "FAIL"),
+        ({"uptime": "100%", "until": "crash"}, "PASS"),
+        ({"uptime": "100%", "from": "1h"}, "PASS"),
+        ({"uptime": "100%", "from": "crash.end"}, "FAIL"),
+        ({"uptime": "99.9%", "from": "500.1s", "until": "600.1s"}, "PASS"),
+        ({"uptime": "99.9%", "from": "500.100001s", "until": "600.100001s"}, "FAIL"),
+        ({"uptime": "50%", "from": "crash.end", "until": "crash"}, "UNKNOWN"),
+    ],
+    ids=str,
+)
+def test_uptime_is_an_exact_lower_limit_in_its_period(keys: Data, state: str) -> None:
+    assert run(CRASH, expect=[{"service": "db", **keys}]).state == state
+
+
+def test_a_degraded_service_is_up() -> None:
+    assert run(CRASH, expect=[{"service": "web", "uptime": "100%"}], workers=2, strict=True).passed
+
+
+@pytest.mark.parametrize(("limit", "state"), [("99%", "PASS"), ("99.9%", "FAIL")])
+def test_the_leader_has_an_uptime(limit: str, state: str) -> None:
+    assert run(CRASH | {"crash": "m1"}, expect=[{"leader": "any", "uptime": limit}]).state == state
+
+
+def test_a_failure_names_the_allowance_and_the_longest_outage() -> None:
+    short = {"at": "1m", "kill": "db"}
+
+    seen = run(short, CRASH, expect=[{"service": "db", "uptime": "99.9%"}]).verdicts[0].seen
+
+    assert "in 2 outages; the limit allows 86.4 s" in seen
+    assert "`crash w1`" in seen
+
+
+@pytest.mark.parametrize("period", [{"until": "1d"}, {}], ids=str)
+@pytest.mark.parametrize(("limit", "state"), [("99%", "UNKNOWN"), ("99.9%", "FAIL")])
+def test_a_run_that_stops_early_can_only_fail(period: Data, limit: str, state: str) -> None:
+    assert run(CRASH, expect=[{"service": "db", "uptime": limit, **period}], stop_at="1h").verdicts[0].state == state
+
+
+@pytest.mark.parametrize(
+    "deploy",
+    [{"replicas": 0}, {"mode": "replicated-job"}, {"placement": {"constraints": ["node.role == manager"]}}],
+    ids=["no replica", "job", "never steady"],
+)
+def test_a_service_that_never_ran_has_no_uptime(deploy: Data) -> None:
+    result = run(
+        CRASH, services={"db": {"image": "db:1", "deploy": deploy}}, expect=[{"service": "db", "uptime": "1%"}]
+    )
+
+    assert result.verdicts[0].state == "UNKNOWN"
+
+
+@pytest.mark.parametrize("timeline", [[], [{"at": "1h", "scale": "db", "replicas": 0}]], ids=["no fault", "turned off"])
+def test_an_uptime_that_proves_nothing_fails_a_strict_run(timeline: list[Data]) -> None:
+    result = run(*timeline, expect=[{"service": "db", "uptime": "99%"}], strict=True)
+
+    assert (result.verdicts[0].state, result.state) == ("PASS", "FAIL")
+
+
+@pytest.mark.parametrize(
+    ("keys", "message"),
+    [
+        ({"uptime": 0.999}, "a fraction or a percentage; write 99.9%"),
+        ({"uptime": 99.9}, "not a percentage"),
+        ({"uptime": "101%"}, "out of range"),
+        ({"uptime": "99%", "within": "1s", "after": "0s"}, "has no deadline"),
+    ],
+)
+def test_a_wrong_limit_is_refused(keys: Data, message: str) -> None:
+    with pytest.raises(ScenarioError, match=message):
+        scenario(expect=[{"service": "db", **keys}])
+
+
+@pytest.mark.parametrize(
+    ("percent", "text"), [(100.0, "100%"), (99.99999996789, "99.999999967%"), (99.9899, "99.989%"), (0.0, "0%")]
+)
+def test_an_uptime_is_rounded_down(percent: float, text: str) -> None:
+    assert format_uptime(percent) == text

@@ -1,0 +1,223 @@
+"""Faults with `mtbf`, and `every` with a range (docs/uptime.md)."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from jsonschema import Draft202012Validator
+
+import swarmsim
+from swarmsim.errors import ScenarioError
+from swarmsim.runner.live import Simulation
+from swarmsim.scenario.faults.base import Fault
+from swarmsim.scenario.language.editor_schema import json_schema
+from swarmsim.scenario.language.vocabulary import VERBS
+from swarmsim.tools.explore.shrink import shrink, with_failures_written_out
+from swarmsim.trace.events import ContainerExited, ContainerStarted, FaultStarted
+
+Data = dict[str, Any]
+MINUTE = 60_000_000
+DAY = 1440 * MINUTE
+CRASHES = {"crash": "workers", "mtbf": "8h", "mttr": "1h"}
+PINNED = {"image": "db:1", "deploy": {"placement": {"constraints": ["node.hostname == w1"]}}}
+
+
+def scenario(*timeline: Data, workers: int = 2, **keys: Any) -> swarmsim.Scenario:
+    cluster = {"managers": 1, "workers": workers, "nodes": {"m1": {"availability": "drain"}}}
+    services = {"web": {"image": "web:1", "deploy": {"replicas": 2}}, "db": PINNED}
+    defaults = {"cluster": cluster, "services": services, "duration": "1d", "timeline": list(timeline)}
+    return swarmsim.Scenario(**defaults | keys)
+
+
+def run(*timeline: Data, **keys: Any) -> swarmsim.Result:
+    return swarmsim.run(scenario(*timeline, **keys), gossip=False)
+
+
+def faults(result: swarmsim.Result) -> list[FaultStarted]:
+    return [recorded.event for recorded in result.trace.of(FaultStarted)]
+
+
+def starts(result: swarmsim.Result, target: str) -> list[int]:
+    own = (r for r in result.trace.of(FaultStarted) if target in (r.event.tasks or r.event.nodes))
+    return [recorded.at - result.history.entries.steady_at for recorded in own]
+
+
+def test_a_node_meets_the_same_failures_whatever_the_other_nodes_are() -> None:
+    two, three = run(CRASHES), run({"at": "1h", "crash": "w3", "for": "1m"}, CRASHES, workers=3)
+
+    assert starts(two, "w1") == starts(three, "w1") != starts(two, "w2")
+    assert starts(two, "w1") != starts(run(CRASHES, seed=2), "w1")
+
+
+def test_two_entries_on_one_node_are_independent() -> None:
+    times = starts(run(CRASHES, CRASHES), "w1")
+
+    assert len(set(times)) == len(times) > 2
+
+
+def test_nodes_fail_together_for_a_time_in_the_range() -> None:
+    *drawn, _ = faults(run({"crash": "workers", "together": True, "mtbf": "3h", "for": "10m..20m"}))
+
+    assert {fault.nodes for fault in drawn} == {("w1", "w2")}
+    assert len({fault.duration for fault in drawn if 10 * MINUTE <= fault.duration <= 20 * MINUTE}) == len(drawn)
+
+
+def test_failures_begin_at_their_time() -> None:
+    assert min(starts(run(CRASHES | {"mtbf": "1h", "at": "steady + 18h"}), "w1")) > 0.75 * DAY
+
+
+def test_each_slot_is_killed_by_itself_even_if_it_is_added_later() -> None:
+    result = run({"kill": "web", "mtbf": "3h"}, {"at": "12h", "scale": "web", "replicas": 3})
+
+    assert {fault.tasks for fault in faults(result)} == {("web.1",), ("web.2",), ("web.3",)}
+    assert starts(result, "web.1") == starts(run({"kill": "web.1", "mtbf": "3h"}), "web.1")
+
+
+@pytest.mark.parametrize("verb", [verb for verb in VERBS if issubclass(VERBS[verb], Fault)])
+def test_every_fault_takes_a_rate(verb: str) -> None:
+    entry = yaml.safe_load(f"{{{VERBS[verb].example}}}") | {"mtbf": "20s"}
+    if "for_" in VERBS[verb].model_fields:
+        entry.pop("for", None)
+        entry["mttr"] = "5s"
+    web = {"image": "web:1", "deploy": {"replicas": 3}}
+
+    result = run(entry, cluster={"managers": 3, "workers": 3}, services={"web": web}, stop_at="90s")
+
+    assert {fault.kind for fault in faults(result)} == {verb}
+
+
+@pytest.mark.parametrize("checks", ["standard", "invariants"])
+@pytest.mark.parametrize(
+    "timeline",
+    [
+        [CRASHES, CRASHES | {"together": True}, {"stop_engine": "w1", "mtbf": "4h", "for": "2h"}],
+        [CRASHES | {"crash": "w2"}],
+        [CRASHES | {"mttr": "8h"}, {"kill": "db", "mtbf": "3h"}],
+        [CRASHES | {"mttr": "100d"}],
+        [CRASHES | {"crash": "m1", "at": "23h55m", "mtbf": "1s"}],
+        [CRASHES | {"mtbf": "3000d"}],
+    ],
+    ids=["overlaps", "no task", "no container", "open repair", "no leader at the end", "no failure"],
+)
+def test_what_is_normal_at_a_rate_passes_a_strict_run(timeline: list[Data], checks: str) -> None:
+    expect = [{"service": "db", "uptime": "0%"}, {"service": "db", "running": 1}]
+
+    result = run(*timeline, expect=expect, strict=True, checks=checks)
+
+    assert (result.state, result.outcome, result.unused) == ("PASS", "recovered", ())
+    assert result.history.measured_until == DAY <= result.ended_at < DAY + 10 * MINUTE
+
+
+def test_an_open_repair_does_not_hide_a_service_that_is_gone() -> None:
+    db = {"image": "db:1", "deploy": {"restart_policy": {"condition": "none"}}}
+
+    assert run(CRASHES | {"mttr": "100d"}, services={"db": db}, strict=True).state == "FAIL"
+
+
+def test_a_rate_that_never_begins_does_not_pass() -> None:
+    assert run(CRASHES | {"when": {"service": "web", "running": 9}}).state == "UNKNOWN"
+
+
+@pytest.mark.parametrize(("limit", "state"), [("1m", "PASS"), ("1s", "FAIL")])
+def test_an_expectation_with_after_covers_every_failure(limit: str, state: str) -> None:
+    result = run(CRASHES, expect=[{"node": "crash.target", "state": "ready", "within": limit, "after": "crash.end"}])
+
+    assert result.state == state
+    assert f"of {len(faults(result))} " in result.verdicts[0].seen
+
+
+def test_the_scenario_of_a_result_draws_again_with_another_seed() -> None:
+    assert swarmsim.run(run(CRASHES).scenario, 2, gossip=False).digest == run(CRASHES, seed=2).digest
+
+
+def test_a_live_simulation_can_be_exported() -> None:
+    simulation = Simulation(scenario(CRASHES | {"mttr": "8h"}), gossip=False)
+    simulation.advance(DAY // 2)
+    result = simulation.result()
+
+    assert faults(result)
+    assert swarmsim.run(swarmsim.Scenario(**result.scenario.data), gossip=False).digest == result.digest
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_rate_means_the_entries_that_it_draws(seed: int) -> None:
+    drawn = run(CRASHES, {"kill": "web", "mtbf": "8h"}, seed=seed)
+
+    written = swarmsim.run(swarmsim.Scenario(**with_failures_written_out(drawn)), gossip=False)
+
+    assert list(written.trace.of(ContainerExited))[:3] == list(drawn.trace.of(ContainerExited))[:3]
+    assert [r.at for r in written.trace.of(ContainerStarted)] == [r.at for r in drawn.trace.of(ContainerStarted)]
+
+
+def test_shrinking_keeps_only_the_failure_that_matters() -> None:
+    shrunk = shrink(scenario(CRASHES, expect=[{"service": "db", "uptime": "99.9%"}]), 1)
+
+    assert shrunk is not None
+    assert [(entry["crash"], sorted(entry)) for entry in shrunk.data["timeline"]] == [("w1", ["at", "crash", "for"])]
+
+
+@pytest.mark.parametrize(
+    "entry",
+    [
+        {"crash": "w1", "for": "1m", "times": 4},
+        {"crash": "workers", "for": "1m", "parallel": 1},
+        {"for_each": "workers", "do": [{"wait": "2h", "crash": "each", "for": "1m"}]},
+    ],
+    ids=["times", "parallel", "for_each"],
+)
+def test_each_interval_of_every_is_drawn_from_its_range(entry: Data) -> None:
+    result = run({"at": "1m", "every": "1h..2h", **entry}, workers=4)
+
+    gaps = {b.at - a.at for a, b in pairwise(result.trace.of(FaultStarted))}
+    assert len(gaps) == 3
+    assert all(60 * MINUTE <= gap <= 120 * MINUTE for gap in gaps)
+    assert not result.unused
+
+
+@pytest.mark.parametrize(
+    ("entry", "message"),
+    [
+        ("crash: w1, mtbf: 0, mttr: 1h", "more than zero"),
+        ("crash: w1, mtbf: 1d, mttr: 0s", "more than zero"),
+        ("crash: w1, mtbf: 1d, for: 0s", "more than zero"),
+        ("crash: w1, mtbf: 30, mttr: 1h", "has no unit"),
+        ("crash: w1, mtbf: 1d, mttr: 1h..2h", "is a range"),
+        ("crash: w1, mtbf: 1d, mttr: 1h, for: 1h", "keep one of them"),
+        ("crash: w1, mtbf: 1d", "requires a time to repair"),
+        ("crash: w1, mttr: 1h", "requires `mtbf`"),
+        ("crash: w1, mtbf: 1d, mttr: 1h, together: 2", "true or false"),
+        ("crash: w1, mtbf: 1d, mttr: 1h, times: 2", "cannot be used in the same entry"),
+        ("crash: nodes, mtbf: 1s, mttr: 1s", "the limit is 20,000"),
+        ("kill: web, mtbf: 1h", "the limit is 20,000"),
+        ("kill: web, mtbf: 1d, mttr: 1h", "needs no repair"),
+        ("crash: followers, mtbf: 1d, mttr: 1h", "known only during the run"),
+        ("drain: w1, mtbf: 1d", "only to faults"),
+        ("at: 1s, for_each: w1, do: [{crash: each, mtbf: 1d, mttr: 1h}]", "an entry of its own"),
+        ("kill: web, mtbf: 1d}, {at: 1s, drain: w1, name: kill-7", "name of a repetition"),
+        ("kill: web, mtbf: 1d, name: a}, {at: kill, drain: w1", "write `a`"),
+    ],
+)
+def test_a_mistake_gets_one_line(entry: str, message: str, tmp_path: Path) -> None:
+    file = tmp_path / "a.yaml"
+    swarm = "cluster: {managers: 3, workers: 1}\nservices: {web: {image: web, deploy: {replicas: 3}}}"
+    file.write_text(f"{swarm}\nduration: 365d\ntimeline: [{{{entry}}}]")
+
+    with pytest.raises(ScenarioError, match=message) as error:
+        swarmsim.load(file)
+
+    assert [problem.line for problem in error.value.problems] == [4]
+
+
+def test_a_rate_requires_a_duration() -> None:
+    with pytest.raises(ScenarioError, match="requires the scenario's `duration`"):
+        scenario(CRASHES).but(duration=None)
+
+
+def test_editors_accept_a_rate_without_at() -> None:
+    data = scenario(CRASHES, expect=[{"service": "db", "uptime": "99.9%"}]).data
+
+    assert Draft202012Validator(json_schema()).is_valid(data)
