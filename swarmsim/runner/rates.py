@@ -84,7 +84,8 @@ class RateRunner:
             yield timeline.event_at(at, BEGIN_PRIORITY + self._entry.order)
             try:
                 failure = timeline.prepare_now(self._repetition(selector, at, repaired_at - at))
-            except NoMatch:
+            except NoMatch as reason:
+                timeline.states[self._entry.label].last_miss = str(reason)
                 continue
             self._count += 1
             yield from failure

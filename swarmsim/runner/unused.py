@@ -120,9 +120,11 @@ def acts_of(cluster: Cluster) -> Acts:
 def _unused_faults(scenario: Scenario, timeline: TimelineRunner, has_traffic: bool) -> Iterator[Unused]:
     for state in timeline.states.values():
         entry, fault = state.entry, state.entry.action
-        if not isinstance(fault, Fault) or entry.is_drawn or state.has_begun_to_draw:
+        if not isinstance(fault, Fault) or entry.is_drawn:
             continue
-        if state.injection is None:
+        if state.has_begun_to_draw:  # it is normal that some failures have no effect, or that none is drawn
+            reason = state.last_miss if state.fired_at is None else ""
+        elif state.injection is None:
             reason = state.reason or ("" if scenario.stops_early else "the run ended before it began")
         elif has_traffic and fault.stops_traffic:
             continue  # container traffic is not simulated as packets, so the fault cannot see this effect

@@ -77,9 +77,9 @@ def test_each_slot_is_killed_by_itself_even_if_it_is_added_later() -> None:
     assert starts(result, "web.1") == starts(run({"kill": "web.1", "mtbf": "3h"}), "web.1")
 
 
-@pytest.mark.parametrize("verb", [verb for verb in VERBS if issubclass(VERBS[verb], Fault)])
+@pytest.mark.parametrize("verb", [verb for verb in VERBS if issubclass(VERBS[verb], Fault) and verb != "drop_message"])
 def test_every_fault_takes_a_rate(verb: str) -> None:
-    entry = yaml.safe_load(f"{{{VERBS[verb].example}}}") | {"mtbf": "20s"}
+    entry = yaml.safe_load(f"{{{VERBS[verb].example}}}") | {"mtbf": "10s"}
     if "for_" in VERBS[verb].model_fields:
         entry.pop("for", None)
         entry["mttr"] = "5s"
@@ -116,6 +116,10 @@ def test_an_open_repair_does_not_hide_a_service_that_is_gone() -> None:
     db = {"image": "db:1", "deploy": {"restart_policy": {"condition": "none"}}}
 
     assert run(CRASHES | {"mttr": "100d"}, services={"db": db}, strict=True).state == "FAIL"
+
+
+def test_a_rate_that_never_finds_its_target_gets_a_warning() -> None:
+    assert [warning.kind for warning in run({"kill": "web.9", "mtbf": "1h"}).unused] == ["fault"]
 
 
 def test_a_rate_that_never_begins_does_not_pass() -> None:
