@@ -19,7 +19,9 @@ related to:
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Callable, Collection
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from swarmsim.api.states import TaskState
@@ -82,19 +84,22 @@ Relation = Callable[[History, Disturbance, Micros], bool]
 
 def last_related(history: History, related: Relation, after: Micros, change: Micros) -> Disturbance | None:
     """Return the last related disturbance in (after, change], or None. With `after` = -1, the search starts at 0 s."""
+    disturbances = history.derived(_disturbances)
+    first, last = (bisect_right(disturbances, at, key=attrgetter("at")) for at in (after, change))
+    for disturbance in reversed(disturbances[first:last]):
+        if related(history, disturbance, change) and _had_effect(history, disturbance):
+            return disturbance
+    return None
+
+
+def _disturbances(history: History) -> list[Disturbance]:
     disturbances = []
     for action in history.entries.actions:
         if not action.error:  # a refused command changes nothing
             disturbances.append(Disturbance(action.at, action))
         if action.ended_at is not None and not isinstance(action.event, events.StepSent):
             disturbances.append(Disturbance(action.ended_at, action, is_end=True))
-    disturbances.sort(key=lambda disturbance: disturbance.at)
-    for disturbance in reversed(disturbances):
-        if not after < disturbance.at <= change or disturbance.disturbs is Disturbs.NOTHING:
-            continue
-        if related(history, disturbance, change) and _had_effect(history, disturbance):
-            return disturbance
-    return None
+    return sorted((each for each in disturbances if each.disturbs is not Disturbs.NOTHING), key=attrgetter("at"))
 
 
 def is_lost_to_earlier_entry(history: History, name: str, after: Micros, change: Micros) -> bool:

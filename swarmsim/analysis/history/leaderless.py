@@ -26,7 +26,7 @@ from swarmsim.trace.events import ConnectionDelayed, FaultStarted, HostCrashed, 
 from swarmsim.trace.partitions import CONTROL
 from .entries import TimelineAction
 from .nodes import RaftRole
-from .step_function import FOREVER, Period, StepFunction, period_at
+from .step_function import FOREVER, Period, StepFunction, merge_periods, period_at
 
 if TYPE_CHECKING:
     from . import History
@@ -165,7 +165,7 @@ class _Quorum:
 
 
 def _covers(periods: list[Period], at: Micros) -> bool:
-    return any(since <= at < until for since, until in periods)
+    return period_at(periods, at) is not None
 
 
 def _stalls(history: History, *, with_disks: bool) -> dict[str, list[Period]]:
@@ -183,7 +183,7 @@ def _stalls(history: History, *, with_disks: bool) -> dict[str, list[Period]]:
                     spans = history.nodes.by_name[name].on.spans(action.at, until)
                     until = next((since for since, _, is_on in spans if not is_on), until)
                 stalls.setdefault(name, []).append(Period(action.at, until))
-    return stalls
+    return {name: merge_periods(periods) for name, periods in stalls.items()}
 
 
 def _backoffs(history: History) -> dict[tuple[str, str], list[Period]]:
@@ -195,4 +195,4 @@ def _backoffs(history: History) -> dict[tuple[str, str], list[Period]]:
         roles = history.nodes.by_name[delay.node].role.spans(recorded.at + 1, retry)
         until = next((since for since, _, role in roles if role is RaftRole.NONE and since > recorded.at + 1), retry)
         backoffs.setdefault((delay.node, delay.peer), []).append(Period(recorded.at, until))
-    return backoffs
+    return {pair: merge_periods(periods) for pair, periods in backoffs.items()}

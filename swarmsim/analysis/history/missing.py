@@ -21,7 +21,7 @@ from . import History
 from .downtime import MIN_UPTIME, ServiceOutage
 from .reasons import Reason, Status, View
 from .services import should_run
-from .step_function import FOREVER, Period, StepFunction, merge_periods, period_at
+from .step_function import FOREVER, Period, StepFunction, merge_periods, period_at, subtract_periods
 
 #: The maximum number of reasons in a one-line description.
 MAX_REASONS = 3
@@ -177,7 +177,7 @@ def _gaps(history: History, name: str, view: View) -> tuple[list[Gap], list[Micr
 def _split(history: History, name: str, period: Period, status: Status, view: View) -> Iterator[tuple[Period, Status]]:
     """Split the period where the leader comes or goes, or where all replicas are back for less than a second."""
     count, service = history.replicas.of(name).counts[view], history.services.by_name[name]
-    edges = {at for leaderless in history.without_leader for at in leaderless if period.since < at < period.until}
+    edges = {at for with_leader in subtract_periods([period], history.without_leader) for at in with_leader}
     if period.since < (failed_at := _start_failed_at(history, status)) < period.until:
         edges.add(failed_at)
     may_move = status.reason in ON_A_LOST_NODE and service.mode != "global" and bool(history.without_leader)

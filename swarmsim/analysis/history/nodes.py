@@ -6,8 +6,10 @@ leader until it applies a configuration that excludes it, or until its manager s
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Callable, Iterable
 from enum import StrEnum
+from operator import attrgetter
 from typing import NamedTuple
 
 from swarmsim.api.states import Availability, NodeRole, NodeState
@@ -67,10 +69,11 @@ class OffPeriods:
 
     def at(self, node: str, at: Micros) -> OffPeriod | None:
         """Return the period that contains the time, or None if the engine runs."""
-        for period in reversed(self.by_node.get(node, ())):
-            if period.since <= at:
-                return period if at < period.until else None
-        return None
+        periods = self.by_node.get(node)
+        if not periods:
+            return None
+        count = bisect_right(periods, at, key=attrgetter("crash.at"))
+        return periods[count - 1] if count and at < periods[count - 1].until else None
 
     def has_power(self, node: str, at: Micros) -> bool:
         period = self.at(node, at)

@@ -94,8 +94,9 @@ def joint_spans(
     start: Micros, end: Micros, *functions: StepFunction[Any]
 ) -> Iterator[tuple[Micros, Micros, tuple[Any, ...]]]:
     """Yield (since, until, values) for each period in [start, end) in which none of the functions changes."""
-    times = sorted({start, *(at for f in functions for at in f.times if start < at < end)})
-    indexes = [0] * len(functions)
+    indexes = [max(0, bisect_right(f.times, start) - 1) for f in functions]
+    changes = (f.times[bisect_right(f.times, start) : bisect_left(f.times, end)] for f in functions)
+    times = sorted({start}.union(*changes))
     for at, until in zip(times, [*times[1:], end], strict=True):
         for i, f in enumerate(functions):
             while indexes[i] + 1 < len(f.times) and f.times[indexes[i] + 1] <= at:
