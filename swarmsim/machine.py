@@ -263,6 +263,10 @@ class Outbox:
         """Declare that the swarm has settled without an `absent` manager. `quiet` ignores it until it is back."""
         raise NotImplementedError
 
+    def standstill(self) -> Collection[str] | None:
+        """Return the hosts without power if no manager can grant a session before the next `Disturbed`, else None."""
+        return None
+
     def can_send(self, node: str) -> bool:
         """Return False while this manager's connection to the manager on `node` is down and a message has failed."""
         return True

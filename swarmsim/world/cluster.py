@@ -61,6 +61,7 @@ from .node import (
     SwarmNode,
 )
 from .node.leader_components import custom_orchestrators
+from .node.standstill import Standstill
 from .sim import rng
 from .sim.clock import SimClock
 from .sim.container import Container
@@ -201,6 +202,7 @@ class Cluster:
         self.nodes = {host_spec.name: self._make_node(i, host_spec) for i, host_spec in enumerate(spec.hosts)}
         if not spec.only:
             self.network.guard = AccessGuard(self.network, self.nodes)
+        self.standstill = Standstill(self.network, self.nodes)
         self.network.needs_acks = not spec.only
         self.engines.update({name: node.engine for name, node in self.nodes.items()})
         self.founder = ""  # the host that initialized the swarm

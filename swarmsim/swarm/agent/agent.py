@@ -5,15 +5,16 @@ managers. Any error in a heartbeat or a stream ends the session. After a random 
 the same session id to a manager chosen by weight. Meanwhile its tasks keep running, and their statuses are queued.
 
 To save time, the agent skips heartbeats while no fault could make them fail (see `api.heartbeat`).
-`out.quiet(*managers)` is true during such a time, and the message `Disturbed` announces that it may have ended.
+`out.quiet(*managers)` is true during such a time, and the message `Disturbed` announces that it may have ended. The
+agent also skips its attempts to connect while none can succeed (`out.standstill`).
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Collection, Generator, Mapping
 from typing import Any, NamedTuple
 
-from swarmsim.api.heartbeat import DEFAULT_PERIOD, Pulse, catch_up, first_pulse
+from swarmsim.api.heartbeat import DEFAULT_PERIOD, Pulse, catch_up, first_pulse, replay_start
 from swarmsim.api.messages import (
     AgentFailed,
     AssignmentsMessage,
@@ -39,7 +40,15 @@ from .controller import NodeCallbacks
 from .overlays import Overlays, leave_unused
 from .reporter import Reporter
 from .service_binding import ServiceBinding
-from .session import RPC_TIMEOUT, WEIGHT_OBSERVED, FirstSessionTracker, Remotes, SessionTracker, next_backoff
+from .session import (
+    BACKOFF_MAX,
+    RPC_TIMEOUT,
+    WEIGHT_OBSERVED,
+    FirstSessionTracker,
+    Remotes,
+    SessionTracker,
+    next_backoff,
+)
 from .task_database import WriteQueue
 from .volumes import NodeVolumes
 from .worker import TaskWorker
@@ -53,6 +62,13 @@ class PreformedSession(NamedTuple):
     node: Node
     on_ingress: tuple[str, ...]  # the nodes on the ingress network
     keys: tuple[EncryptionKey, ...]
+
+
+class SkippedAttempts(NamedTuple):
+    """A time in which an agent skips its attempts to connect."""
+
+    since: Micros
+    silent: Collection[str]  # the hosts at which an attempt times out; at the others, it fails at once
 
 
 class Agent(Machine):
@@ -115,6 +131,7 @@ class Agent(Machine):
         self._assignments_version = ""  # the `results_in` of the last assignments message
         self._skipping_since: Pulse | None = None  # the last real heartbeat, while heartbeats are being skipped
         self._disturbed_at: Micros = -1  # the time of the last `Disturbed` message, or -1 if there was none
+        self._skipped_attempts: SkippedAttempts | None = None
         self._backoff: Micros = 0
         self._epoch = 0  # incremented for each session, so that handlers of an earlier session can stop
         self._stream_count = 0  # the number of streams opened so far
@@ -162,13 +179,18 @@ class Agent(Machine):
         """
         self._epoch += 1
         epoch = self._epoch
+        skipped, self._skipped_attempts = self._skipped_attempts, None
         while True:
+            if self._backoff == BACKOFF_MAX and (silent := out.standstill()) is not None:
+                self._skipped_attempts = SkippedAttempts(out.now, silent)
+                return
             prefers_remote = first and bool(self.remotes.weights)
             local = self.local_manager() and not prefers_remote
             first = False
-            manager = self.host if local else self.remotes.pick(out.rng)
-            if self._backoff:
-                yield out.sleep(int(out.rng.random() * self._backoff))
+            manager, wait = self._replay_attempts(skipped, local, out) if skipped else self._draw_attempt(local, out)
+            skipped = None
+            if self._backoff and wait >= 0:
+                yield out.sleep(wait)
             if epoch != self._epoch:
                 return  # the session was closed during the backoff
             try:
@@ -176,7 +198,7 @@ class Agent(Machine):
                     raise ApiError("Unavailable", "no remote hosts provided")
                 stream = self._next_stream()
                 request = SessionRequest(self.node_id, self.description, self.session_id, self.addr, stream)
-                message = yield out.call(Address(manager, "dispatcher"), request, RPC_TIMEOUT)
+                message = yield out.call(Address(manager, "dispatcher"), request, RPC_TIMEOUT + min(wait, 0))
             except ApiError as error:
                 if epoch != self._epoch:
                     return
@@ -188,6 +210,23 @@ class Agent(Machine):
             if epoch == self._epoch:
                 self._on_session_established(manager, local, message, out)
             return
+
+    def _draw_attempt(self, local: bool, out: Outbox) -> tuple[str | None, Micros]:
+        """Return the manager to try next, and the time to wait first."""
+        manager = self.host if local else self.remotes.pick(out.rng)
+        wait = int(out.rng.random() * self._backoff) if self._backoff else 0
+        return manager, wait
+
+    def _replay_attempts(self, skipped: SkippedAttempts, local: bool, out: Outbox) -> tuple[str | None, Micros]:
+        """Return the first attempt that would not have failed by now. Its wait is negative if it is under way."""
+        failed_at = replay_start(skipped.since, out.now, out.rng)
+        while True:
+            manager, wait = self._draw_attempt(local, out)
+            sent_at = failed_at + wait
+            failed_at = sent_at + (RPC_TIMEOUT if manager in skipped.silent else 0)
+            if failed_at > out.now:
+                return manager, sent_at - out.now
+            self._observe_failure(manager, local)
 
     def _next_stream(self) -> int:
         self._stream_count += 1
@@ -270,7 +309,7 @@ class Agent(Machine):
         """Close the session, which also fails its pending requests (session.go `close`)."""
         self._observe_failure(self.manager, self._local)
         self.manager = ""
-        self._skipping_since = None
+        self._skipping_since = self._skipped_attempts = None
         self.reporter.requeue()
         out.cancel_timer("heartbeat")
 
@@ -318,6 +357,8 @@ class Agent(Machine):
         if kind is Disturbed:
             self._disturbed_at = out.now
             self._resume_heartbeats_if_disturbed(out)
+            if self._skipped_attempts is not None:
+                out.start(self._connect(out))
         elif kind is CertificateReplaced:
             self._on_new_certificate(message, out)
         elif kind is LeaveSwarm:

@@ -416,6 +416,9 @@ class DriverOutbox(Outbox):
     def excuse(self, node: str) -> None:
         self.network.excused.add(node)
 
+    def standstill(self) -> Collection[str] | None:
+        return self.network.standstill
+
     def can_send(self, node: str) -> bool:
         return not self.network.peers.has_failed(self.host.name, node)
 

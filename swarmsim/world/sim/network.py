@@ -190,6 +190,7 @@ class Network:
         self.disturbed_hosts: dict[str, None] = {}
         #: Managers that are off, and that a leader with a quorum has found inactive. `is_quiet` ignores them.
         self.excused: set[str] = set()
+        self.standstill: set[str] | None = None  # during one, the hosts without power (see node/standstill)
         # The network is not quiet before this time, because messages that faults delayed are still in flight.
         self._late_until: Micros = 0
         self._links: dict[tuple[str, str, int], NetworkLink] = {}  # by port, so gossip never affects other traffic

@@ -24,6 +24,12 @@ class RoleEventsLayer(TickingLayer):
         raw = self.raw
         return (raw.role, raw.current_term, raw.leader_id)
 
+    def skip_terms(self, count: int) -> None:
+        """Account for `count` failed elections without recording them. The last one went like the last real one."""
+        self.raw.current_term += count
+        self._last_observed = self._role_term_leader()
+        self._last_traced_vote = self.raw.current_term, self.raw.voted_for
+
     def _hosts_of(self, conf: ConfState) -> tuple[tuple[str, ...], tuple[str, ...]]:
         new, old = (tuple(sorted(map(self.group.host, half))) for half in (conf.voters, conf.voters_outgoing))
         return new, old

@@ -132,6 +132,10 @@ class RaftNodeState(Machine):
     def is_leader(self) -> bool:
         return self.leadership_signaled
 
+    @property
+    def is_writing(self) -> bool:
+        return self._processing_ready
+
     def leader_host(self) -> str:
         """Return the leader's host, or "" if the leader is unknown or its connection is inactive."""
         leader = self.raw.leader_id
