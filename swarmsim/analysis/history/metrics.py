@@ -12,6 +12,10 @@ from swarmsim.trace.events import ContainerStarted
 from . import Downtime, History, View
 from .step_function import FOREVER
 from .traffic import SERVED
+from .uptime import uptime_of
+
+#: The only metric for which higher is better.
+UPTIME = "uptime"
 
 
 class Reading(NamedTuple):
@@ -53,6 +57,12 @@ def _outage(
         return Reading(max(time for time, _ in results) / 1e6, any(is_open for _, is_open in results))
 
     return reading
+
+
+def _uptime(history: History, services: Sequence[str]) -> Reading:
+    uptimes = (uptime_of(history, name) for name in services)
+    lowest = min((uptime.percent for uptime in uptimes if uptime), default=nan)
+    return Reading(nan if history.why_not_measured and lowest == 100 else lowest)
 
 
 def _leaderless(history: History, services: Sequence[str]) -> Reading:
@@ -128,6 +138,13 @@ METRICS = {
         "The total time in which only some replicas answered a client on another node.",
         _outage(_degraded, View.REACHABLE),
         "degraded",
+    ),
+    UPTIME: Metric(
+        "uptime",
+        "%",
+        "The share of the time from `steady` on in which a service was not down; the lowest among the services. "
+        "Only `sweep` has it, and prints its table only with `--measure uptime`.",
+        _uptime,
     ),
 }
 

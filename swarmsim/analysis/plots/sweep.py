@@ -2,7 +2,7 @@
 
 One numeric dimension gives a line with a confidence band, and other values give distributions. A second dimension gives
 several lines, or a heat map if both dimensions have at least three values. Every kind of plot states the number of runs
-that never recovered.
+that never recovered. Uptimes are always drawn as distributions.
 """
 
 from __future__ import annotations
@@ -41,6 +41,8 @@ class SweepPanel(NamedTuple):
     title: str
     estimates: Sequence[tuple[Estimate, Estimate]]  # the median and the 95th percentile
     samples: Sequence[Sequence[float]]
+    is_uptime: bool = False  # its axis ends at 100, instead of starting at 0
+    notes: Sequence[str] = ()  # a text for each variant
 
     @classmethod
     def of_rates(cls, title: str, rates: Sequence[Estimate]) -> SweepPanel:
@@ -62,16 +64,22 @@ def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence
     variants = len(panels[0].samples)  # the combinations of the dimensions' values
     long_dimensions = [dimension for dimension in dimensions if len(dimension.labels) > 2]
     # Lines need a numeric dimension with at least three values. Any other dimensions may give at most two lines.
-    if len(long_dimensions) == 1 and long_dimensions[0].positions and variants <= 2 * len(long_dimensions[0].labels):
+    is_numeric = len(long_dimensions) == 1 and long_dimensions[0].positions
+    has_uptime = any(panel.is_uptime for panel in panels)
+    if is_numeric and variants <= 2 * len(long_dimensions[0].labels) and not has_uptime:
         draw, height = _draw_lines, 2.7
         caption = "solid: median, with its 95% confidence interval · dashed: 95th percentile"
-    elif len(dimensions) > 1 and variants > 8:
+    elif len(dimensions) > 1 and variants > 8 and not has_uptime:
         draw, height = _draw_heat_map, 1.1 + 0.38 * min(variants / len(dimensions[-1].labels), MAX_LABELS)
         caption = "each cell: the median, and the 95th percentile in brackets"
     else:
         draw, height = _draw_distributions, 1.0 + 0.55 * min(variants, MAX_LABELS)
         caption = "dots: runs · diamond: median, with its 95% confidence interval · bar: 95th percentile"
-    if panels[-1].has_rates:
+    if panels[0].notes:
+        caption = "diamond: mean · line: 95% confidence interval · only the file's failures are counted"
+    elif has_uptime:
+        caption += " (uptime: 5th)"
+    elif panels[-1].has_rates:
         caption = caption.replace("median", "median or rate")
     columns = min(2, len(panels))
     rows = ceil(len(panels) / columns)
@@ -128,7 +136,7 @@ def _draw_lines(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) 
 
 def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) -> None:
     bounds = [[_finite(value) for value in median] for median, _ in panel.estimates]
-    finite_values = [0, *filter(isfinite, chain(*panel.samples, *bounds))]
+    finite_values = [100 if panel.is_uptime else 0, *filter(isfinite, chain(*panel.samples, *bounds))]
     low = min(finite_values)
     value_range = (max(finite_values) - low) or 1
     for y, (sample, (median, (p95, _, _))) in enumerate(zip(panel.samples, panel.estimates, strict=True)):
@@ -152,6 +160,12 @@ def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Swee
     right_margin = 0.3 if panel.has_unfinished_runs else 0.08  # for the count of unfinished runs
     axes.set_xlim(low - 0.08 * value_range, low + (1 + right_margin) * value_range)
     axes.xaxis.set_major_locator(MaxNLocator(6, steps=[1, 2, 5, 10], integer=True))
+    if panel.is_uptime:
+        ticks = MaxNLocator(4, steps=[1, 2, 5, 10]).tick_values(100 - value_range, 100)
+        axes.set_xticks(ticks, [f"{tick:.14g}" for tick in ticks])
+        axes.set_xlim(right=100 + right_margin * value_range)
+    for y, note in enumerate(panel.notes if len(panel.notes) <= MAX_LABELS else ()):
+        axes.text(100, y - 0.15, note, ha="right", color=INK, size=SMALL + 1)
     axes.grid(axis="x", color=PALE, linewidth=0.6)
     _label_rows(axes, dimensions)
 

@@ -19,7 +19,7 @@ from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded, Trace, to_json_value
 from ..checks.verdict import format_seconds, format_timestamp
 from ..history import History, View
-from ..history.metrics import METRICS, Reading
+from ..history.metrics import METRICS, UPTIME, Reading
 from .chain import chain
 from .columns import WIDTH
 
@@ -164,8 +164,9 @@ def _measure_outcome(run: ComparedRun) -> dict[str, str]:
     history = run.history
     services = list(history.services.by_name)
     values = {"nodes": str(len(history.nodes.by_name))}
-    for metric in METRICS.values():
-        values[metric.title] = _format_reading(metric.read(history, services), metric.unit)
+    for name, metric in METRICS.items():
+        if name != UPTIME:  # it would differ whenever the runs differ in length
+            values[metric.title] = _format_reading(metric.read(history, services), metric.unit)
     for name, service in history.services.by_name.items():
         available = history.replicas.of(name).counts[View.AVAILABLE].now
         values[f"{name} at the end"] = f"{available} of {service.desired.now}"

@@ -60,6 +60,8 @@ def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | 
     if not sys.stderr.isatty():
         yield None
         return
+    from swarmsim.analysis.checks.verdict import format_length, format_run_time
+
     at = 0  # the simulated time of the latest event
     started = time.perf_counter()
     finished = threading.Event()
@@ -69,9 +71,9 @@ def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | 
         at = recorded.at
 
     def tick(show: Callable[[str], None]) -> None:
-        total = "" if duration is None else f" of {duration / 1e6:.0f} s"
+        total = "" if duration is None else f" of {format_run_time(duration)}"
         while not finished.wait(UPDATE_INTERVAL):
-            show(f"{at / 1e6:.1f} s{total} simulated in {time.perf_counter() - started:.0f} s")
+            show(f"{format_length(at)}{total} simulated in {time.perf_counter() - started:.0f} s")
 
     with progress_line() as show:
         thread = threading.Thread(target=tick, args=(show,), daemon=True)

@@ -6,6 +6,7 @@ import json
 import time
 from collections.abc import Callable, Iterator
 from decimal import Decimal
+from functools import partial
 from itertools import chain, product
 from math import inf, isinf, isnan
 from typing import TYPE_CHECKING, Annotated, Any
@@ -27,13 +28,14 @@ if TYPE_CHECKING:
     from swarmsim.runner.result import Result
     from swarmsim.tools.sweep.grid_results import SweepGrid, Variant
     from swarmsim.tools.sweep.intervals import Estimate
+    from swarmsim.tools.sweep.mean_uptime import MeanUptime
 
 Measures = Annotated[
     list[str] | None,
     typer.Option(
         metavar="NAME",
         help="Measure only this: down, degraded, unreachable, partly-unreachable, recovery, leaderless, "
-        "lost, starts, false-downs, or MODULE:FUNCTION.",
+        "lost, starts, false-downs, uptime, or MODULE:FUNCTION.",
     ),
 ]
 
@@ -45,6 +47,9 @@ def sweep(
     seeds: Annotated[str, seeds_option("Run every variant with these seeds.")] = "1..100",
     measure: Measures = None,
     service: Annotated[str | None, typer.Option(metavar="NAME", help="Measure only this service.")] = None,
+    all_: Annotated[
+        bool, typer.Option("--all", help="Show all tables and columns, and the command for each row's worst run.")
+    ] = False,
     out: FigureFolder = None,
     figure: FigureFile = None,
     csv: Annotated[str | None, output_option(help="Write one row for each run.")] = None,
@@ -77,18 +82,31 @@ def sweep(
     run_log = None if log is None else plan.open_log(log)
     if run_log is not None and run_log.outdated:
         echo(f"{log}: {count_of(len(run_log.outdated), 'result')} from another version of swarmsim, kept but not used")
-    with runs_on(dask, jobs), progress_bar() as progress:
-        grid = plan.run(jobs, run_log, progress)
+    grid = plan.grid
+    try:
+        with runs_on(dask, jobs), progress_bar() as progress:
+            plan.run(jobs, run_log, progress)
+    except KeyboardInterrupt:
+        if not grid.seeds:
+            raise
     if csv is not None:
         outputs.write("csv", grid.csv_lines())
     if json_ is not None:
         outputs.write("sweep json", _json_chunks(grid))
     if figure:
         write_figure(outputs, grid.plot())
+    measures_shown = grid.shown_measures if all_ or measures or not grid.has_rates else []
     for line in chain(
-        _report(grid, plan.has_clients), _warnings(grid), *(record.report() for record in grid.died), _answer(grid)
+        _uptime_report(grid, all_) if grid.has_rates else (),
+        _report(grid, measures_shown, plan.has_clients, all_),
+        _warnings(grid),
+        *(record.report() for record in grid.died),
+        _answer(grid, [] if grid.has_rates else measures_shown),
     ):
         echo(line)
+    if len(grid.seeds) < len(plan.seeds):
+        echo(f"These results have only the first {len(grid.seeds)} of {len(plan.seeds)} seeds.")
+        raise KeyboardInterrupt
     reused = run_log.reused if run_log is not None else 0
     runs = count_of(len(grid.variants) * len(grid.seeds) - reused, "run")
     size = f"{count_of(len(grid.variants), 'variant')} × {count_of(len(grid.seeds), 'seed')}"
@@ -141,20 +159,55 @@ def _json_chunks(grid: SweepGrid) -> Iterator[str]:
 # ---- the tables ------------------------------------------------------------------------------------------
 
 
-def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
-    from swarmsim.tools.sweep.grid_results import title
+def _uptime_report(grid: SweepGrid, everything: bool) -> Iterator[str]:
+    headings = ["uptime", "down a year", "outages a year", "based on"]
+    for name, rows in grid.uptimes.items():
+        notes = []
+        for variant, row in zip(grid.variants, rows, strict=True):
+            ranks = [(not run.is_complete, sum(run.causes.values())) for run in grid.downtimes(variant, name)]
+            label = f"with {_name(grid, variant)}, " if grid.axes else ""
+            notes += [label + note for note in _uptime_notes(row)]
+            if everything or row.not_measured:
+                notes.append(variant.again(grid.seeds[ranks.index(max(ranks))]))
+        title = f"mean uptime of {name or 'the managers (a leader can commit)'}"
+        yield from _table(grid, title, headings, [_uptime_cells(row) for row in rows], notes)
+    if any(row.too_few_runs and not row.not_measured for rows in grid.uptimes.values() for row in rows):
+        yield "Too few runs: rare outages could more than double the time down. Quote the lower bound, or add seeds."
+    yield "Only the failures in the file are counted.\n"
 
-    zero_measures = [measure for measure in grid.shown_measures if grid.is_zero(measure)]
-    for measure in grid.shown_measures:
+
+def _uptime_cells(row: MeanUptime) -> list[str]:
+    from swarmsim.analysis.checks.verdict import format_length
+
+    basis = f"{count_of(row.outages, 'outage')} in {_format_number(row.years)} years".replace(" 1 years", " 1 year")
+    down, count = row.down_per_year, row.outages_per_year
+    if row.outages:
+        return [row.text, format_length(round(down.value * 1e6)), _format_number(count.value), basis]
+    return [row.text, "", "" if count.high is None else f"at most {_format_number(count.high)}", basis]
+
+
+def _uptime_notes(row: MeanUptime) -> Iterator[str]:
+    if row.causes:
+        shares = (f"{cause} ({share:.0%})".replace("(0%)", "(<1%)") for cause, share in row.causes.items())
+        yield f"time down from {', '.join(shares)}"
+    if row.ended_down:
+        yield f"{count_of(row.ended_down, 'run')} ended during an outage, which counts only until then"
+    if row.not_measured:
+        yield f"{count_of(row.not_measured, 'run')} could not be measured to the end, so the uptime may be much lower"
+
+
+def _report(grid: SweepGrid, measures: list[str], has_clients: bool, everything: bool) -> Iterator[str]:
+    zero_measures = [measure for measure in measures if grid.is_zero(measure)]
+    for measure in measures:
         if measure not in zero_measures:
-            rows = grid.rows[measure]
-            headings = ["median", "95th percentile", "worst", "not recovered", "not measured"]
-            headings += ["difference", "higher/lower"]
+            rows, number = grid.rows[measure], _formatter(grid, measure)
+            percentile = "5th percentile" if grid.is_uptime(measure) else "95th percentile"
+            headings = ["median", percentile, "worst", "not recovered", "not measured", "difference", "higher/lower"]
             cells = [
                 [
-                    _format_estimate(row.median),
-                    _format_estimate(row.p95),
-                    _format_number(row.worst),
+                    _format_estimate(row.median, number=number),
+                    _format_estimate(row.p95, number=number),
+                    number(row.worst),
                     str(row.never or ""),
                     str(row.not_measured or ""),
                     _format_estimate(row.difference, "+"),
@@ -162,7 +215,9 @@ def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
                 ]
                 for row in rows
             ]
-            yield from _table(grid, title(measure), headings, cells, [row.again for row in rows])
+            if not everything:
+                cells = _without_unknown_columns(cells)
+            yield from _table(grid, grid.title(measure), headings, cells, [row.again for row in rows if everything])
     rates = grid.pass_rates
     if all(rate.rate.value == 1 and not rate.not_recovered for rate in rates):
         pass_rate = _format_estimate(rates[0].rate, scale=100)
@@ -175,38 +230,41 @@ def _report(grid: SweepGrid, has_clients: bool) -> Iterator[str]:
         for rate in rates:
             passed, difference = _format_estimate(rate.rate, scale=100), _format_estimate(rate.difference, "+", 100)
             cells.append([passed, str(rate.not_recovered), difference])
-        yield from _table(grid, "pass rate (%)", headings, cells, [rate.again for rate in rates])
+        yield from _table(grid, "pass rate (%)", headings, cells, [rate.again for rate in rates if everything])
     if "lost" in zero_measures and not has_clients:
         zero_measures.remove("lost")
         yield "No requests were sent. To count lost ones, add a client: --request SERVICE@50/s."
     if zero_measures:
-        yield f"Zero in every run: {', '.join(title(measure).removesuffix(' (s)') for measure in zero_measures)}."
+        yield f"Zero in every run: {', '.join(grid.title(measure).removesuffix(' (s)') for measure in zero_measures)}."
     # A run whose process died is never measured, so only a higher count needs this explanation.
-    if any(sum(row.not_measured for row in rows) > len(grid.died) for rows in grid.rows.values()):
+    if any(sum(row.not_measured for row in grid.rows[measure]) > len(grid.died) for measure in measures):
         yield "Not measured: there was no outage, but an entry did not fire or a service could not be created."
-    yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
-    if len(grid.variants) > 1:
+        if any(map(grid.is_uptime, measures)):
+            yield "A run also has no uptime if it ended early, never became steady, or had no service."
+    if everything:
+        yield "In brackets: the 95% confidence interval; ? means too few seeds. Below each table: each row's worst run."
+    else:
+        yield "In brackets: the 95% confidence interval, if the seeds suffice. --all adds details and the worst runs."
+    if len(grid.variants) > 1 and (measures or any(rate.rate.value < 1 for rate in rates)):
         yield "Differences are relative to the first row, paired by seed; * marks an interval that excludes zero."
 
 
-def _answer(grid: SweepGrid) -> Iterator[str]:
+def _answer(grid: SweepGrid, shown: list[str]) -> Iterator[str]:
     """End on the result: how the variants compare in the main measure, and a run that did not pass."""
-    from swarmsim.tools.sweep.grid_results import title
-
     yield ""
-    measures = [measure for measure in grid.shown_measures if not grid.is_zero(measure)]
+    measures = [measure for measure in shown if not grid.is_zero(measure)]
     for measure in ["recovery"] if "recovery" in measures else measures[:1]:
         pairs = zip(grid.rows[measure], grid.variants, strict=True)
         medians = [(row.median.value, variant) for row, variant in pairs if not isnan(row.median.value)]
         if not medians:
             continue
-        (low, best), (high, worst) = (choose(medians, key=lambda pair: pair[0]) for choose in (min, max))
-        subject = f"The median of the {title(measure)} is"
-        if _format_number(low) == _format_number(high):
-            yield f"{subject} {_format_number(low)}{' in every variant' if grid.axes else ''}."
+        (low, lowest), (high, highest) = (choose(medians, key=lambda pair: pair[0]) for choose in (min, max))
+        subject, number = f"The median of the {grid.title(measure)} is", _formatter(grid, measure)
+        if number(low) == number(high):
+            yield f"{subject} {number(low)}{' in every variant' if grid.axes else ''}."
         else:
-            yield f"{subject} lowest with {_name(grid, best)}: {_format_number(low)}."
-            yield f"It is highest with {_name(grid, worst)}: {_format_number(high)}."
+            yield f"{subject} lowest with {_name(grid, lowest)}: {number(low)}."
+            yield f"It is highest with {_name(grid, highest)}: {number(high)}."
             if not any(row.difference and row.difference.excludes_zero for row in grid.rows[measure]):
                 yield "These seeds do not prove that any variant differs from the first."
     passed = [has_passed for variant in grid.variants for has_passed in variant.passed]
@@ -238,10 +296,8 @@ def _warnings(grid: SweepGrid) -> Iterator[str]:
         yield f"{warning} (only with {', '.join(labels[:3])}{more})"
 
 
-def _table(
-    grid: SweepGrid, title: str, headings: list[str], cells: list[list[str]], commands: list[str]
-) -> Iterator[str]:
-    """Yield a table with a row for each variant, followed by the commands. Empty columns are left out."""
+def _table(grid: SweepGrid, title: str, headings: list[str], cells: list[list[str]], notes: list[str]) -> Iterator[str]:
+    """Yield a table with a row for each variant, followed by the notes. Empty columns are left out."""
     short_names = [path.rpartition(".")[2] for path in grid.axes]
     names = short_names if len(set(short_names)) == len(short_names) else list(grid.axes)
     rows = [[*names, *headings]]
@@ -249,14 +305,35 @@ def _table(
     columns = [column for column in zip(*rows, strict=True) if any(column[1:])]
     yield title
     yield from (f"  {line}" for line in align_table(list(zip(*columns, strict=True))))
-    yield from (f"    {command}" for command in commands)
+    yield from (f"    {note}" for note in notes)
     yield ""
 
 
-def _format_estimate(estimate: Estimate | None, sign: str = "", scale: int = 1) -> str:
+def _without_unknown_columns(cells: list[list[str]]) -> list[list[str]]:
+    """Leave out the intervals of a column if none has both bounds. The percentile, in column 1, then goes too."""
+    columns = []
+    for n, column in enumerate(zip(*cells, strict=True)):
+        if all("?" in cell for cell in column if cell):
+            column = tuple("" if n == 1 else cell.partition(" [")[0] for cell in column)
+        columns.append(column)
+    return [list(row) for row in zip(*columns, strict=True)]
+
+
+def _formatter(grid: SweepGrid, measure: str) -> Callable[[float], str]:
+    from swarmsim.analysis.history.uptime import format_uptime
+
+    if grid.is_uptime(measure):
+        return lambda value: "" if isnan(value) else format_uptime(value).removesuffix("%")
+    return _format_number
+
+
+def _format_estimate(
+    estimate: Estimate | None, sign: str = "", scale: int = 1, number: Callable[[float], str] | None = None
+) -> str:
     if estimate is None or isnan(estimate.value):
         return ""
-    value, low, high = ("?" if number is None else _format_number(number * scale, sign) for number in estimate)
+    number = number or partial(_format_number, sign=sign)
+    value, low, high = ("?" if part is None else number(part * scale) for part in estimate)
     return f"{value} [{low}, {high}]" + (" *" if sign and estimate.excludes_zero else "")
 
 

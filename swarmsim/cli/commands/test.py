@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import time
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from functools import partial
+from itertools import groupby
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -136,7 +138,7 @@ def test(
         [report] = run_all([file], seeds, False, lambda *_: None, overrides, jobs=1, script=script)
         return report.runs
 
-    with runs_on(dask, jobs), progress_bar() as progress:
+    with runs_on(dask, jobs), _listing_runs_if_interrupted() as finished, progress_bar() as progress:
         runs = run_all(
             files,
             seed_list,
@@ -149,6 +151,7 @@ def test(
             use_mutants=mutate,
             script=script,
             for_json=json_ is not None,
+            on_run=finished.append,
         )
         if crash_points:
             from .crash_points import with_crash_points
@@ -179,6 +182,26 @@ def test(
     if json_ is not None:
         outputs.write("test json", [as_json(records)])
     return code
+
+
+@contextmanager
+def _listing_runs_if_interrupted() -> Iterator[list[SuiteRun]]:
+    """Yield a list for the finished runs. Ctrl-C writes no report file, because CI would take it for a complete one."""
+    from swarmsim.tools.suite.results import FileReport
+
+    finished: list[SuiteRun] = []
+    try:
+        yield finished
+    except KeyboardInterrupt:
+        with suppress(OSError):  # Ctrl-C also ends the reader of a pipe
+            for file, runs in groupby(finished, lambda record: record.file):
+                report = FileReport(file, list(runs))
+                if report.state in _SHOWN_AT_THE_END or file == finished[-1].file:
+                    state = "no failure" if report.state == "PASS" else report.state
+                    echo(f"\n{file}, {state} so far: {report.head()}")
+                    for line in report.details():
+                        echo(f"  {line}".rstrip())
+        raise
 
 
 class _BaselineCheck:

@@ -133,10 +133,11 @@ def run_all(
     use_mutants: bool = False,
     script: tuple[str, ...] | None = None,
     for_json: bool = False,
+    on_run: Callable[[SuiteRun], None] = lambda record: None,
 ) -> Iterator[FileReport]:
     """Yield a report for each file, in order, as soon as all its seeds are done.
 
-    `progress(done, total)` is called after each run. `jobs` is the number of processes, by default one per processor.
+    `progress(done, total)` and `on_run` follow each run. `jobs` is the number of processes, by default one per CPU.
     Files in `parts` may be fragments of a stack, so an error in one of them is reported as SKIPPED.
     `for_json` adds the facts that only the JSON report has: the digest and the time unreachable.
     """
@@ -144,11 +145,13 @@ def run_all(
     specs = [RunSpec.for_one_of_many_files(file, overrides, script) for file in files]
     items = [(spec, seed, twice and seed == run_seeds[0]) for spec in specs for seed in run_seeds]
     records = []
+    progress(0, len(items))
     for done, record in enumerate(_run_jobs(items, specs, jobs, strict, use_mutants, for_json), 1):
         progress(done, len(items))
         if record.file in parts and record.state == "ERROR":
             record.state = "SKIPPED"
         records.append(record)
+        on_run(record)
         if len(records) == len(run_seeds):
             report = FileReport(record.file, records)
             if use_mutants:

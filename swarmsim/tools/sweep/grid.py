@@ -15,6 +15,7 @@ from __future__ import annotations
 import gc
 import os
 import re
+import signal
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
@@ -27,7 +28,7 @@ from typing import Any, NamedTuple, SupportsFloat
 from uuid import uuid4
 
 from swarmsim.analysis.checks.warnings import Unused
-from swarmsim.analysis.history.metrics import METRICS, Reading, has_recovered
+from swarmsim.analysis.history.metrics import METRICS, UPTIME, Reading, has_recovered
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.runner.batch.log import RunLog
@@ -38,16 +39,20 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.signals import postponing
 from swarmsim.text import format_names, suggest
 from ..judged_run import run
 from .axes import Axis
 from .grid_results import SweepGrid, SweepRun, Variant
+from .mean_uptime import RunDowntime, ended_early, longest_repair, read_downtimes
 
 #: The name of one of `METRICS`, or a user's function that returns a number for a run.
 MeasureSpec = str | Callable[[Result], float]
 
 MAX_VARIANTS, MAX_RUNS = 1_000, 200_000
-_LOGGED_FIELDS = ("variant", "seed", "state", "recovered", "values", "open_ended", "unused")
+_LOGGED_FIELDS = ("variant", "seed", "state", "recovered", "values", "open_ended", "unused", "downtimes")
+#: The metrics of the first release. A log's header lists only these, and a user's function may replace the others.
+_FIRST_METRICS = [name for name, metric in METRICS.items() if not metric.extends and name != UPTIME]
 
 
 def run_grid(
@@ -116,19 +121,24 @@ class SweepPlan:
         self.variants = []
         self._settings = list(product(*(axis.settings() for axis in axes)))  # a variant's own may have hidden values
         self._specs: list[RunSpec] = []
-        self.has_clients = False
+        self.has_clients = has_rates = False
         for settings in self._settings:
             scenario = _load_variant(spec, settings)
             _measured_services(scenario, service, ())  # raises if `service` does not exist
             self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
+            has_rates |= scenario.has_rates
             self._specs.append(spec.adding(set=settings))
             shown = self._specs[-1].shown_variables()
             # The values that a sweep compares are the labels of its rows, so they are never hidden.
             labels = (
                 item if axis.size > 1 else item.printable(shown) for item, axis in zip(settings, axes, strict=True)
             )
-            self.variants.append(Variant(tuple(labels), partial(_repeat_command, spec, settings)))
+            again = partial(_repeat_command, spec, settings)
+            self.variants.append(Variant(tuple(labels), again, longest_repair(scenario)))
         self.name = scenario.name
+        own = [name for name, measure in self.measures.items() if callable(measure)]
+        #: Has the seeds that all variants have finished, also after Ctrl-C.
+        self.grid = SweepGrid(self.name, [], self.variants, list(self.measures), has_rates=has_rates, own_measures=own)
         self._loaders = [variant_spec.load for variant_spec in self._specs]
         # The user's functions, unwrapped from `partial`. Their source is part of the log's fingerprint.
         self._code = [getattr(measure, "func", measure) for measure in self.measures.values() if callable(measure)]
@@ -138,7 +148,7 @@ class SweepPlan:
         measures = {
             name: repr(getattr(measure, "args", "")) + repr(getattr(measure, "keywords", ""))
             for name, measure in self.measures.items()
-            if not (self._has_default_measures and METRICS[name].extends)  # so that logs of earlier releases match
+            if name in _FIRST_METRICS or not self._has_default_measures  # so that logs of earlier releases match
         }
         subject = {"variants": [load().data for load in self._loaders], "measures": measures, "service": self.service}
         return RunLog(
@@ -153,34 +163,37 @@ class SweepPlan:
 
     def _from_log(self, line: dict[str, Any]) -> SweepRun:
         unused = tuple(Unused(*fields) for fields in line["unused"])
-        return SweepRun(self._specs[line["variant"]], **line | {"unused": unused})
+        downtimes = {name: RunDowntime(*fields) for name, fields in line["downtimes"].items()}
+        return SweepRun(self._specs[line["variant"]], **line | {"unused": unused, "downtimes": downtimes})
 
     def run(
         self,
         jobs: int | None = None,
         log: RunLog[SweepRun] | None = None,
-        progress: Callable[[int, int], None] | None = None,
+        progress: Callable[[int, int], None] = lambda done, total: None,
         pool: Executor | None = None,
         raises: bool = False,
     ) -> SweepGrid:
         """Run the sweep. With `raises`, a dead worker raises an exception, for callers that have no exit code."""
-        grid = SweepGrid(self.name, self.seeds, self.variants, list(self.measures))
         total = len(self.variants) * len(self.seeds)
-        work = _SweepWorker(uuid4().hex, self.spec, self.measures, self.service)
-        items = (_Job(n, seed, settings) for n, settings in enumerate(self._settings) for seed in self.seeds)
+        work = _SweepWorker(uuid4().hex, self.spec, self.measures, self.service, self.grid.has_rates)
+        items = (_Job(n, seed, settings) for seed in self.seeds for n, settings in enumerate(self._settings))
         cached = (lambda job: log.get((job.variant, job.seed))) if log else None
         jobs = min(jobs or available_processors(), total)
         on_crash = self._dead_worker_run
         results = ParallelMap(work, items, on_crash, jobs, cached, loaders=self._loaders, code=self._code, pool=pool)
+        progress(0, total)
+        records = []
         for done, record in enumerate(log.save_new(results) if log else results, 1):
-            if record.worker_died:
-                if raises:
-                    raise RuntimeError("\n".join(record.report(self.variants[record.variant].again(record.seed))))
-                grid.died.append(record)
-            self.variants[record.variant].add(record)
-            if progress is not None:
-                progress(done, total)
-        return grid
+            if record.worker_died and raises:
+                raise RuntimeError("\n".join(record.report(self.variants[record.variant].again(record.seed))))
+            records.append(record)
+            if len(records) == len(self.variants):
+                with postponing([signal.SIGINT]):
+                    self.grid.add_seed(records)
+                records = []
+            progress(done, total)
+        return self.grid
 
     def _dead_worker_run(self, job: _Job) -> SweepRun:
         values, open_ended = [nan] * len(self.measures), [False] * len(self.measures)
@@ -190,8 +203,7 @@ class SweepPlan:
 
 def _measures_by_name(measures: Sequence[MeasureSpec]) -> dict[str, MeasureSpec]:
     named: dict[str, MeasureSpec] = {}
-    # Earlier releases allowed a function to be called `unreachable`.
-    reserved = (*(name for name, metric in METRICS.items() if not metric.extends), *SweepGrid.COLUMNS, "pass")
+    reserved = (*_FIRST_METRICS, *SweepGrid.COLUMNS, "pass")
     for measure in dict.fromkeys(measures):
         if isinstance(measure, str) and measure not in METRICS:
             advice = suggest(measure, METRICS, f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION")
@@ -248,7 +260,7 @@ def _measured_services(scenario: Scenario, service: str | None, present: Iterabl
 
 # ---- in a worker -----------------------------------------------------------------------------------------
 
-_loaded: dict[tuple[str, int], Scenario] = {}  # the variant that this process ran last
+_loaded: dict[str, dict[int, Scenario]] = {}  # the variants of the sweep that this process ran last
 
 
 class _Job(NamedTuple):
@@ -265,15 +277,18 @@ class _SweepWorker:
     spec: RunSpec
     measures: dict[str, MeasureSpec]
     service: str | None
+    has_rates: bool  # whether any variant has faults at a rate
 
     def __call__(self, job: _Job) -> SweepRun:
         variant, seed, settings = job
         gc.collect(0)  # free the previous run; otherwise dozens pile up before the collector runs
         spec = self.spec.adding(set=settings)
-        if (self.sweep, variant) not in _loaded:
+        if self.sweep not in _loaded:
             _loaded.clear()
-            _loaded[self.sweep, variant] = spec.load()
-        scenario = _loaded[self.sweep, variant]
+        scenarios = _loaded.setdefault(self.sweep, {})
+        if variant not in scenarios:
+            scenarios[variant] = spec.load()
+        scenario = scenarios[variant]
         try:
             result = run(scenario, seed, gossip=any(_needs_gossip(item, scenario) for item in self.measures.values()))
             services = _measured_services(scenario, self.service, result.history.services.by_name)
@@ -289,6 +304,7 @@ class _SweepWorker:
             recovered=has_recovered(result.history, services),
             values=[reading.value for reading in readings],
             open_ended=[reading.open_ended for reading in readings],
+            downtimes=read_downtimes(result, services) if self.has_rates else {},
         )
 
 
@@ -298,6 +314,8 @@ def _needs_gossip(measure: MeasureSpec, scenario: Scenario) -> bool:
 
 
 def _read_measure(name: str, measure: MeasureSpec, result: Result, services: Sequence[str]) -> Reading:
+    if measure == UPTIME and ended_early(result):
+        return Reading(nan)
     if isinstance(measure, str):
         return METRICS[measure].read(result.history, services)
     try:

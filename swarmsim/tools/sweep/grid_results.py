@@ -11,10 +11,15 @@ The JSON report has these keys:
 - `pass` has `rate`, its `difference` from the first variant, the number of runs `not_recovered`, and `again`, the
   command that repeats the worst run.
 - Each of `measures` has `median`, `p95`, `difference`, `worst` and `again`. `higher` and `lower` count the seeds that
-  differ from the first variant, `never` the infinite values, and `not_measured` the missing ones.
+  differ from the first variant, `never` the infinite values, and `not_measured` the missing ones. For `uptime`,
+  `worst` is the lowest value, and `p95` is the value that 95% of the runs reach.
+- With faults at a rate, a variant also has `uptime` for each service, and `managers_uptime`. Each has the means
+  `percent` (whose `value` is `null` without an outage), `down_per_year` in seconds and `outages_per_year`, the `years`
+  and `outages` that they rest on, `too_few_runs`, and `causes` with their fractions of the time down. `not_measured`
+  counts the runs that were not measured to their end, and `ended_down` those that ended during an outage.
 
-Rates, medians, percentiles and differences have a `value`, and a 95% confidence interval from `low` to `high`. A bound
-is `null` if there are too few seeds. An infinite value is the string `"inf"` or `"-inf"`.
+Rates, means, medians, percentiles and differences have a `value`, and a 95% confidence interval from `low` to `high`. A
+bound is `null` if there are too few seeds. An infinite value is the string `"inf"` or `"-inf"`.
 """
 
 from __future__ import annotations
@@ -30,12 +35,14 @@ from math import inf, isinf, isnan, nan
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from swarmsim.analysis.checks.warnings import Unused, unused_in_all
-from swarmsim.analysis.history.metrics import METRICS
+from swarmsim.analysis.history.metrics import METRICS, UPTIME
+from swarmsim.analysis.history.uptime import LEADER
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.options.settings import Setting
 from swarmsim.text import count_of, spreadsheet_text
 from .axes import parse_number
 from .intervals import Estimate, differences, quantile_of, rate_difference, rate_of
+from .mean_uptime import NOT_MEASURED, MeanUptime, RunDowntime, mean_uptime
 
 if TYPE_CHECKING:
     from swarmsim.analysis.plots import Picture
@@ -52,13 +59,16 @@ class SweepRun(RunRecord):
     recovered: bool = False
     values: Sequence[float]
     open_ended: Sequence[bool]
+    downtimes: dict[str, RunDowntime] = field(default_factory=dict)  # only with faults at a rate
 
 
 class Variant:
     """One combination of settings, and its runs in seed order. Each run takes about 70 bytes."""
 
-    def __init__(self, settings: tuple[Setting, ...], again: Callable[[int], str]) -> None:
+    def __init__(self, settings: tuple[Setting, ...], again: Callable[[int], str], repair: float = 0) -> None:
         self.settings = settings
+        self.repair = repair  # see `longest_repair`
+        self.downtimes: dict[str, dict[int, RunDowntime]] = {}  # by service and seed
         self.again = again  # returns the command that repeats the run of a seed
         self.states, self.recovered = bytearray(), bytearray()
         self.values, self.open_ended = array("d"), bytearray()  # flattened: all measures of each run in turn
@@ -72,6 +82,8 @@ class Variant:
         self.recovered.append(run.recovered)
         self.values.extend(run.values)
         self.open_ended.extend(run.open_ended)
+        for name, downtime in run.downtimes.items():
+            self.downtimes.setdefault(name, {})[run.seed] = downtime
 
     @property
     def passed(self) -> list[bool]:
@@ -101,15 +113,43 @@ class PassRate(NamedTuple):
 
 @dataclass
 class SweepGrid:
-    """The result of `run_grid`. `rows[measure]` and `pass_rates` have one item per variant."""
+    """The result of `run_grid`. `rows[measure]`, `uptimes[service]` and `pass_rates` have one item per variant."""
 
     COLUMNS: ClassVar[tuple[str, ...]] = ("seed", "state", "recovered")
 
     name: str
-    seeds: Sequence[int]
+    seeds: list[int]
     variants: list[Variant]
     measures: list[str]
     died: list[SweepRun] = field(default_factory=list)  # runs whose process died; they count as not measured
+    has_rates: bool = False  # whether any variant has faults at a rate
+    own_measures: Sequence[str] = ()  # the user's functions, of which one may be called `uptime`
+
+    def add_seed(self, runs: Sequence[SweepRun]) -> None:
+        """Add the runs of all variants with one seed."""
+        self.seeds.append(runs[0].seed)
+        self.died += [run for run in runs if run.worker_died]
+        for run in runs:
+            self.variants[run.variant].add(run)
+
+    def is_uptime(self, measure: str) -> bool:
+        return measure == UPTIME and measure not in self.own_measures
+
+    def title(self, measure: str) -> str:
+        if measure in self.own_measures:
+            return measure
+        metric = METRICS[measure]
+        return metric.title + (f" ({metric.unit})" if metric.unit else "")
+
+    @cached_property
+    def uptimes(self) -> dict[str, list[MeanUptime]]:
+        """The mean uptime of each service, and under `""` that of the managers. Empty without faults at a rate."""
+        services = {name for variant in self.variants for name in variant.downtimes} - {LEADER}
+        names = [*sorted(services), LEADER] if self.has_rates else []
+        return {name: [mean_uptime(self.downtimes(v, name), v.repair) for v in self.variants] for name in names}
+
+    def downtimes(self, variant: Variant, name: str) -> list[RunDowntime]:
+        return [variant.downtimes.get(name, {}).get(seed, NOT_MEASURED) for seed in self.seeds]
 
     @cached_property
     def axes(self) -> dict[str, list[str]]:
@@ -138,9 +178,10 @@ class SweepGrid:
         higher = sum(change > 0 for change in changes)
         lower = sum(change < 0 for change in changes)
         known = _measured(values)
-        worst = max(known, default=nan)
+        worst_of, tail = (min, 0.05) if self.is_uptime(measure) else (max, 0.95)
+        worst = worst_of(known, default=nan)
         again = variant.again(self.seeds[values.index(worst) if known else 0])
-        median, p95 = (quantile_of(known, p) if known else Estimate(nan, None, None) for p in (0.5, 0.95))
+        median, p95 = (quantile_of(known, p) if known else Estimate(nan, None, None) for p in (0.5, tail))
         not_measured = len(values) - len(known)
         return MeasureStats(median, p95, difference, higher, lower, values.count(inf), worst, again, not_measured)
 
@@ -155,7 +196,7 @@ class SweepGrid:
         return rates
 
     def is_zero(self, measure: str) -> bool:
-        return not any(any(self.sample(variant, measure)) for variant in self.variants)
+        return not self.is_uptime(measure) and not any(any(self.sample(variant, measure)) for variant in self.variants)
 
     @cached_property
     def shown_measures(self) -> list[str]:
@@ -163,7 +204,7 @@ class SweepGrid:
         if self.measures != list(METRICS):
             return self.measures
         shown = []
-        for name in (name for name, metric in METRICS.items() if not metric.extends):
+        for name in (name for name, metric in METRICS.items() if not metric.extends and name != UPTIME):
             extensions = (other for other, metric in METRICS.items() if metric.extends == name)
             shown += [name, *(other for other in extensions if self._exceeds(other, name))]
         return shown
@@ -199,7 +240,7 @@ class SweepGrid:
 
     def summary(self) -> dict[str, Any]:
         """Return the statistics as JSON data. An infinite value becomes the string `inf` or `-inf`."""
-        variants = [
+        variants: list[dict[str, Any]] = [
             {
                 "settings": {setting.path: _cell(setting) for setting in variant.settings},
                 "pass": self.pass_rates[n],
@@ -208,12 +249,16 @@ class SweepGrid:
             }
             for n, variant in enumerate(self.variants)
         ]
+        for n, data in enumerate(variants if self.has_rates else ()):
+            uptimes = {name: rows[n] for name, rows in self.uptimes.items()}
+            data.update(managers_uptime=uptimes.pop(LEADER), uptime=uptimes)
         return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": to_json_data(variants)}
 
     def plot(self, path: str | None = None) -> Picture:
         """Draw the figure, and save it to `path` if given. Measures that are always zero are omitted.
 
-        The pass rate gets a panel if it differs between variants, unless only some measures were requested.
+        The pass rate gets a panel if it differs between variants, unless only some measures were requested. With
+        faults at a rate, the mean uptimes take the place of the default measures.
         """
         from swarmsim.analysis.plots.sweep import Dimension, SweepPanel, sweep_figure
 
@@ -221,26 +266,28 @@ class SweepGrid:
             Dimension(path, _short_labels(path, texts), _positions(texts)) for path, texts in self.axes.items()
         ]
         rates = [pass_rate.rate for pass_rate in self.pass_rates]
-        has_rates = len(set(rates)) > 1 and self.measures == list(METRICS)
+        is_default = self.measures == list(METRICS)
+        has_pass_rates = len(set(rates)) > 1 and is_default
         shown = [name for name in self.shown_measures if not self.is_zero(name)] or (
-            [] if has_rates else self.measures[:1]
+            [] if has_pass_rates else self.measures[:1]
         )
         panels = []
+        if self.has_rates and is_default:
+            shown = []
+            for name, rows in self.uptimes.items():
+                panel = SweepPanel.of_rates(f"mean uptime of {name or 'the managers'} (%)", [r.percent for r in rows])
+                panels.append(panel._replace(is_uptime=True, notes=[row.text for row in rows]))
         for name in shown:
             estimates = [(row.median, row.p95) for row in self.rows[name]]
-            panels.append(SweepPanel(title(name), estimates, [self.sample(variant, name) for variant in self.variants]))
-        if has_rates:
+            samples = [self.sample(variant, name) for variant in self.variants]
+            panels.append(SweepPanel(self.title(name), estimates, samples, self.is_uptime(name)))
+        if has_pass_rates:
             percent = [(100 * value, 100 * (low or 0), 100 * (high or 0)) for value, low, high in rates]
             panels.append(SweepPanel.of_rates("pass rate (% of all runs)", percent))
         figure = sweep_figure(f"{self.name}, {count_of(len(self.seeds), 'seed')}", dimensions, panels)
         if path is not None:
             figure.savefig(path)
         return figure
-
-
-def title(measure: str) -> str:
-    metric = METRICS.get(measure)
-    return measure if metric is None else metric.title + (f" ({metric.unit})" if metric.unit else "")
 
 
 def _measured(values: Sequence[float]) -> list[float]:

@@ -1,4 +1,4 @@
-"""Computes estimates with distribution-free 95% confidence intervals (docs/sweeps.md#statistics).
+"""Computes estimates with 95% confidence intervals (docs/sweeps.md#statistics).
 
 Recovery times have steps and long tails, and a run that never recovers counts as infinite. Order statistics handle all
 of these, and need no random resampling.
@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from itertools import accumulate
 from math import ceil, exp, inf, lgamma, log, sqrt
+from statistics import variance
 from typing import NamedTuple
 
 #: `TAIL` is the probability on each side of a 95% interval. `Z` is the matching normal quantile.
@@ -73,3 +74,22 @@ def rate_difference(flags: Sequence[float], base: Sequence[float]) -> Estimate:
     gained, lost = ((changes.count(sign) + 1) / (n + 2) for sign in (1, -1))
     half = Z * sqrt((gained + lost - (gained - lost) ** 2) / (n + 2))
     return Estimate(sum(changes) / n, max(-1.0, gained - lost - half), min(1.0, gained - lost + half))
+
+
+def total_bounds(totals: Sequence[float], squares: float, unseen: float) -> tuple[float, float]:
+    """Bound the expected sum of the sizes of random events, with the gamma interval of Fay and Feuer (1997).
+
+    `totals` has the sum of each run. `squares`, the sum of all squared sizes, is the variance if the events are
+    independent; if they come in bursts, the runs differ by more. The upper bound adds an event of the size `unseen`.
+    """
+    total = sum(totals)
+    spread = max(squares, len(totals) * variance(totals)) if len(totals) > 1 else squares
+    return _gamma_quantile(total, spread, -Z), _gamma_quantile(total + unseen, spread + unseen**2, Z)
+
+
+def _gamma_quantile(mean: float, spread: float, z: float) -> float:
+    """Approximate a quantile of the gamma distribution with the variance `spread`, after Wilson and Hilferty."""
+    if not mean:
+        return 0.0
+    deviation = sqrt(spread) / (3 * mean)
+    return mean * (1 - deviation**2 + z * deviation) ** 3

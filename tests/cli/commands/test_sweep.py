@@ -100,7 +100,7 @@ def test_runs_that_never_recover_are_counted_and_shown(capsys: pytest.CaptureFix
 @pytest.mark.slow
 def test_the_command_of_a_row_repeats_its_worst_run(capsys: pytest.CaptureFixture[str]) -> None:
     options = "--crash w1@40s+1s --set cluster.managers=5"
-    main(f"sweep crash.yaml {options} --figure '' --seeds 1..4 --measure leaderless --csv c")
+    main(f"sweep crash.yaml {options} --figure '' --seeds 1..4 --measure leaderless --csv c --all")
 
     worst = max(rows("c"), key=lambda row: float(row["leaderless"]))["seed"]
     assert f"swarmsim run crash.yaml {options} --seed {worst}\n" in capsys.readouterr().out
@@ -204,7 +204,7 @@ def fake_grid(*settings: tuple[Setting, ...]) -> SweepGrid:
                     RunSpec("a.yaml"), seed, variant=n, recovered=seed < 7, values=[n + seed], open_ended=[seed == 7]
                 )
             )
-    return SweepGrid("made up", range(8), variants, ["down"])
+    return SweepGrid("made up", [*range(8)], variants, ["down"])
 
 
 def test_csv_cells_are_never_formulas() -> None:

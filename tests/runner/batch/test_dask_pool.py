@@ -315,3 +315,19 @@ def test_sweep_on_a_cluster_matches_a_local_sweep_after_the_measure_changes(fold
 
     assert app.main([*arguments, "here.csv", "--jobs", "1"]) == 0
     assert (folder / "cluster.csv").read_text() == (folder / "here.csv").read_text()
+
+
+@pytest.mark.slow
+def test_faults_at_a_rate_give_the_same_rows_with_any_jobs_and_on_a_cluster(folder: Path, address: str) -> None:
+    (folder / "rates.yaml").write_text(
+        "cluster: {managers: 1, nodes: {m1: {availability: drain}}}\nservices: {web: {image: web}}\n"
+        "duration: 1h\ntimeline: [{crash: workers, mtbf: 15m, mttr: 1m}]\n"
+    )
+    arguments = ["sweep", "rates.yaml", "--set", "cluster.workers=1,2", "--seeds", "1..3", "--figure", ""]
+    reports = set()
+    for where in (["--jobs", "1"], ["--jobs", "3"], ["--dask", address]):
+        assert app.main([*arguments, "--json", "rates.json", *where]) == 0
+        reports.add((folder / "rates.json").read_text())
+
+    (report,) = reports
+    assert "crash: single replica" in report
