@@ -73,7 +73,7 @@ class EntryState:
     error: str = ""  # for a step: Docker's error if it was refused
     injection: Injection | None = None  # for a fault that has started
     started_seq: int = 0  # for a fault: the seq of its FaultStarted event
-    has_begun_to_draw: bool = False  # for an entry with a rate, which may never fire all the same
+    is_rate_active: bool = False  # for an entry with a rate, which may never fire all the same
     last_miss: str = ""  # for an entry with a rate: why a failure was last left out
 
     @property
@@ -258,7 +258,7 @@ class TimelineRunner:
         if entry.rate is not None:
             from .rates import RateRunner
 
-            state.has_begun_to_draw = True
+            state.is_rate_active = True
             RateRunner(self, entry, entry.rate).start()
             return
         node = self.triggers.nodes.get(entry.label) if self.triggers is not None else None
@@ -520,7 +520,7 @@ class TimelineRunner:
         """Record the entries that have not fired by the end of the run, in the trace or in a `copy` of it."""
         trace = self.trace if copy is None else copy
         for state in self.states.values():
-            if state.fired_at is None and not state.reason and not state.has_begun_to_draw:
+            if state.fired_at is None and not state.reason and not state.is_rate_active:
                 anchor = state.entry.at.anchor
                 when = state.entry.when
                 if when is not None:

@@ -122,7 +122,7 @@ def _unused_faults(scenario: Scenario, timeline: TimelineRunner, has_traffic: bo
         entry, fault = state.entry, state.entry.action
         if not isinstance(fault, Fault) or entry.is_drawn:
             continue
-        if state.has_begun_to_draw:  # it is normal that some failures have no effect, or that none is drawn
+        if state.is_rate_active:  # it is normal that some failures have no effect, or that none is drawn
             reason = state.last_miss if state.fired_at is None else ""
         elif state.injection is None:
             reason = state.reason or ("" if scenario.stops_early else "the run ended before it began")

@@ -1,0 +1,1 @@
+"""Runs of months and years, with faults at a rate."""
