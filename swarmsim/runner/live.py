@@ -43,6 +43,7 @@ from .description import describe, needs_gossip
 from .endless_loops import EndlessLoopDetector
 from .gc_tuning import infrequent_gc
 from .invariant_setup import is_observed, limits_of, observer_of
+from .rates import RateRunner, end_of_recovery
 from .result import Result
 from .route_forecast import forecast_routes
 from .timeline import ANCHOR_PRIORITY, END_PRIORITY, EntryState, TimelineRunner
@@ -104,6 +105,7 @@ class Simulation:
         self._watch = RunWatcher(scenario, self.cluster, self.timeline, ConvergenceWatch(), bound)
         if any(entry.when is not None for entry in scenario.timeline):
             self.timeline.triggers = Triggers(scenario, self.cluster)
+        self.timeline.start_rate = lambda entry: RateRunner(self.timeline, entry).start()
         self.timeline.start()
         self._turn_at: Micros | None = None  # the microsecond whose turn is not over yet
         self._turn_ending = False  # `_end_turn` is scheduled
@@ -152,8 +154,6 @@ class Simulation:
     def _finish(self, observer: InvariantObserver | None, start_time: float) -> Result:
         ended_at, reason = self._run_until_end(self.scenario.duration)
         if self.scenario.has_rates and ended_at == self.timeline.failures_end:
-            from .rates import end_of_recovery
-
             self.trace.record(FailuresEnded(), ended_at, 0)
             if reason == "duration" and (end := end_of_recovery(self.timeline)) > ended_at:
                 ended_at, reason = self._run_until_end(end)

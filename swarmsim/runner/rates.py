@@ -16,7 +16,6 @@ from typing import Any
 
 from swarmsim.analysis.checks import ConvergenceBound, dispatch_events
 from swarmsim.api.values import Micros
-from swarmsim.scenario.language.rates import Rate
 from swarmsim.scenario.language.repetition import nth_label
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.language.selectors import TaskSelector
@@ -37,10 +36,11 @@ MIN_RECOVERY_TIME: Micros = 90_000_000
 class RateRunner:
     """The failures of one entry, from now on."""
 
-    def __init__(self, timeline: TimelineRunner, entry: TimelineEntry, rate: Rate) -> None:
+    def __init__(self, timeline: TimelineRunner, entry: TimelineEntry) -> None:
+        assert entry.rate is not None
         self._timeline = timeline
         self._entry = entry
-        self._rate = rate
+        self._rate = entry.rate
         self._since = timeline.env.now
         # Only entries with a rate are counted, so that adding a single fault changes no failure.
         similar = [other.label for other in timeline.scenario.timeline if other.rate and other.verb == entry.verb]

@@ -140,6 +140,7 @@ class TimelineRunner:
         self.is_restored = False  # the swarm has been brought into the state of the scenario's `now` section
         self.on_change: list[Callable[[], None]] = []  # called whenever an entry starts, ends or is abandoned
         self.triggers: ConditionWatcher | None = None
+        self.start_rate: Callable[[TimelineEntry], None] | None = None  # see `rates.py`
         self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
         self._pause: Pause | None = None
         if scenario.crash_point is not None:
@@ -256,10 +257,9 @@ class TimelineRunner:
         if state.reason:
             return
         if entry.rate is not None:
-            from .rates import RateRunner
-
+            assert self.start_rate is not None, f"nothing draws the failures of {entry.label}"
             state.is_rate_active = True
-            RateRunner(self, entry, entry.rate).start()
+            self.start_rate(entry)
             return
         node = self.triggers.nodes.get(entry.label) if self.triggers is not None else None
         self.targets.pop(NODE_OF_EVENT, None)

@@ -42,8 +42,12 @@ BEYOND_THE_WITNESS = {
 }
 LEFT_OUT = {
     "expectation: violates": "it inverts the verdict of a check, and reads no replica",
-    **dict.fromkeys(("entry: mtbf", "entry: mttr", "entry: together"), "test_rates.py compares them with plain entries"),
-    **dict.fromkeys(("expectation: service uptime", "expectation: leader uptime"), "tests/long_runs has their formulas"),
+    **dict.fromkeys(
+        ("entry: mtbf", "entry: mttr", "entry: together"), "test_rates.py compares them with plain entries"
+    ),
+    **dict.fromkeys(
+        ("expectation: service uptime", "expectation: leader uptime"), "tests/long_runs has their formulas"
+    ),
     **{
         f"verb: {verb}": reason
         for verbs, reason in (NOT_ON_REPLICAS | LIKE_ANOTHER_VERB | BEYOND_THE_WITNESS).items()

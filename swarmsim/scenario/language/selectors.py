@@ -210,6 +210,8 @@ class KnownNames:
             return text
         if text == EACH:
             raise ValueError("`each` works only in the `do` of a `for_each`; write a node, a group or NAME.target")
+        if text in GROUPS:
+            raise ValueError(f"the group `{text}` cannot be used here; write a node's name")
         close = closest_match(text, [*GROUPS, "leader"])
         if close and close not in self.names and text not in VERBS:
             raise ValueError(f"unknown node `{text}`; did you mean `{close}`?")

@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
+from swarmsim.api.values import Micros
 from ..language.problems import ProblemCollector
 from ..language.rates import MAX_FAILURES
 from ..language.resolved import TimelineEntry
 from ..language.selectors import NodeGroup, NodesRunning, TargetOf, TaskSelector
 
-if TYPE_CHECKING:
-    from ..loader import Scenario
+
+class Scenario(Protocol):
+    """The fields of `loader.Scenario` that these checks read."""
+
+    timeline: list[TimelineEntry]
+    duration: Micros | None
+    services: dict[str, Any]
+    hosts: list[Any]
 
 
 def check_rates(scenario: Scenario, problems: ProblemCollector) -> None:

@@ -126,7 +126,7 @@ def read_downtimes(result: Result, services: Sequence[str]) -> dict[str, RunDown
     for name in (*services, LEADER):
         if uptime := uptime_of(history, name):
             outages = [(period.length / 1e6, _cause(history, name, period)) for period in uptime.down_periods]
-            ends_down = any(period.until == history.end for period in uptime.down_periods)
+            ends_down = any(period.until == uptime.period.until for period in uptime.down_periods)
             downtime = RunDowntime.of(uptime.period.length / 1e6, outages, is_complete, ends_down)
             downtimes[result.scenario.stack.short_name(name)] = downtime
     return downtimes
