@@ -23,7 +23,11 @@ from .state import Attachment, GossipState, OwnNetwork, TableRow, fingerprint
 # ---- network membership --------------------------------------------------------------------------------
 def peers(state: GossipState, network: str) -> list[str]:
     """Return the other live nodes on a network (`networkNodes` without failed nodes)."""
-    return [name for name in state.members if state.is_peer(network, name)]
+    attached = state.db.attachments.get(network)
+    if attached is None:
+        return []
+    attachments = {**attached.common, **attached.overrides}  # much faster than asking `is_peer` about each node
+    return [name for name in state.live_others() if (found := attachments.get(name)) and not found.leaving]
 
 
 def join_network(state: GossipState, network: str, formed: tuple[str, ...]) -> None:

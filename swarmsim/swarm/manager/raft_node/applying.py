@@ -46,10 +46,10 @@ class ApplyingLayer(RoleEventsLayer):
         out.emit(EntriesApplied(self.node, self.raw.current_term, entries[0].index, terms))
         for entry in entries:
             out.cause = cause
-            if entry.type is not EntryType.NORMAL:
-                self._apply_membership(entry, out)
-            elif type(entry.data) is Proposal:
+            if type(entry.data) is Proposal:
                 self._apply_proposal(entry, out)
+            elif entry.type is not EntryType.NORMAL:
+                self._apply_membership(entry, out)
             self.store.index = entry.index
         cluster = self.store.cluster
         if cluster is not None and cluster.unlock_key != self._unlock_key:

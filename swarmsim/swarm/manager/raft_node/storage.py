@@ -48,6 +48,10 @@ class RecordKind(Enum):
     SNAPSHOT = "snapshot"
 
 
+# Each start of a manager reads its whole log, and a global name is several times faster than an enum's attribute.
+SEGMENT, ENTRY, STATE = RecordKind.SEGMENT, RecordKind.ENTRY, RecordKind.STATE
+
+
 class Record(NamedTuple):
     kind: RecordKind
     data: Any
@@ -123,26 +127,31 @@ class RaftStorage:
         records = _wal_records(saved)
         if not records:
             return storage, {}
-        snapshot, broken = _newest_snapshot(saved, keys)
+        indices = snapshot_indices(saved)
+        snapshot, broken = _newest_snapshot(saved, indices, keys)
         first_seq = _first_seq_to_read(records, snapshot.index if snapshot else 0)
         intact, torn_seq = _read_from(records, first_seq)
         recovered = _replay(intact, snapshot, keys)
         storage.recovered = recovered._replace(torn=_describe_torn(records, torn_seq), broken=broken)
-        repair: Writes = {seq: None for seq in records if torn_seq is not None and seq >= torn_seq}
+        repair: Writes = {} if torn_seq is None else {seq: None for seq in records if seq >= torn_seq}
+        for seq in repair:
+            del records[seq]
         repair |= {("snap", index): None for index in broken}
-        storage._restore_position(saved, repair)
+        storage._restore_position(records, [index for index in indices if index not in broken])
         return storage, repair
 
-    def _restore_position(self, saved: DiskContents, repair: Writes) -> None:
+    def _restore_position(self, kept: Mapping[int, Any], snapshots: list[int]) -> None:
         """Restore the writer's position and its lists of segments and snapshots."""
         recovered = self.recovered
         self.raft_id = recovered.raft_id
-        self.snapshots = [index for index in snapshot_indices(saved) if ("snap", index) not in repair]
-        kept = {seq: record for seq, record in _wal_records(saved).items() if seq not in repair}
+        self.snapshots = snapshots
         self._next_seq = max(kept, default=-1) + 1
-        starts = [seq for seq, record in kept.items() if type(record) is Record and record.kind is RecordKind.SEGMENT]
+        starts = [seq for seq, record in kept.items() if type(record) is Record and record.kind is SEGMENT]
         self.segments = [Segment(seq, kept[seq].data) for seq in starts]
-        self._last_segment_bytes = sum(_size(kept[seq]) for seq in kept if seq >= max(starts, default=0))
+        last_start = max(starts, default=0)
+        last_segment = [record for seq, record in kept.items() if seq >= last_start]
+        sizes = [record.data.size for record in last_segment if type(record) is Record and record.kind is ENTRY]
+        self._last_segment_bytes = sum(sizes) + len(last_segment) * RECORD_OVERHEAD_BYTES
         snapshot_index = recovered.snapshot.index if recovered.snapshot else 0
         self._last_index = recovered.entries[-1].index if recovered.entries else snapshot_index
         self._state = recovered.hard_state
@@ -245,13 +254,13 @@ def snapshot_indices(saved: DiskContents) -> list[int]:
 # -- reading --
 def _wal_records(saved: DiskContents) -> dict[int, Any]:
     """Return the WAL records by sequence number, in order."""
-    return {seq: saved[seq] for seq in sorted(key for key in saved if type(key) is int)}
+    return {seq: saved[seq] for seq in sorted([key for key in saved if type(key) is int])}
 
 
-def _newest_snapshot(saved: DiskContents, keys: Keys) -> tuple[Snapshot | None, tuple[int, ...]]:
+def _newest_snapshot(saved: DiskContents, indices: list[int], keys: Keys) -> tuple[Snapshot | None, tuple[int, ...]]:
     """Return the newest intact snapshot, and the indices of newer broken ones (etcd snapshotter.go `Load`)."""
     broken: list[int] = []
-    for index in reversed(snapshot_indices(saved)):
+    for index in reversed(indices):
         record = saved["snap", index]
         if type(record) is Record:
             if record.key not in keys:
@@ -269,7 +278,7 @@ def _first_seq_to_read(records: Mapping[int, Any], index: int) -> int:
     begin = None
     for seq, stored in records.items():
         record = stored if type(stored) is Record else stored.value  # a damaged record wraps the original
-        if record.kind is RecordKind.SEGMENT and record.data <= index:
+        if record.kind is SEGMENT and record.data <= index:
             begin = seq
     if begin is None:
         raise LogRefused(f"failed to open WAL: {FILE_NOT_FOUND}")
@@ -324,10 +333,10 @@ class _Replay:
         self._term_at_snapshot = 0  # the term of the WAL's entry at the snapshot's index
 
     def add_record(self, record: Record) -> None:
-        if record.kind is RecordKind.ENTRY:
+        if record.kind is ENTRY:
             self.keys_used[record.key] = None
             self._add_entry(record.data)
-        elif record.kind is RecordKind.STATE:
+        elif record.kind is STATE:
             self.state = record.data
         elif record.kind is RecordKind.METADATA:
             self.raft_id = record.data
@@ -355,8 +364,3 @@ class _Replay:
         self.has_snapshot_marker = True
         if self._term_at_snapshot not in (0, term):
             self.entries.clear()
-
-
-def _size(record: Any) -> int:
-    is_entry = type(record) is Record and record.kind is RecordKind.ENTRY
-    return RECORD_OVERHEAD_BYTES + (record.data.size if is_entry else 0)
