@@ -27,7 +27,7 @@ def peers(state: GossipState, network: str) -> list[str]:
     if attached is None:
         return []
     attachments = {**attached.common, **attached.overrides}  # much faster than asking `is_peer` about each node
-    return [name for name in state.live_others() if (found := attachments.get(name)) and not found.leaving]
+    return [name for name in state.live_others() if (entry := attachments.get(name)) and not entry.leaving]
 
 
 def join_network(state: GossipState, network: str, formed: tuple[str, ...]) -> None:
