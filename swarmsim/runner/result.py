@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from swarmsim.analysis.checks.verdict import Verdict
     from swarmsim.analysis.checks.violation import Violation
     from swarmsim.analysis.history import History
+    from swarmsim.analysis.history.outage_records import OutageRecord
     from swarmsim.analysis.invariants.observer import InvariantObserver
     from swarmsim.analysis.judging.same_end import Undisturbed
     from swarmsim.analysis.web import Page
@@ -266,6 +267,37 @@ class Result:
         if not self.command or not command.startswith("swarmsim run "):
             return command
         return f"swarmsim {self.repeated_by} {command.removeprefix('swarmsim run ')}{script_suffix(self.command)}"
+
+    @cached_property
+    def uptime(self) -> dict[str, float | None]:
+        """Each service's percentage of the time from `steady` on in which it was not down; None if not measured."""
+        from swarmsim.analysis.history.long_runs import measured_uptime
+
+        uptimes = {name: measured_uptime(self.history, name) for name in self.history.services.by_name}
+        return {name: uptime.percent if uptime else None for name, uptime in uptimes.items()}
+
+    @property
+    def outages(self) -> dict[str, list[OutageRecord]]:
+        """Each service's outages in order, with times in microseconds.
+
+        An outage of `.service` lasts from `.since` to `.until`, which is the end of the run unless it `.is_over`.
+        `.down` is its time without any replica, or 0, and the longest part of that begins at `.down_since`. `.cause`
+        is a short text such as `crash: no leader`, and `.nodes` has that fault's nodes. If the cause is that all
+        replicas were on one node, `.on_one_node_since` says since when.
+        """
+        from swarmsim.analysis.history.outage_records import outage_records
+
+        return {name: list(outage_records(self.history, name)) for name in self.history.services.by_name}
+
+    def outages_dataframe(self) -> Any:
+        """Return `outages` as a pandas DataFrame, with times in seconds. Needs the `pandas` extra."""
+        from swarmsim.analysis.history.outage_records import OutageRecord
+
+        rows = [outage for outages in self.outages.values() for outage in outages]
+        frame = import_pandas().DataFrame(rows, columns=OutageRecord._fields)
+        times = ["since", "until", "down", "down_since", "on_one_node_since"]
+        frame[times] = frame[times].astype(float) / 1e6
+        return frame
 
     def to_dataframe(self) -> Any:
         """Return the trace as a pandas DataFrame with a row for each event. Needs the `pandas` extra."""

@@ -17,6 +17,7 @@ from ..checks.heading import Heading, make_heading
 from ..checks.result import RunResult
 from ..checks.verdict import format_seconds
 from ..history import History, read
+from ..history.long_runs import LONG_RUN, is_long
 from . import style
 from .entries import MARKERS, EntryWindow, draw_strip, entries, entry_windows, strip_height
 from .lanes import lanes, lanes_height, raft_members
@@ -31,6 +32,8 @@ from .topology import topology
 #: In inches. `HEADER_HEIGHT` is the space above each panel, and `FOOTER_HEIGHT` the space below the last one.
 HEADER_HEIGHT, FOOTER_HEIGHT, MARGIN, INDENT = 0.42, 0.42, 0.12, 0.2
 MAX_REASONS = 5
+#: A long run with more faults and commands has only the panels of `status`, because the others would be unreadable.
+MAX_DETAILED_ENTRIES = 5
 STATE_COLORS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to read on white
 QUALIFIED = STATE_COLORS["UNKNOWN"]  # for the heading's qualifiers, and a PASS that has any
 
@@ -57,11 +60,12 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
     deadlines = sorted({round(at * 1e6) for at in heading.deadlines if 0 <= round(at * 1e6) <= until})
     marks = [EntryWindow(at, None, "deadline", f"deadline {format_seconds(at)}") for at in deadlines]
     marks += [EntryWindow(round(s * 1e6), None, "violation", t) for s, t in heading.violations if s <= until / 1e6]
-    strips = _strips(history, until, marks)
-    panels = [*strips, *_panels(history, until)]
+    is_detailed = not is_long(history) or until < LONG_RUN or len(history.entries.actions) <= MAX_DETAILED_ENTRIES
+    strips = _strips(history, until, marks, is_detailed)
+    panels = [*strips, *_panels(history, until, is_detailed)]
     figure = Picture(dpi=100)
     top = _draw_heading(figure, heading)
-    partitioned = any(blocks for _, _, blocks in history.reachability.blocks.spans(0, until))
+    partitioned = is_detailed and any(blocks for _, _, blocks in history.reachability.blocks.spans(0, until))
     total = top + sum(HEADER_HEIGHT + panel.height for panel in panels) + FOOTER_HEIGHT
     if partitioned:
         total += HEADER_HEIGHT + TOPOLOGY_HEIGHT
@@ -82,7 +86,7 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
     return figure
 
 
-def _strips(history: History, until: Micros, marks: list[EntryWindow]) -> list[RunPanel]:
+def _strips(history: History, until: Micros, marks: list[EntryWindow], is_detailed: bool) -> list[RunPanel]:
     """Return the panels of labels that are not empty: faults and commands, and then deadlines and violations."""
 
     def draw_marks(history: History, axes: Axes, end: float, labels: bool) -> None:
@@ -90,17 +94,25 @@ def _strips(history: History, until: Micros, marks: list[EntryWindow]) -> list[R
         axes.set_xticks([])
         style.draw_header(axes, " and ".join(sorted({f"{mark.kind}s" for mark in marks})).capitalize())
 
-    faults = RunPanel(entries, strip_height(entry_windows(history, until), until, WIDTH - LEFT - RIGHT))
+    windows = entry_windows(history, until) if is_detailed else []
+    faults = RunPanel(entries, strip_height(windows, until, WIDTH - LEFT - RIGHT))
     missed = RunPanel(draw_marks, strip_height(marks, until, WIDTH - LEFT - RIGHT))
     return [strip for strip in (faults, missed) if strip.height]
 
 
-def _panels(history: History, until: Micros) -> list[RunPanel]:
+def _panels(history: History, until: Micros, is_detailed: bool) -> list[RunPanel]:
+    uptime = []
+    if is_long(history) and until >= LONG_RUN:
+        from . import status
+
+        uptime = [RunPanel(status.service_status, status.services_height(history))]
+        if not is_detailed:
+            return [*uptime, RunPanel(status.node_status, status.nodes_height(history))]
     managers = RunPanel(lanes, lanes_height(len(raft_members(history))))
     if history.is_raft_only:
         return [managers, RunPanel(logs, logs_height(lay_out_logs(history, until)))]
     services = RunPanel(replicas, replicas_height(len(history.services.by_name)))
-    return [managers, services, RunPanel(tasks_by_node, tasks_height(len(build_rows(history))))]
+    return [*uptime, managers, services, RunPanel(tasks_by_node, tasks_height(len(build_rows(history))))]
 
 
 # ---- the heading ------------------------------------------------------------------------------------------

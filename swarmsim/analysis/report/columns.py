@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.api.states import NodeState
-from swarmsim.api.values import Micros
+from swarmsim.api.values import UNITS, Micros
 from swarmsim.scenario.language.selectors import NodeNames, SelectorList
 from swarmsim.terminal import Line
 from swarmsim.text import align_table, wrap
@@ -90,7 +90,8 @@ class NodeGrid:
 
     def heading_line(self) -> Line:
         headings = "".join(h.ljust(w) for h, w in zip(self.headings, self.widths, strict=True))
-        return Line(f"{'seconds':>{self.time_width}}  {headings}".rstrip())
+        unit = "seconds" if self.history.end < UNITS["h"] else "time"
+        return Line(f"{unit:>{self.time_width}}  {headings}".rstrip())
 
     def row(self, at: Micros, state_at: Micros, mark: str, texts: Sequence[str], show_all: bool = False) -> list[Line]:
         """Return the lines for one event: its time, the cells that changed up to `state_at`, and its texts."""

@@ -23,6 +23,7 @@ from ..checks.result import RunResult
 from ..checks.verdict import count_checks, format_run_time
 from ..history import History
 from ..history.constraints import explain_unplaced_services
+from ..history.long_runs import is_long
 from ..history.missing import main_phase
 from .columns import WIDTH, fill_lines, wrap_each
 from .end_states import describe_finished
@@ -60,7 +61,7 @@ def report_lines(result: RunResult, figure: str | None = None, again: Sequence[s
     missing_data = find_missing_data(result)
     sections = [_harm_lines(result, missing_data), _remark_lines(result), _table_at_deadline(result)]
     rest = _join_sections([*sections, _ending(result, footer_lines(result, figure, again))])
-    header = header_lines(result)
+    header = _opening(result)
     room = max(MIN_TIMELINE_LINES, MAX_LINES - len(header) - len(rest) - 1)
     return _join_sections([[*header, *_timeline(result, missing_data, room)], rest])
 
@@ -73,7 +74,7 @@ def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
 
     missing_data = find_missing_data(result)
     sections = [
-        [*header_lines(result), *_timeline(result, missing_data)],
+        [*_opening(result), *_timeline(result, missing_data)],
         [*verdict_lines(result.verdicts, result.scenario.file), *_outcome_section(result, is_brief=False)],
         _harm_lines(result, missing_data),
         _warning_lines(result),
@@ -93,6 +94,15 @@ def story(result: RunResult) -> str:
     from .lost_data import find_missing_data
 
     return "\n".join(line.text for line in [*header_lines(result), *_timeline(result, find_missing_data(result))])
+
+
+def _opening(result: RunResult) -> list[Line]:
+    """Return the header, followed in a long run by the uptimes and the worst outages."""
+    if not is_long(result.history):
+        return header_lines(result)
+    from .uptime import uptime_lines
+
+    return [*header_lines(result), *map(Line, ["", *uptime_lines(result.history, result.again), ""])]
 
 
 def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int | None = None) -> list[Line]:

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
-from swarmsim.api.values import Micros
+from swarmsim.api.values import UNITS, Micros
 from swarmsim.terminal import Line
 from swarmsim.text import count_of, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
@@ -152,6 +152,8 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     worst = min(outages, key=lambda outage: outage.lowest)
     phases = [(phase.name, phase.length) for phase in outage_phases(history, name, longest)]
     remarks = [", ".join(f"{seconds} {phase}" for phase, seconds in round_phases(phases, longest.length))]
+    if longest.length >= UNITS["h"]:
+        remarks = [", ".join(f"{format_seconds(length)} {phase}" for phase, length in phases if length >= 50_000)]
     if len(outages) > 1:
         total = format_seconds(downtime.total_down + downtime.total_degraded)
         remarks.append(f"{len(outages)} outages, {total} in total")

@@ -23,6 +23,7 @@ from swarmsim.trace.recorder import Recorded, Trace
 from ..checks.verdict import Verdict
 from ..history import History, ServiceOutage, StepFunction
 from ..history.entries import TimelineAction, describe_command, format_step
+from ..history.long_runs import is_long
 from ..history.nodes import NodeHistories, NodeHistory
 from ..history.reachability import Reachability
 from ..history.requests import ClientRequests
@@ -110,6 +111,7 @@ def run_data(
         "marks": [{"server": m.server, "at": m.at, "index": m.first, "kind": m.kind} for m in history.logs.anomalies],
         "services": [
             service_data(service, history.downtime[name].outages, history.without_route(name))
+            | ({"down": history.downtime[name].down_periods} if is_long(history) else {})
             for name, service in history.services.by_name.items()
         ],
         "clients": [_client_data(client) for client in history.clients],

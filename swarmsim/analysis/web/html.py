@@ -30,11 +30,13 @@ from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
 from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time, format_timestamp
 from ..history import History
+from ..history.long_runs import is_long
 from ..report.columns import format_cell, short_names
 from ..report.lost_data import find_missing_data
 from ..report.page import describe_harm, facts, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_result
+from ..report.uptime import SCOPE, describe_outage, uptime_rows, worst_outages
 from .data import Json, run_data
 from .pace import initial_pace
 from .recording import Recording
@@ -51,6 +53,8 @@ LIVE_MODULES = (*SHARED_MODULES, "action_form.js", "action_text.js", "actions.js
 MAX_COLUMNS = 8
 #: The maximum number of verdicts on the first screen.
 MAX_FAILURES = 3
+#: The maximum number of outages that are listed. The lanes show all of them.
+MAX_OUTAGES = 20
 #: The height of the page in a notebook, in pixels.
 NOTEBOOK_HEIGHT = 760
 
@@ -199,6 +203,7 @@ def render_report(
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
         warnings="".join(f'<p class="bad remark">Warning: {_with_code(text)}.</p>' for text in warnings),
         failures=_failures_html(verdicts, data["verdicts"], history),
+        uptime=_uptime_html(history) if is_long(history) else "",
         result="\n".join(result),
         heads="".join(f"<th>{escape(heading)}</th>" for heading in headings),
         story="".join(_timeline_row(history, names, *line) for line in data["story"]),
@@ -206,6 +211,19 @@ def render_report(
         legend=escape(_legend(data["raft"])),
         data=embed_json(data),
     )
+
+
+def _uptime_html(history: History) -> str:
+    """Return the card with each service's uptime, and a link to each of the worst outages."""
+    rows = "".join(f"<p><b>{escape(name)}</b> {escape(text)}</p>" for name, text in uptime_rows(history))
+    items = ""
+    for outage in worst_outages(history)[:MAX_OUTAGES]:
+        headline, cause = describe_outage(history, outage)
+        link = f"#t={(outage.down_since or outage.since) / 1e6:.6f}&amp;until={outage.until / 1e6:.6f}"
+        items += f'<li>{_linked(headline, link)}<div class="hint">{escape(cause)}</div></li>'
+    outages = f"<h2>Worst outages</h2><ol>{items}</ol>" if items else ""
+    body = f'<h2>Uptime</h2>{rows}<p class="hint">{SCOPE}</p>{outages}'
+    return f'<section id="uptime" class="card outcome" tabindex="0" aria-label="Uptime">{body}</section>'
 
 
 def _badges(state: str, verdicts: Sequence[Verdict], notes: Sequence[str]) -> list[tuple[str, str]]:

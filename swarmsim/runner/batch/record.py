@@ -187,6 +187,7 @@ def _downtime(result: Result) -> dict[str, dict[str, float | None]] | None:
     seen = history.unreachable if has_routes else None
     return {
         result.scenario.stack.short_name(name): {
+            "uptime": result.uptime[name],
             "longest_down": downtime.down / 1e6,
             "total_down": downtime.total_down / 1e6,
             "longest_degraded": downtime.degraded / 1e6,

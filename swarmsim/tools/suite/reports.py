@@ -17,6 +17,7 @@ A run has `caveats` if a verdict passed but leaves something out, such as a serv
 
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
 
+- `uptime`: the percentage of the time from `steady` on in which it was not down, or `null` if that was not measured.
 - `longest_down`, `total_down`, `longest_degraded`, `total_degraded` and `longest_recovery`.
 - `recovered`: if this is false, the last outage counts until the end of the run.
 - `longest_unreachable`, `total_unreachable`, `total_partly_unreachable` and `ends_unreachable` (true or false). These

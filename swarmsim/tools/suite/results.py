@@ -13,7 +13,10 @@ from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.checks.reservations import CAVEAT, WARNING
+from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.checks.warnings import EXPECTATION, Unused, unused_in_all
+from swarmsim.analysis.history.long_runs import LONG_RUN
+from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
 from swarmsim.text import count_of, join_and
@@ -143,7 +146,7 @@ class FileReport:
             return f"has an expectation that cannot fail ({count_of(len(self.runs), 'seed')})"
         if not failed_seeds:
             reservations = f", with {join_and(self.reservations, 4)}" if self.reservations else ""
-            return count_of(len(self.runs), "seed") + self._crash_points() + self._outages() + reservations
+            return count_of(len(self.runs), "seed") + self._crash_points() + self._uptime() + self._outages() + reservations
         return f"{format_seeds(failed_seeds)} ({len(failed_seeds)} of {count_of(len(self.runs), 'run')})"
 
     def _crash_points(self) -> str:
@@ -158,11 +161,18 @@ class FileReport:
         shown = sorted(reports, key=lambda report: not report.groups)[:1]
         return [line for report in shown for line in (*report.notes(), *report.lines())]
 
+    def _uptime(self) -> str:
+        """Give the lowest uptime of any service with any seed, if the runs are long."""
+        downtimes = (run.downtime for run in self.runs if run.downtime and run.ended_at >= LONG_RUN)
+        uptimes = ((times["uptime"], name) for downtime in downtimes for name, times in downtime.items())
+        lowest = min(((percent, name) for percent, name in uptimes if percent is not None), default=None)
+        return f", lowest uptime {format_uptime(lowest[0])} ({lowest[1]})" if lowest else ""
+
     def _outages(self) -> str:
         times = [run.longest_outage for run in self.runs if run.longest_outage]
         if not times:
             return ""
-        low, high = f"{min(times):.1f} s", f"{max(times):.1f} s"
+        low, high = format_seconds(round(min(times) * 1e6)), format_seconds(round(max(times) * 1e6))
         return f", under-replicated for {low}" + ("" if low == high else f" to {high}")
 
     def details(self) -> list[str]:

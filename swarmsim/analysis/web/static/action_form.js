@@ -55,7 +55,7 @@ export class ActionForm {
       h("div.fields", { key: form.verb }, body),
     ];
     const label = form.verb === "create" ? "Create" : "Apply";
-    page.actions.openDialog(`Act at ${formatTime(page.time)} s`, parts, label, submit, `action ${this.openCount}`);
+    page.actions.openDialog(`Act at ${formatTime(page.time, " s")}`, parts, label, submit, `action ${this.openCount}`);
   }
 
   /** Return a field for each setting of a verb. Text that was typed there earlier takes priority over `defaults`. */

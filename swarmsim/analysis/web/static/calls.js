@@ -209,7 +209,7 @@ export class CallPanel {
       );
     const listed = this.matches.slice(Math.max(0, position - LISTED_CALLS), position + LISTED_CALLS);
     const describe = () => [
-      h("p", null, h("span.when", null, `${formatTime(call.at)} s `), h("b", null, call.text)),
+      h("p", null, h("span.when", null, `${formatTime(call.at, " s")} `), h("b", null, call.text)),
       this.drawOutput(call, true),
       call.basis === UNKNOWN_BASIS &&
         h("p.hint", null, "This late in a long run, only the attributes after a mistake are recorded."),

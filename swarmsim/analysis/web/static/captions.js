@@ -113,6 +113,6 @@ export function renderCaptions(scene, view) {
     .sort((a, b) => a.at - b.at)
     .slice(-MAX_CAPTIONS)
     .map(({ at, text }) =>
-      h("p", { key: `${at} ${text}`, title: text }, h("span.when", null, `${formatTime(at)} s`), text),
+      h("p", { key: `${at} ${text}`, title: text }, h("span.when", null, formatTime(at, " s")), text),
     );
 }

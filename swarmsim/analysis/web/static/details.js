@@ -98,7 +98,7 @@ export class Details {
     };
     patch(find("why"), chain.map(row));
     find("why-end").textContent = chain.length === 1 ? "The trace records no earlier cause." : "";
-    find("said").textContent = `${formatTime(model.time(seq))} seconds: ${model.describe(seq)}`;
+    find("said").textContent = `${formatTime(model.time(seq), " seconds")}: ${model.describe(seq)}`;
   }
 
   /** List the events that led to a wrong answer in a lab. A link moves the cursor, and the list stays. */

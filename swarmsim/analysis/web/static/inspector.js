@@ -97,7 +97,7 @@ const INSPECTORS = {
         ...Object.entries(simpleFields).map(([name, value]) => [name.replaceAll("_", " "), value]),
         entries && ["entries", entries.map(formatEntry).join(", ") || "none"],
         updates && ["news", updates.join("; ")],
-        ["sent", `at ${formatTime(sent)} s`],
+        ["sent", `at ${formatTime(sent, " s")}`],
         outcome,
       ]),
     ];

@@ -3,7 +3,7 @@
 
 import { plainAct } from "./captions.js";
 import { h, make, patch } from "./dom.js";
-import { bisectRight, formatTime } from "./model.js";
+import { HOUR, bisectRight, formatLongTime, formatTime } from "./model.js";
 
 const ROW_HEIGHT = 16; // all sizes are in pixels
 const LANE_GAP = 2;
@@ -19,6 +19,8 @@ const MAX_ARROWS = 300;
 const MIN_ARROW_WIDTH = 25; // message arrows are drawn only if their median width is at least this many pixels
 const MIN_LABEL_WIDTH = 30; // the label of a fault or command is drawn only if it has more pixels than this
 const MAX_SPANS = 1500; // a lane with more spans than this is sampled once per pixel
+const MARK_WIDTH = 3; // the least width of an outage in a long run
+const LONG_STEPS = [1, 2, 5, 10, 30, 60, 180, 360, 720, 1440].map((minutes) => minutes * 60e6); // between ticks
 
 export class Lanes {
   /** `onSeek(time, target)` reports the pointer. `target` describes what was clicked, and is null during a drag. */
@@ -137,7 +139,7 @@ export class Lanes {
       const sharing = verdicts.filter(({ deadline }) => deadline === at);
       const isMissed = sharing.some(({ state }) => state === "FAIL");
       const isMet = sharing.every(({ state, caveat }) => state === "PASS" && !caveat);
-      const label = `deadline ${formatTime(at)} s${isMet ? ", met" : ""}`;
+      const label = `deadline ${formatTime(at, " s")}${isMet ? ", met" : ""}`;
       const width = this.context.measureText(label).width + 8;
       const left = Math.min(this.x(at) - 2, this.width - width);
       const row = [...rowEnds, -Infinity].findIndex((end) => end + 4 <= left);
@@ -261,12 +263,16 @@ export class Lanes {
 
   /** Yield [x, label] for each tick on the axis. Ticks are at round times, at least 80 pixels apart. */
   *ticks() {
-    const minStep = (this.until - this.from) / ((this.width - this.left) / 80);
-    const power = 10 ** Math.floor(Math.log10(minStep));
-    const step = [1, 2, 5, 10].map((n) => n * power).find((n) => n >= minStep);
+    const isLong = this.until > HOUR;
+    const minStep = (this.until - this.from) / ((this.width - this.left) / (isLong ? 160 : 80));
+    const unit = minStep > 24 * HOUR ? 24 * HOUR : 1;
+    const power = unit * 10 ** Math.floor(Math.log10(minStep / unit));
+    const steps = isLong && minStep > 20e6 && unit === 1 ? LONG_STEPS : [1, 2, 5, 10].map((n) => n * power);
+    const step = steps.find((n) => n >= minStep);
     const digits = Math.min(6, Math.max(0, 6 - Math.floor(Math.log10(step) + 1e-9))); // decimals of `step` in seconds
     for (let at = Math.ceil(this.from / step) * step; at <= this.until; at += step) {
-      yield [this.x(at), `${(at / 1e6).toFixed(digits)} s`];
+      if (!isLong) yield [this.x(at), `${(at / 1e6).toFixed(digits)} s`];
+      else if (this.x(at) > 75 && this.x(at) < this.width - 75) yield [this.x(at), formatLongTime(at)]; // it must fit
     }
   }
 
@@ -492,6 +498,19 @@ export class Lanes {
     }
     ctx.fillStyle = this.colors.line;
     ctx.fillRect(this.left, y + height, this.width - this.left - RIGHT_MARGIN, 1);
+    for (const { x, isDown } of this.outageMarks(service)) {
+      ctx.fillStyle = isDown ? this.colors.fault : this.colors.degraded;
+      ctx.fillRect(x, y + height, MARK_WIDTH, isDown ? -height : -height / 2);
+    }
+  }
+
+  /** Return a mark for each visible outage of a long run that is too short to be hatched. Times down come last. */
+  outageMarks(service) {
+    if (!service.down) return [];
+    const marks = (periods, isDown) => periods.map(([since, until]) => ({ since, until, isDown, x: this.x(since) }));
+    return [...marks(service.short, false), ...marks(service.down, true)].filter(
+      ({ since, until, x }) => since >= this.from && since <= this.lastTime && this.x(until) - x < 2 * MARK_WIDTH,
+    );
   }
 
   /** Draw a band from a client's first request to its last, hatched where requests were lost, with the counts above. */
@@ -535,8 +554,15 @@ export class Lanes {
       this.onSeek(clicked.act.at, { seq: clicked.act.seq });
       return;
     }
-    this.canvas.setPointerCapture(event.pointerId);
     const lane = this.allLanes.find((candidate) => y >= candidate.y && y < candidate.y + candidate.height + LANE_GAP);
+    const distance = (mark) => Math.abs(mark.x + MARK_WIDTH / 2 - x);
+    const marks = lane?.kind === "service" ? this.outageMarks(lane.thing) : [];
+    const [outage] = marks.sort((a, b) => distance(a) - distance(b));
+    if (outage && distance(outage) <= 2 * MARK_WIDTH) {
+      this.onSeek(outage.since, { lane: lane.kind, name: lane.thing.name, until: outage.until });
+      return;
+    }
+    this.canvas.setPointerCapture(event.pointerId);
     this.onSeek(this.timeAt(x), lane ? { lane: lane.kind, name: lane.thing.name } : {});
   }
 
@@ -587,7 +613,7 @@ function readColors() {
   return {
     paper: color("paper"), text: color("text"), soft: color("soft"), line: color("line"), mark: color("mark"),
     step: color("step"), fault: color("fault"), faultSoft: color("fault-soft"), run: color("run"), good: color("good"),
-    dark: color("ink"), candidate: color("vote"),
+    dark: color("ink"), candidate: color("vote"), degraded: color("glow"),
     terms: [0, 1, 2, 3, 4, 5].map((term) => color(`term-${term}`)),
   };
 }

@@ -65,6 +65,7 @@ export class Model {
     this.nodes = [];
     this.byName = new Map();
     // A service's `wanted` is its desired replica count over time, and `short` lists when it was under-replicated.
+    // Only the report of a long run has `down`, the periods without any replica.
     // `held` is its record in the store: [id, mode, replicas, completions, iteration, image, ports, update state].
     this.services = [];
     this.tasks = [];
@@ -108,7 +109,7 @@ export class Model {
     this.byName = new Map(this.nodes.map((node) => [node.name, node]));
     const services = new Map(this.services.map((service) => [service.name, service]));
     this.services = data.services.map((service) => {
-      const merged = { ...services.get(service.name), name: service.name, short: service.short };
+      const merged = { ...services.get(service.name), name: service.name, short: service.short, down: service.down };
       for (const name of ["held", "serving", "wanted", "listed", "unreachable"])
         merged[name] = extendOrCreate(merged[name], service[name]);
       return merged;
@@ -360,12 +361,27 @@ export function fillTemplate(sentence, fields) {
   return template.replace(field, (_, name, format) => (format === "s" ? formatSeconds(fields[name]) : String(fields[name] ?? "")));
 }
 
+export const HOUR = 3600e6;
+
 /** Format microseconds like `16.4 s`, or in milliseconds if they would round to 0 s. */
 export function formatSeconds(us) {
+  if (us >= HOUR) return formatLongTime(Math.round(us / 1e5) * 1e5);
   if (us > 0 && us < 50_000) return `${Math.max(1, Math.round(us / 1000))} ms`;
   return `${(us / 1e6).toFixed(1).replace(/\.0$/, "")} s`;
 }
 
-export function formatTime(us) {
-  return (us / 1e6).toFixed(3);
+/** Format a time like `16.400` followed by `unit` or, from an hour up, like `3d02h00m16.400s`. */
+export function formatTime(us, unit = "") {
+  if (us < HOUR) return (us / 1e6).toFixed(3) + unit;
+  const date = new Date(Math.round(us / 1000));
+  const days = Math.floor(date.getTime() / 86_400_000);
+  const [hours, minutes, seconds] = date.toISOString().slice(11, -1).split(":");
+  return `${days ? `${days}d` : ""}${hours}h${minutes}m${seconds}s`;
+}
+
+/** Format a time like `3 d 2 h 16.4 s`, without the parts that are 0. */
+export function formatLongTime(us) {
+  const parts = { d: Math.floor(us / HOUR / 24), h: Math.floor(us / HOUR) % 24, min: Math.floor(us / 60e6) % 60, s: (us % 60e6) / 1e6 };
+  const texts = Object.entries(parts).flatMap(([unit, count]) => (count ? `${count} ${unit}` : []));
+  return texts.join(" ") || "0";
 }

@@ -161,7 +161,16 @@ export class Page extends EventTarget {
     const hasTime = time >= 0; // false for NaN too
     if (!hasTime && !seq) return false;
     this.go(hasTime ? time : this.model.time(seq), seq, false);
+    this.zoomUntil(Number(params.get("until")) * 1e6);
     return true;
+  }
+
+  /** If `until` is after the cursor, fit the lanes and the speed to the period between them, such as an outage. */
+  zoomUntil(until) {
+    const length = until - this.time;
+    if (!(length > 0)) return;
+    this.lanes.show(this.time - length / 2, Math.min(2 * length, this.lanes.end));
+    this.setSpeed(length / 10e6);
   }
 
   onLinkClick(event) {
@@ -179,6 +188,7 @@ export class Page extends EventTarget {
     this.stop();
     const at = Math.min(time, Math.max(this.horizon, this.watchedUntil));
     this.go(at, target?.seq ?? (target?.lane ? this.explainingEvent(target, at) : 0), target !== null);
+    this.zoomUntil(target?.until);
   }
 
   /** Return the last event up to `time` that explains the state of a lane, or 0. */
@@ -447,7 +457,7 @@ export class Page extends EventTarget {
       this.clockUpdatedAt = now;
       slider.max = Math.min(model.end, this.focus.until);
       slider.value = time;
-      find("now").textContent = `${formatTime(time)} s`;
+      find("now").textContent = formatTime(time, " s");
       lanes.isDrawn &&= lanes.limit === horizon;
       lanes.limit = horizon;
     }
@@ -457,7 +467,7 @@ export class Page extends EventTarget {
     const close = h("button.close", { "aria-label": "Close", onclick: () => this.dismiss() }, "✕");
     patch(find("inspector"), inspected && [h("header", null, h("h2", null, inspected.title), close), inspected.body]);
     if (hasChanged || !this.playing) {
-      slider.setAttribute("aria-valuetext", `${formatTime(time)} s. ${this.picture.explanation}`);
+      slider.setAttribute("aria-valuetext", `${formatTime(time, " s")}. ${this.picture.explanation}`);
       patch(find("explanation"), (time >= model.end && this.mistake) || this.picture.explanation);
       patch(find("captions"), renderCaptions(this.picture.scene(this.recording), this.view));
       patch(find("recent"), recentEvents(model, time, VIEWS[this.view].notable, this.seq));

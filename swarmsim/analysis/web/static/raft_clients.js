@@ -126,7 +126,7 @@ function recordedClients({ recording, time }, ring) {
       request,
       answer: isWaiting ? "waiting…" : `${mark === "wrong" ? "✗" : "✓"} ${answer}`,
       from: !isWaiting && server ? `from ${server}` : "",
-      when: isWaiting ? `since ${formatTime(began)} s` : `${formatTime(began)}–${formatTime(ended)} s`,
+      when: isWaiting ? `since ${formatTime(began, " s")}` : `${formatTime(began)}–${formatTime(ended, " s")}`,
     };
     const state = mark || (isWaiting ? "waiting" : "answered");
     const position = [(RING_WIDTH - ring.width) / 2 + slot * (i + 0.5), RING_HEIGHT + OPERATIONS_HEIGHT / 2];

@@ -116,7 +116,7 @@ function stepCard(scene, steps, stage, name) {
   return h(
     "div.step",
     null,
-    h("span.when", null, `${formatTime(model.time(seq))} s`),
+    h("span.when", null, formatTime(model.time(seq), " s")),
     h("a", { href: `#e=${seq}`, title: model.describe(seq) }, model.predicate(seq).replace("replicated, ", "")),
     index
       ? h("button.raft-entry", { title, onclick: () => scene.showEntry(server, index) }, `Raft entry ${index}`)

@@ -1,0 +1,87 @@
+"""Describes each service's uptime and the worst outages, with which the report of a long run begins."""
+
+from __future__ import annotations
+
+from swarmsim.api.values import format_duration
+from swarmsim.text import count_of, join_and, shell_quote
+from ..checks.verdict import format_length, format_seconds
+from ..history import History
+from ..history.long_runs import measured_uptime, services_by_downtime
+from ..history.outage_records import OutageRecord, outage_records
+from ..history.uptime import LEADER, format_uptime
+from .columns import wrap_each
+from .phrases import format_times
+
+MAX_SERVICES, MAX_OUTAGES = 12, 5
+#: Has parentheses, because a service may be named `leader`.
+LEADER_LABEL = "(leader)"
+SCOPE = "Only the failures in the file are counted."
+
+
+def uptime_lines(history: History, again: str) -> list[str]:
+    """Return the section for the terminal. `again` is the command that repeats the run."""
+    rows = uptime_rows(history)
+    width = max(len(name) for name, _ in rows)
+    lines = [*wrap_each((f"{name:<{width}}  {text}" for name, text in rows), " " * (width + 2)), SCOPE]
+    outages = worst_outages(history)
+    shown = outages[:MAX_OUTAGES]
+    if not shown:
+        return lines
+    lines += ["", f"worst outages ({len(shown)} of {len(outages)}):"]
+    for outage in shown:
+        headline, cause = describe_outage(history, outage)
+        lines += wrap_each([f"  {headline}", f"      {cause}"], " " * 6)
+    if any(outage.on_one_node_since is not None for outage in shown):
+        lines.append("Swarm does not move a task back when a node returns.")
+    if again.startswith("swarmsim run ") and " -- " not in again:
+        run = again.removeprefix("swarmsim run ").replace(" --strict", "")
+        at = format_duration(shown[0].down_since or shown[0].since)
+        lines.append(f"explain: swarmsim why {run} {shell_quote(shown[0].service)} --at {at}")
+    return lines
+
+
+def uptime_rows(history: History) -> list[tuple[str, str]]:
+    """Return a label and a text for each of the worst services, and for the leader."""
+    names = services_by_downtime(history)
+    rows = [(name, describe_uptime(history, name)) for name in names[:MAX_SERVICES]]
+    if rest := names[MAX_SERVICES:]:
+        rows.append(("…", f"{count_of(len(rest), 'more service')}, down for no longer than these"))
+    return [*rows, (LEADER_LABEL, describe_uptime(history, LEADER))]
+
+
+def describe_uptime(history: History, name: str) -> str:
+    """Return a text such as `99.99946% uptime · down 9 times, 170.1 s in total · degraded for 19.6 s`."""
+    uptime = measured_uptime(history, name)
+    if uptime is None:
+        return "uptime not measured"
+    parts = [f"{format_uptime(uptime.percent)} uptime"]
+    if uptime.down:
+        state = "no leader" if name == LEADER else "down"
+        parts.append(f"{state} {format_times(len(uptime.down_periods))}, {format_length(uptime.down)} in total")
+    if name != LEADER and (degraded := history.downtime[name].total_degraded):
+        parts.append(f"degraded for {format_length(degraded)}")
+    if name != LEADER and history.is_longer_unreachable(name):
+        parts.append(f"unreachable for {format_length(history.unreachable[name].total_down)}")
+    return " · ".join(parts)
+
+
+def worst_outages(history: History) -> list[OutageRecord]:
+    """Return all outages, by their time down and then by their length."""
+    outages = (outage for name in history.downtime for outage in outage_records(history, name))
+    return sorted(outages, key=lambda outage: (-outage.down, outage.since - outage.until))
+
+
+def describe_outage(history: History, outage: OutageRecord) -> tuple[str, str]:
+    """Return what happened and why. The cause is empty if the service was degraded without any timeline entry."""
+    at = outage.down_since or outage.since
+    length = format_length(outage.down or outage.until - outage.since)
+    headline = f"{outage.service} {'down' if outage.down else 'degraded'} for {length}, at {format_seconds(at)}"
+    if not outage.is_over:
+        headline += "; not recovered at the end"
+    verb, colon, circumstance = outage.cause.partition(": ")
+    if outage.on_one_node_since is not None:
+        desired = history.services.by_name[outage.service].desired.at(at)
+        replicas = "both replicas" if desired == 2 else f"all {desired} replicas"
+        node = "that node" if len(outage.nodes) == 1 else "one of them"
+        circumstance = f"{replicas} had been on {node} since {format_seconds(outage.on_one_node_since)}"
+    return headline, f"{verb} {join_and(outage.nodes)}".rstrip() + colon + circumstance
