@@ -105,9 +105,10 @@ def _panels(history: History, until: Micros, is_detailed: bool) -> list[RunPanel
     if is_long(history) and until >= LONG_RUN:
         from . import status
 
-        uptime = [RunPanel(status.service_status, status.services_height(history))]
+        services_height, nodes_height = status.heights(history)
+        uptime = [RunPanel(status.service_status, services_height)]
         if not is_detailed:
-            return [*uptime, RunPanel(status.node_status, status.nodes_height(history))]
+            return [*uptime, RunPanel(status.node_status, nodes_height)]
     managers = RunPanel(lanes, lanes_height(len(raft_members(history))))
     if history.is_raft_only:
         return [managers, RunPanel(logs, logs_height(lay_out_logs(history, until)))]

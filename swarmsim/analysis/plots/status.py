@@ -5,8 +5,6 @@ A mark has an outline, so it is visible however short its period is.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from matplotlib.axes import Axes
 
 from swarmsim.api.values import Micros
@@ -25,16 +23,12 @@ DOWN = LegendKey("down", "#A32800", edge="none")
 FAULT = LegendKey("fault or command", SOFT, edge="none")
 #: With more services or nodes, the last row has all the others.
 MAX_ROWS = 12
-SERVICE_HEIGHT, NODE_HEIGHT = 0.62, 0.19  # in inches
 OUTLINE = 1.6  # in points
 
 
-def services_height(history: History) -> float:
-    return SERVICE_HEIGHT * (len(_rows(services_by_downtime(history))) + 1)
-
-
-def nodes_height(history: History) -> float:
-    return NODE_HEIGHT * len(_rows(list(history.nodes.by_name)))
+def heights(history: History) -> tuple[float, float]:
+    """Return the heights of the panels of the services and of the nodes, in inches."""
+    return 0.62 * (len(_rows(services_by_downtime(history))) + 1), 0.19 * len(_rows(list(history.nodes.by_name)))
 
 
 def service_status(history: History, axes: Axes, end: float, labels: bool) -> None:
@@ -84,7 +78,7 @@ def _rows(names: list[str]) -> dict[str, list[str]]:
     return _rows(names[: MAX_ROWS - 1]) | {f"{len(rest)} more": rest}
 
 
-def _draw_periods(axes: Axes, periods: Sequence[Period], end: Micros, bottom: float, height: float, color: str) -> None:
+def _draw_periods(axes: Axes, periods: list[Period], end: Micros, bottom: float, height: float, color: str) -> None:
     merged = merge_periods(periods, max_gap=end // 1000)  # their outlines would overlap anyway
     bars = [(since / 1e6, (min(until, end) - since) / 1e6) for since, until in merged if since <= end]
     axes.broken_barh(bars, (bottom - height, height), color=color, linewidth=OUTLINE, clip_on=False, snap=False)

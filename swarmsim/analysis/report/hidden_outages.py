@@ -114,7 +114,8 @@ def hidden_outages(history: History, name: str) -> Iterator[HiddenOutage]:
 def _hidden_parts(history: History, service: ServiceHistory, outage: Period) -> Iterator[HiddenOutage]:
     """Yield each unbroken period in which replicas are missing and the command looks healthy, or fails."""
     reachable = history.replicas.of(service.name).counts[View.REACHABLE]
-    counts = reachable, service.desired, service.listed, _listed_as_desired(history, service), history.leader_answers
+    as_desired = history.derived(_listed_as_desired, service)
+    counts = reachable, service.desired, service.listed, as_desired, history.leader_answers
     shown: StepFunction[str | None] = StepFunction(None)  # None while nothing is hidden
     for since, _, (number, desired, listed, listed_desired, leader) in joint_spans(*outage, *counts):
         if number >= desired or (leader and listed < listed_desired):
@@ -197,8 +198,9 @@ def _node_marked_down(history: History, hidden: HiddenOutage) -> Advice | None:
     for task in history.replicas.of(hidden.service).tasks:
         if task.stored is None or task.node not in history.nodes.by_name:
             continue
-        for since, until, state in history.nodes.by_name[task.node].state.spans(0, hidden.period.until):
-            stored = history.tasks.by_id[task.id].at(max(since, hidden.period.since))
-            if state is NodeState.DOWN and until > hidden.period.since and stored and stored.now is TaskState.RUNNING:
-                return Advice(_NODE_DOWN, task.node, since=format_seconds(since))
+        states = history.nodes.by_name[task.node].state
+        for since, _, state in states.spans(*hidden.period):
+            stored = history.tasks.by_id[task.id].at(since)
+            if state is NodeState.DOWN and stored and stored.now is TaskState.RUNNING:
+                return Advice(_NODE_DOWN, task.node, since=format_seconds(max(t for t in states.times if t <= since)))
     return None

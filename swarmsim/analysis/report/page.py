@@ -102,7 +102,7 @@ def _opening(result: RunResult) -> list[Line]:
         return header_lines(result)
     from .uptime import uptime_lines
 
-    return [*header_lines(result), *map(Line, ["", *uptime_lines(result.history, result.again), ""])]
+    return [*header_lines(result), *map(Line, ["", *uptime_lines(result.history), ""])]
 
 
 def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int | None = None) -> list[Line]:

@@ -15,7 +15,7 @@ from swarmsim.terminal import Line
 from swarmsim.text import count_of, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
 from ..checks.expectations.cause_texts import describe_duplicate
-from ..checks.verdict import format_seconds
+from ..checks.verdict import format_length, format_seconds
 from ..history import Downtime, History
 from ..history.missing import describe_missing, outage_phases, shortfall
 from ..history.nodes import NodeHistory
@@ -153,7 +153,7 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     phases = [(phase.name, phase.length) for phase in outage_phases(history, name, longest)]
     remarks = [", ".join(f"{seconds} {phase}" for phase, seconds in round_phases(phases, longest.length))]
     if longest.length >= UNITS["h"]:
-        remarks = [", ".join(f"{format_seconds(length)} {phase}" for phase, length in phases if length >= 50_000)]
+        remarks = [", ".join(f"{format_length(length)} {phase}" for phase, length in phases if length >= 50_000)]
     if len(outages) > 1:
         total = format_seconds(downtime.total_down + downtime.total_degraded)
         remarks.append(f"{len(outages)} outages, {total} in total")

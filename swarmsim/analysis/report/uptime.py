@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from swarmsim.api.values import format_duration
-from swarmsim.text import count_of, join_and, shell_quote
+from math import ceil
+
+from swarmsim.text import count_of, join_and
 from ..checks.verdict import format_length, format_seconds
 from ..history import History
 from ..history.long_runs import measured_uptime, services_by_downtime
@@ -18,25 +19,20 @@ LEADER_LABEL = "(leader)"
 SCOPE = "Only the failures in the file are counted."
 
 
-def uptime_lines(history: History, again: str) -> list[str]:
-    """Return the section for the terminal. `again` is the command that repeats the run."""
+def uptime_lines(history: History) -> list[str]:
+    """Return the section for the terminal."""
     rows = uptime_rows(history)
     width = max(len(name) for name, _ in rows)
     lines = [*wrap_each((f"{name:<{width}}  {text}" for name, text in rows), " " * (width + 2)), SCOPE]
     outages = worst_outages(history)
     shown = outages[:MAX_OUTAGES]
-    if not shown:
-        return lines
-    lines += ["", f"worst outages ({len(shown)} of {len(outages)}):"]
+    if shown:
+        lines += ["", f"worst outages ({len(shown)} of {len(outages)}):"]
     for outage in shown:
         headline, cause = describe_outage(history, outage)
         lines += wrap_each([f"  {headline}", f"      {cause}"], " " * 6)
     if any(outage.on_one_node_since is not None for outage in shown):
         lines.append("Swarm does not move a task back when a node returns.")
-    if again.startswith("swarmsim run ") and " -- " not in again:
-        run = again.removeprefix("swarmsim run ").replace(" --strict", "")
-        at = format_duration(shown[0].down_since or shown[0].since)
-        lines.append(f"explain: swarmsim why {run} {shell_quote(shown[0].service)} --at {at}")
     return lines
 
 
@@ -75,7 +71,8 @@ def describe_outage(history: History, outage: OutageRecord) -> tuple[str, str]:
     """Return what happened and why. The cause is empty if the service was degraded without any timeline entry."""
     at = outage.down_since or outage.since
     length = format_length(outage.down or outage.until - outage.since)
-    headline = f"{outage.service} {'down' if outage.down else 'degraded'} for {length}, at {format_seconds(at)}"
+    time = format_seconds(ceil(at / 100_000) * 100_000)  # rounded up, so that `why --at` sees the outage
+    headline = f"{outage.service} {'down' if outage.down else 'degraded'} for {length}, at {time}"
     if not outage.is_over:
         headline += "; not recovered at the end"
     verb, colon, circumstance = outage.cause.partition(": ")

@@ -146,7 +146,13 @@ class FileReport:
             return f"has an expectation that cannot fail ({count_of(len(self.runs), 'seed')})"
         if not failed_seeds:
             reservations = f", with {join_and(self.reservations, 4)}" if self.reservations else ""
-            return count_of(len(self.runs), "seed") + self._crash_points() + self._uptime() + self._outages() + reservations
+            return (
+                count_of(len(self.runs), "seed")
+                + self._crash_points()
+                + self._uptime()
+                + self._outages()
+                + reservations
+            )
         return f"{format_seeds(failed_seeds)} ({len(failed_seeds)} of {count_of(len(self.runs), 'run')})"
 
     def _crash_points(self) -> str:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
 from swarmsim.analysis.checks.verdict import Broken, format_seconds
+from swarmsim.analysis.history.long_runs import LONG_RUN
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, natural_key
 from swarmsim.trace import events as ev
@@ -107,7 +108,10 @@ def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
         is_short_enough = count <= MAX_SIMILAR_LINES and len(groups) <= MAX_LINES
         if is_short_enough or count < 3:  # widening never affects the first line, so it needs two more to merge
             return groups
-        windows[busiest] = max(WIDE_WINDOW, windows.get(busiest, 0) * 10)
+        # Each fault has its own keys, so a pass for each key would take a long run quadratic time.
+        widens_all = notes[-1].at >= LONG_RUN and len(groups) > MAX_LINES
+        for key in [key for key in line_counts if line_counts[key] >= 3] if widens_all else [busiest]:
+            windows[key] = max(WIDE_WINDOW, windows.get(key, 0) * 10)
 
 
 def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) -> list[NoteGroup[Any]]:

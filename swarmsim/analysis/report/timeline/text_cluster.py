@@ -5,6 +5,7 @@ Each `format_` function takes a group of notes (the facts on one line), and retu
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
@@ -111,7 +112,10 @@ def _old_tasks(group: NoteGroup[NodeReady], history: History) -> list[_OldTask]:
     """Return the tasks that were replaced while their node was away, and that end soon after its return."""
     nodes = {fact.node for fact in group.facts}
     old_tasks = []
-    for task in history.tasks.by_id.values():
+    events = history.trace.events
+    soon = events[group.notes[0].seq : bisect_right(events, group.at + CLEANUP_WINDOW, key=lambda r: r.at)]
+    written = {history.tasks.by_id[r.event.task] for r in soon if type(r.event) is ev.TaskChanged}
+    for task in sorted(written, key=lambda task: task.events[0].seq):
         status = task.at(group.at)
         if status is None or status.node not in nodes:
             continue

@@ -1,0 +1,101 @@
+"""The reports of a long run begin with uptime, and show every outage."""
+
+import json
+import re
+from functools import cache
+
+import numpy
+import pytest
+from matplotlib.colors import to_rgb
+from matplotlib.image import imread
+
+import swarmsim
+from swarmsim.analysis.checks.verdict import format_seconds, format_timestamp
+from swarmsim.analysis.plots import status
+from swarmsim.analysis.report.page import MAX_LINES, report_lines
+from swarmsim.cli.commands.times import parse_time
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.tools.suite.results import FileReport
+from swarmsim.tools.suite.runs import run_one
+
+#: The first crash degrades web. Each of the other five hits the node that has both replicas.
+YEAR = {
+    "cluster": {"managers": 1, "workers": 2, "nodes": {"m1": {"availability": "drain"}}},
+    "services": {"web": {"image": "web:1", "deploy": {"replicas": 2}}},
+    "timeline": [{"at": f"{50 * (i + 1)}d20ms", "crash": f"w{i % 2 + 1}", "for": "2m"} for i in range(6)],
+    "duration": "365d",
+}
+
+
+def run(**changes):
+    return swarmsim.run(swarmsim.Scenario(**YEAR | changes), gossip=False)
+
+
+year = cache(run)
+
+
+def report(result):
+    return "\n".join(line.text for line in report_lines(result))
+
+
+def test_the_report_begins_with_uptime_and_says_since_when_replicas_shared_a_node():
+    text = report(year())
+    assert re.match(r"web +99\.999\d\d% uptime · down 5 times", text.splitlines()[2])
+    assert "crash w2: both replicas had been on that node since 50 d " in text
+    assert "Only the failures in the file are counted." in text
+    assert not re.search(r"\d{5}\.\d", text)
+    assert len(text.splitlines()) <= MAX_LINES
+
+
+def test_the_printed_time_of_an_outage_is_within_it():
+    at = parse_time("--at", re.search(r"web down for .*, at (.*)", report(year()))[1])
+    assert any(outage.since <= at < outage.until for outage in year().outages["web"])
+
+
+@pytest.mark.parametrize(("duration", "is_long"), [("5h59m", False), ("6h", True)])
+def test_a_run_is_long_from_six_hours_on(duration, is_long):
+    assert ("100% uptime" in report(run(timeline=[], duration=duration))) == is_long
+
+
+def test_a_service_that_never_starts_has_no_good_uptime():
+    nowhere = {"image": "web:1", "deploy": {"placement": {"constraints": ["node.labels.a == b"]}}}
+    result = run(services={"web": nowhere}, timeline=[], duration="6h")
+    assert not result.uptime["web"]
+    assert "; not recovered at the end\n      no suitable node" in report(result)
+
+
+@pytest.mark.parametrize(
+    ("us", "text", "timestamp"),
+    [
+        (3_599_000_000, "3599.0 s", "3599.000"),
+        (3_600_000_000, "1 h", "01h00m00.000s"),
+        (863_999_999_999, "10 d", "10d00h00m00.000s"),
+        (9_136_787_600_000, "105 d 17 h 59 min 47.6 s", "105d17h59m47.600s"),
+    ],
+)
+def test_times_from_an_hour_up_have_days_and_hours(us, text, timestamp):
+    assert (format_seconds(us), format_timestamp(us)) == (text, timestamp)
+    assert parse_time("--at", text) == parse_time("--at", format_timestamp(us, " s")) == round(us, -3)
+
+
+def test_every_outage_colors_pixels_of_the_figure(tmp_path):
+    year().plot(tmp_path / "year.png")
+    pixels = imread(tmp_path / "year.png")[:, :, :3]
+    for key, count in ((status.DOWN, 5), (status.DEGRADED, 1)):
+        has_color = numpy.isclose(pixels, to_rgb(key.color), atol=0.01).all(axis=2)
+        in_band = numpy.isclose(pixels, to_rgb(status.UP.color), atol=0.01).all(axis=2).mean(axis=1) > 0.5
+        assert numpy.diff(has_color[in_band].any(axis=0)).sum() == 2 * count  # each mark has two edges
+
+
+def test_the_dataframe_agrees_with_the_uptime():
+    frame = year().outages_dataframe()
+    assert list(frame.cause) == ["crash", *["crash: all replicas on one node"] * 5]
+    assert 100 - year().uptime["web"] == pytest.approx(100 * frame.down.sum() / (365 * 86_400))
+    assert list(run(timeline=[], duration="1m").outages_dataframe()) == list(frame)
+
+
+def test_the_suite_gives_the_uptime_as_text_and_as_json(tmp_path):
+    (tmp_path / "year.yaml").write_text(json.dumps(YEAR))
+    record = run_one(RunSpec(str(tmp_path / "year.yaml")), 1)
+    assert record.to_json()["downtime"]["web"]["uptime"] == year().uptime["web"]
+    assert re.search(r"lowest uptime 99\.999\d\d% \(web\)", FileReport("year.yaml", [record]).head())
