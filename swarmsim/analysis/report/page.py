@@ -102,7 +102,7 @@ def _opening(result: RunResult) -> list[Line]:
         return header_lines(result)
     from .uptime import uptime_lines
 
-    return [*header_lines(result), *map(Line, ["", *uptime_lines(result.history), ""])]
+    return [*header_lines(result), *map(Line, ["", *wrap_each(uptime_lines(result.history), " " * 6), ""])]
 
 
 def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int | None = None) -> list[Line]:

@@ -10,7 +10,6 @@ from ..history import History
 from ..history.long_runs import measured_uptime, services_by_downtime
 from ..history.outage_records import OutageRecord, outage_records
 from ..history.uptime import LEADER, format_uptime
-from .columns import wrap_each
 from .phrases import format_times
 
 MAX_SERVICES, MAX_OUTAGES = 12, 5
@@ -20,17 +19,17 @@ SCOPE = "Only the failures in the file are counted."
 
 
 def uptime_lines(history: History) -> list[str]:
-    """Return the section for the terminal."""
+    """Return the section for the terminal, not yet wrapped."""
     rows = uptime_rows(history)
     width = max(len(name) for name, _ in rows)
-    lines = [*wrap_each((f"{name:<{width}}  {text}" for name, text in rows), " " * (width + 2)), SCOPE]
+    lines = [*(f"{name:<{width}}  {text}" for name, text in rows), SCOPE]
     outages = worst_outages(history)
     shown = outages[:MAX_OUTAGES]
     if shown:
-        lines += ["", f"worst outages ({len(shown)} of {len(outages)}):"]
+        lines.append(f"worst outages ({len(shown)} of {len(outages)}):")
     for outage in shown:
         headline, cause = describe_outage(history, outage)
-        lines += wrap_each([f"  {headline}", f"      {cause}"], " " * 6)
+        lines += [f"  {headline}", f"      {cause}"]
     if any(outage.on_one_node_since is not None for outage in shown):
         lines.append("Swarm does not move a task back when a node returns.")
     return lines

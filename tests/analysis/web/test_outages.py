@@ -19,7 +19,6 @@ LAST_MARK = """(canvas) => {
 
 def test_a_click_on_an_outage_moves_the_cursor_and_zooms_in(tmp_path, axe):  # noqa: F811
     with chromium() as browser, report(browser, year().html(), tmp_path) as page:
-        assert serious_violations(page, axe) == []
         page.locator("#uptime a", has_text="at 150 d").click()
         expect(page.locator("#now")).to_have_text("150d00h00m00.020s")
         expect(page.locator(".tick", has_text="150 d 20 s")).to_be_visible()
@@ -30,3 +29,4 @@ def test_a_click_on_an_outage_moves_the_cursor_and_zooms_in(tmp_path, axe):  # n
         lanes.click(position=lanes.evaluate(LAST_MARK))
         expect(page.locator("#now")).to_have_text("300d00h00m00.020s")
         expect(page.locator(".tick", has_text="300 d 20 s")).to_be_visible()
+        assert serious_violations(page, axe) == []
