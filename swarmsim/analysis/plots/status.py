@@ -9,12 +9,12 @@ from matplotlib.axes import Axes
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import HostCrashed
+from ..checks.uptime_summary import LEADER_LABEL, describe_uptime
 from ..history import History
 from ..history.long_runs import services_by_downtime
 from ..history.step_function import Period, merge_periods
 from ..history.uptime import LEADER
-from ..report.uptime import LEADER_LABEL, describe_uptime
-from .style import ORANGE, PALE, SOFT, LegendKey, draw_header, set_up_rows
+from .style import ORANGE, PALE, SOFT, LegendKey, Props, draw_header, set_up_rows
 from .time_axis import draw_time_axis, plot_end
 
 UP = LegendKey("up", "#A6DDCB", edge="none")
@@ -23,7 +23,8 @@ DOWN = LegendKey("down", "#A32800", edge="none")
 FAULT = LegendKey("fault or command", SOFT, edge="none")
 #: With more services or nodes, the last row has all the others.
 MAX_ROWS = 12
-OUTLINE = 1.6  # in points
+#: The bars are above the line of a deadline, which would hide its own outage.
+BAR: Props = {"linewidth": 1.6, "clip_on": False, "snap": False, "zorder": 2.9}
 
 
 def heights(history: History) -> tuple[float, float]:
@@ -81,4 +82,4 @@ def _rows(names: list[str]) -> dict[str, list[str]]:
 def _draw_periods(axes: Axes, periods: list[Period], end: Micros, bottom: float, height: float, color: str) -> None:
     merged = merge_periods(periods, max_gap=end // 1000)  # their outlines would overlap anyway
     bars = [(since / 1e6, (min(until, end) - since) / 1e6) for since, until in merged if since <= end]
-    axes.broken_barh(bars, (bottom - height, height), color=color, linewidth=OUTLINE, clip_on=False, snap=False)
+    axes.broken_barh(bars, (bottom - height, height), color=color, **BAR)

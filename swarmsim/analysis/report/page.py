@@ -100,7 +100,7 @@ def _opening(result: RunResult) -> list[Line]:
     """Return the header, followed in a long run by the uptimes and the worst outages."""
     if not is_long(result.history):
         return header_lines(result)
-    from .uptime import uptime_lines
+    from ..checks.uptime_summary import uptime_lines
 
     return [*header_lines(result), *map(Line, ["", *wrap_each(uptime_lines(result.history), " " * 6), ""])]
 

@@ -28,6 +28,7 @@ from swarmsim.world.cluster import ClusterDescription
 from ..checks.explanations import explain_all
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
+from ..checks.uptime_summary import SCOPE, describe_outage, uptime_rows, worst_outages
 from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time, format_timestamp
 from ..history import History
 from ..history.long_runs import is_long
@@ -36,7 +37,6 @@ from ..report.lost_data import find_missing_data
 from ..report.page import describe_harm, facts, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_result
-from ..report.uptime import SCOPE, describe_outage, uptime_rows, worst_outages
 from .data import Json, run_data
 from .pace import initial_pace
 from .recording import Recording

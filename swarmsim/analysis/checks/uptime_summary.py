@@ -1,16 +1,15 @@
-"""Describes each service's uptime and the worst outages, with which the report of a long run begins."""
+"""Describes each service's uptime and the worst outages, for the report, the figure and the page of a long run."""
 
 from __future__ import annotations
 
 from math import ceil
 
 from swarmsim.text import count_of, join_and
-from ..checks.verdict import format_length, format_seconds
 from ..history import History
 from ..history.long_runs import measured_uptime, services_by_downtime
 from ..history.outage_records import OutageRecord, outage_records
 from ..history.uptime import LEADER, format_uptime
-from .phrases import format_times
+from .verdict import format_length, format_seconds
 
 MAX_SERVICES, MAX_OUTAGES = 12, 5
 #: Has parentheses, because a service may be named `leader`.
@@ -52,7 +51,7 @@ def describe_uptime(history: History, name: str) -> str:
     parts = [f"{format_uptime(uptime.percent)} uptime"]
     if uptime.down:
         state = "no leader" if name == LEADER else "down"
-        parts.append(f"{state} {format_times(len(uptime.down_periods))}, {format_length(uptime.down)} in total")
+        parts.append(f"{state} {count_of(len(uptime.down_periods), 'time')}, {format_length(uptime.down)} in total")
     if name != LEADER and (degraded := history.downtime[name].total_degraded):
         parts.append(f"degraded for {format_length(degraded)}")
     if name != LEADER and history.is_longer_unreachable(name):
