@@ -32,6 +32,7 @@ from swarmsim.analysis.report.page import full_lines
 from swarmsim.analysis.report.summary import MAX_SERVICES
 from swarmsim.analysis.web.data import run_data
 from swarmsim.analysis.web.updates import LiveUpdates
+from swarmsim.cli.commands.times import parse_time
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.terminal import Line
@@ -88,8 +89,12 @@ class Page:
     def longest_outages(self) -> dict[str, tuple[float, float]]:
         """Return the longest time down and the longest time degraded of each service, in seconds."""
         table = self.text.partition("\nservice ")[2].partition("\n\n")[0]
-        rows = re.finditer(r"^(\S+) +\d+ +\d+ +(?:([\d.]+) s|\d+ ms|-) +(?:([\d.]+) s|\d+ ms|-) ", table, re.MULTILINE)
-        return {row[1]: (float(row[2] or 0), float(row[3] or 0)) for row in rows}
+        rows = re.finditer(r"^(\S+) +\d+ +\d+ +(?:(\d.*?)|-)  +(?:(\d.*?)|-)  ", table, re.MULTILINE)
+        return {row[1]: (seconds_in(row[2]), seconds_in(row[3])) for row in rows}
+
+
+def seconds_in(cell: str | None) -> float:
+    return (parse_time("", cell) or 0) / 1e6
 
 
 def drawn_roles(axes: Axes, names: list[str]) -> dict[str, list[tuple[float, float, str]]]:
