@@ -8,9 +8,13 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.downtime import outage_periods
+from swarmsim.analysis.history.step_function import Period, merge_periods, subtract_periods
 from tests.support import nightly
 
 Data = dict[str, Any]
+RECOVERY_TIME = 300_000_000
 DEPLOYS: list[Data] = [
     {"replicas": 3},
     {"mode": "global"},
@@ -51,10 +55,19 @@ def year(seed: int) -> swarmsim.Scenario:
     )
 
 
+def unexplained_outages(history: History) -> list[Period]:
+    """Return the times without a replica or a leader that are far from any fault. A later reboot could hide them."""
+    actions = history.entries.actions
+    disturbed = merge_periods(Period(action.at, (action.ended_at or action.at) + RECOVERY_TIME) for action in actions)
+    outages = [*history.without_leader, *outage_periods(history, "a"), *outage_periods(history, "b")]
+    return list(subtract_periods(outages, disturbed))
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(nightly.size(3, 200)))
 def test_a_year_of_failures_violates_no_invariant(seed: int) -> None:
     result = swarmsim.run(year(seed))
 
     assert result.passed
-    assert result.outcome in ("recovered", "limitation")
+    assert result.outcome == "recovered"
+    assert not unexplained_outages(result.history)
