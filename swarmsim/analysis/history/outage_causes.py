@@ -236,6 +236,8 @@ def _faults_that_fail_starts(history: History, name: str, period: Period) -> Ite
     failures += history.trace.of(ev.PullDenied)
     # The store learns of a failure a little later, and only then does the phase begin.
     failures = [failure for failure in failures if period.since - MIN_UPTIME <= failure.at < period.until]
+    if not failures:
+        return
     for action in history.entries.actions:
         fault = action.event
         if not isinstance(fault, ev.FaultStarted) or fault.tasks or fault.at_once:

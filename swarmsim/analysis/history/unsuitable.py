@@ -15,6 +15,7 @@ from swarmsim.trace.events import NodeChanged, TaskNotPlaced
 from swarmsim.trace.recorder import Recorded
 from .needed_nodes import meets
 from .reasons import Reason, Status
+from .step_function import StepFunction
 
 if TYPE_CHECKING:
     from . import History
@@ -77,21 +78,37 @@ def unsuitable_nodes(history: History, service: str, status: Status, at: Micros)
 
 def _refused_anyway(history: History, constraints: tuple[str, ...], decision: TaskNotPlaced) -> set[str]:
     """Return the nodes whose loss did not keep the task pending, because they refused it or would have."""
-    first = next(r for r in history.trace.of(TaskNotPlaced) if r.event.task == decision.task)
-    never = {r.event.node for r in history.trace.of(NodeChanged) if r.event.id in decision.never_suitable}
-    return never | {name for name, state in _stored_states(history, constraints, first.at).items() if state is None}
+    first_at = history.derived(_first_refusals)[decision.task]
+    hosts = history.derived(_hosts_by_id)
+    never = {host for node_id in decision.never_suitable for host in hosts.get(node_id, ())}
+    return never | {name for name, state in _stored_states(history, constraints, first_at).items() if state is None}
+
+
+def _first_refusals(history: History) -> dict[str, Micros]:
+    return {refusal.event.task: refusal.at for refusal in reversed(list(history.trace.of(TaskNotPlaced)))}
+
+
+def _hosts_by_id(history: History) -> dict[str, list[str]]:
+    return group_pairs(dict.fromkeys((write.event.id, write.event.node) for write in history.trace.of(NodeChanged)))
 
 
 def _stored_states(history: History, constraints: tuple[str, ...], at: Micros) -> dict[str, UnsuitableNode | None]:
     """Return what makes each node in the store unsuitable at that time, judging by its node object alone."""
-    states: dict[str, UnsuitableNode | None] = {}
+    is_stored, states = history.derived(_states_over_time, constraints)
+    return {name: steps.at(at) for name, steps in states.items() if is_stored[name].at(at)}
+
+
+def _states_over_time(
+    history: History, constraints: tuple[str, ...]
+) -> tuple[dict[str, StepFunction[bool]], dict[str, StepFunction[UnsuitableNode | None]]]:
+    """Return, by host, when it is in the store and what makes it unsuitable."""
+    is_stored: dict[str, StepFunction[bool]] = {}
+    states: dict[str, StepFunction[UnsuitableNode | None]] = {}
     ids: dict[str, str] = {}  # by host, which gets a new ID each time that it joins
     has_matched: set[str] = set()
     availability_set: dict[str, Recorded] = {}  # by ID; a drained node is still drained after a reboot
     for write in history.trace.of(NodeChanged):
         e: NodeChanged = write.event
-        if write.at > at:
-            break
         if not e.hostname or (ids.get(e.node, e.id) != e.id and e.state is not NodeState.READY):
             continue  # it is still joining, or is the old node of a host that has joined again
         ids[e.node] = e.id
@@ -102,15 +119,15 @@ def _stored_states(history: History, constraints: tuple[str, ...], at: Micros) -
             is_match = meets(e, constraints)
         if is_match:
             has_matched.add(e.node)
-        state, before = why_unavailable(e) or (None if is_match else Unsuitability.EXCLUDED), states.get(e.node)
-        if e.action == "REMOVE":
-            states.pop(e.node, None)
-        elif state is None:
-            states[e.node] = None
-        elif before is None or before.state is not state:
+        state = why_unavailable(e) or (None if is_match else Unsuitability.EXCLUDED)
+        steps = states.setdefault(e.node, StepFunction(None))
+        is_stored.setdefault(e.node, StepFunction(False)).put(write.at, e.action != "REMOVE")
+        if state is None or e.action == "REMOVE":
+            steps.put(write.at, None)
+        elif steps.now is None or steps.now.state is not state:
             since = availability_set[e.id] if state in (Unsuitability.DRAINED, Unsuitability.PAUSED) else write
-            states[e.node] = UnsuitableNode(e.node, state, since if e.node in has_matched else None)
-    return states
+            steps.put(write.at, UnsuitableNode(e.node, state, since if e.node in has_matched else None))
+    return is_stored, states
 
 
 def describe_unsuitable(nodes: list[UnsuitableNode]) -> str:
