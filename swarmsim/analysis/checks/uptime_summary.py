@@ -60,9 +60,11 @@ def describe_uptime(history: History, name: str) -> str:
 
 
 def worst_outages(history: History) -> list[OutageRecord]:
-    """Return all outages, by their time down and then by their length."""
+    """Return all outages, by their time down and then by their length. Each service's worst one comes first."""
     outages = (outage for name in history.downtime for outage in outage_records(history, name))
-    return sorted(outages, key=lambda outage: (-outage.down, outage.since - outage.until))
+    ranked = sorted(outages, key=lambda outage: (-outage.down, outage.since - outage.until))
+    worst = {outage.service: outage for outage in reversed(ranked) if outage.down}
+    return sorted(ranked, key=lambda outage: outage is not worst.get(outage.service))
 
 
 def describe_outage(history: History, outage: OutageRecord) -> tuple[str, str]:

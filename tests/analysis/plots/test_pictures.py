@@ -1,4 +1,4 @@
-"""The pictures in the documentation show current runs: `make demo`, and Figure 8 of the Raft paper."""
+"""The pictures in the documentation show current runs: `make demo`, Figure 8 of the Raft paper, and a year."""
 
 from __future__ import annotations
 
@@ -11,8 +11,12 @@ import pytest
 import swarmsim
 
 ROOT = Path(__file__).parents[3]
-PICTURES = {"worker-crash.svg": "worker-crash.yaml", "figure-8.svg": "ablation/commit-own-term.yaml"}
-PAGES = {"worker-crash.svg": "docs/running.md", "figure-8.svg": "docs/rules.md"}
+PICTURES = {
+    "worker-crash.svg": "worker-crash.yaml",
+    "figure-8.svg": "ablation/commit-own-term.yaml",
+    "year.svg": "year-of-failures.yaml",
+}
+PAGES = {"worker-crash.svg": "docs/running.md", "figure-8.svg": "docs/rules.md", "year.svg": "README.md"}
 TITLE = "{http://www.w3.org/2000/svg}title"
 
 each_picture = pytest.mark.parametrize("name", PICTURES)
