@@ -158,6 +158,7 @@ class Simulation:
             if reason == "duration" and (end := end_of_recovery(self.timeline)) > ended_at:
                 ended_at, reason = self._run_until_end(end)
         scenario = self.scenario.with_drawn(self.timeline.drawn)
+        self.cluster.standstill.catch_up()
         self._events_before_end = len(self.trace)
         self.timeline.close(ended_at)
         is_watched = observer is not None or self.cluster.network.observer is not None
@@ -269,6 +270,7 @@ class Simulation:
                 except EmptySchedule:
                     raise SwarmsimError("the awaited event will never happen: nothing is left to simulate") from None
         finally:
+            self.cluster.standstill.catch_up()
             self._elapsed += time.perf_counter() - start_time
 
     # -- turns --

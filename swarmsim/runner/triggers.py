@@ -31,6 +31,9 @@ if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
     from swarmsim.world.cluster import Cluster
 
+#: The events of an election that fails.
+ELECTION_EVENTS = ("BecameCandidate", "BecameFollower", "VoteGranted", "VoteRefused")
+
 
 class Triggers:
     """A trace listener that wakes entries when their conditions hold."""
@@ -46,6 +49,8 @@ class Triggers:
         self._check_scheduled = False
         self._timer_at: Micros = FOREVER  # the time of the next check that no event calls for
         cluster.trace.listeners.append(self.on_event)
+        awaited = {entry.when.event for entry in scenario.timeline if isinstance(entry.when, EventCondition)}
+        cluster.standstill.skips_elections = awaited.isdisjoint(ELECTION_EVENTS)
 
     def on_event(self, recorded: Recorded) -> None:
         self.history.on_event(recorded)

@@ -137,3 +137,24 @@ def test_every_election_is_held_in_the_first_hour_or_with_exact_probes(probes: s
 
 def test_a_lone_candidate_campaigns_once_in_each_timeout() -> None:
     assert election_interval(1, 10, 19) == pytest.approx((14.5, sqrt(99 / 12)))
+
+
+def test_the_term_is_up_to_date_when_a_run_ends_or_pauses_without_a_quorum() -> None:
+    ended = simulation(3, [{"at": "1h", "crash": ["m1", "m2"]}], duration="11h")
+    paused = Simulation(ended.scenario)
+
+    ended.run_to_end()
+    paused.advance(11 * LONG_RUN)
+
+    for run in (ended, paused):
+        raft = run.cluster.nodes["m3"].raft
+        assert raft is not None and raft.term == pytest.approx(36_000 / 14.5, rel=0.015)
+
+
+def test_elections_are_held_if_an_entry_waits_for_one() -> None:
+    waiting = {"at": "70m", "when": {"event": "BecameCandidate"}, "crash": "w1"}
+    timeline: list[dict[str, Any]] = [{"at": "1h", "crash": ["m1", "m2"]}, waiting]
+
+    *_, crash = simulation(3, timeline, duration="71m").run_to_end().trace.of(events.HostCrashed)
+
+    assert crash.event.node == "w1"
