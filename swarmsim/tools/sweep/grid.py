@@ -43,7 +43,7 @@ from swarmsim.signals import postponing
 from swarmsim.text import format_names, suggest
 from ..judged_run import run
 from .axes import Axis
-from .grid_results import SweepGrid, SweepRun, Variant
+from .grid_results import SweepGrid, SweepRun, Variant, default_measures
 from .mean_uptime import RunDowntime, ended_early, longest_repair, read_downtimes
 
 #: The name of one of `METRICS`, or a user's function that returns a number for a run.
@@ -136,6 +136,8 @@ class SweepPlan:
             again = partial(_repeat_command, spec, settings)
             self.variants.append(Variant(tuple(labels), again, longest_repair(scenario)))
         self.name = scenario.name
+        if not measures:
+            self.measures = _measures_by_name(default_measures(has_rates))
         own = [name for name, measure in self.measures.items() if callable(measure)]
         #: Has the seeds that all variants have finished, also after Ctrl-C.
         self.grid = SweepGrid(self.name, [], self.variants, list(self.measures), has_rates=has_rates, own_measures=own)

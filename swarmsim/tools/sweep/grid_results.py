@@ -201,11 +201,11 @@ class SweepGrid:
     @cached_property
     def shown_measures(self) -> list[str]:
         """The measures for tables and figures. By default, the client's view is shown only if it is a second worse."""
-        if self.measures != list(METRICS):
+        if self.measures != default_measures(self.has_rates):
             return self.measures
         shown = []
         for name in (name for name, metric in METRICS.items() if not metric.extends and name != UPTIME):
-            extensions = (other for other, metric in METRICS.items() if metric.extends == name)
+            extensions = (other for other in self.measures if METRICS[other].extends == name)
             shown += [name, *(other for other in extensions if self._exceeds(other, name))]
         return shown
 
@@ -266,7 +266,7 @@ class SweepGrid:
             Dimension(path, _short_labels(path, texts), _positions(texts)) for path, texts in self.axes.items()
         ]
         rates = [pass_rate.rate for pass_rate in self.pass_rates]
-        is_default = self.measures == list(METRICS)
+        is_default = self.measures == default_measures(self.has_rates)
         has_pass_rates = len(set(rates)) > 1 and is_default
         shown = [name for name in self.shown_measures if not self.is_zero(name)] or (
             [] if has_pass_rates else self.measures[:1]
@@ -329,3 +329,8 @@ def _positions(texts: Sequence[str]) -> list[float] | None:
     """Return the values' positions on a numeric axis, or None unless all are numbers with the same unit."""
     numbers, units = zip(*(parse_number(text) for text in texts), strict=True)
     return None if None in numbers or len(set(units)) > 1 else [float(number) for number in numbers]
+
+
+def default_measures(has_rates: bool) -> list[str]:
+    """With rates, leave out the client's view. It needs gossip, which makes a year several times as slow."""
+    return [name for name, metric in METRICS.items() if not (has_rates and metric.extends)]
