@@ -43,7 +43,7 @@ from .sections import cross_checks, entries, top_keys
 from .sections.expectations import parse_expectations
 from .sections.hosts import link_overrides, missing_entries, resolve_hosts, spare_managers
 from .sections.live_entries import LiveEntryReader
-from .sections.run_size import check_size
+from .sections.run_size import check_size, heartbeat_warnings
 from .steps.deploy import Deploy
 
 #: The `file` of a scenario that exists only in Python.
@@ -162,6 +162,7 @@ class Scenario:
         size_warnings = check_size(self.services, self.hosts, self.timeline, time_limit or 0, problems)
         problems.raise_if_any()
         assert self.cluster is not None, "a scenario without a cluster passed"
+        size_warnings += heartbeat_warnings(self.cluster, self.managers, self.timeline, time_limit or 0)
         # Collect the stacks' warnings last, because checking `update` entries may have added some.
         self.warnings = [*size_warnings, *self._stack_warnings(from_options=preloaded_stack is not None)]
 

@@ -216,6 +216,16 @@ def test_a_mistake_gets_one_line(entry: str, message: str, tmp_path: Path) -> No
     assert [problem.line for problem in error.value.problems] == [4]
 
 
+@pytest.mark.parametrize(
+    ("verb", "network", "is_slow"),
+    [("crash", "lan", False), ("crash", "wan", True), ("partition", "lan", True), ("freeze", "lan", True)],
+)
+def test_a_year_whose_heartbeats_cannot_be_skipped_gets_a_warning(verb: str, network: str, is_slow: bool) -> None:
+    year = scenario({verb: "nodes", "mtbf": "30d", "mttr": "4h"}, duration="365d").but(cluster={"network": network})
+
+    assert any("every heartbeat is simulated" in warning for warning in year.warnings) == is_slow
+
+
 def test_a_rate_requires_a_duration() -> None:
     with pytest.raises(ScenarioError, match="requires the scenario's `duration`"):
         scenario(CRASHES).but(duration=None)

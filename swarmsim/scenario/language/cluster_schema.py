@@ -321,8 +321,8 @@ class ClusterConfig(ScenarioModel):
     )
     probes: Literal["lazy", "exact"] = Field(
         default="lazy",
-        description="`lazy` skips the Raft ticks, heartbeats and gossip probes that are certain to succeed. `exact` "
-        "sends them all.",
+        description="`lazy` skips the Raft ticks, heartbeats and gossip probes that are certain to succeed. After the "
+        "first hour, it also skips those that are certain to fail while managers are off. `exact` sends them all.",
     )
     failed_node_entries: Literal["delete", "keep"] = Field(
         default="delete",

@@ -1,12 +1,13 @@
 """Estimates the cost of a run before it starts. Rejects runs that are too large, and warns about slow ones.
 
 Each task, including each replacement of a task that exited, costs about 1 ms and 11 KB
-(docs/reference/benchmarks.md). The task limit is swarmsim's own; Docker has none. Idle time is free, except while a
-manager is unavailable, because then every heartbeat is simulated.
+(docs/reference/benchmarks.md). The task limit is swarmsim's own; Docker has none. Idle time is free, except while
+messages can be lost or late, because then every heartbeat is simulated.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING
 
 from swarmsim.api.specs import (
@@ -19,7 +20,8 @@ from swarmsim.api.specs import (
     RestartPolicy,
     ServiceSpec,
 )
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import Micros
+from ..faults.base import LinkFault
 from ..language.selectors import candidates
 from ..steps.scale import Scale
 from ..steps.update import Update
@@ -27,7 +29,7 @@ from ..steps.update import Update
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
-    from ..language.cluster_schema import HostConfig
+    from ..language.cluster_schema import ClusterConfig, HostConfig
     from ..language.problems import ProblemCollector
     from ..language.resolved import TimelineEntry
 
@@ -38,8 +40,8 @@ SLOW_TASK_COUNT = 30_000
 SECONDS_PER_TASK, KILOBYTES_PER_TASK = 0.001, 11
 #: The minimum time to place a task and notify its node, because both are done in batches.
 MIN_PLACEMENT_TIME: Micros = 100_000
-#: While a manager is unavailable, a simulated hour takes SECONDS_PER_HOUR of real time. If that adds up to more than
-#: SLOW_RUN_SECONDS, the run gets a warning.
+#: While heartbeats are not skipped, a simulated hour takes at least SECONDS_PER_HOUR of real time. If that adds up to
+#: more than SLOW_RUN_SECONDS, the run gets a warning.
 SECONDS_PER_HOUR, SLOW_RUN_SECONDS = 0.4, 30
 HOUR: Micros = 3_600_000_000
 
@@ -101,25 +103,33 @@ def check_size(
         problems.add(("services", name, "deploy", "replicas"), _too_many_message(name, total))
         return []
     total = sum(peak_counts.values())
-    warnings = [_cost_warning(total)] if total >= SLOW_TASK_COUNT else []
-    return warnings + _manager_outage_warnings(hosts, timeline, duration)
+    return [_cost_warning(total)] if total >= SLOW_TASK_COUNT else []
 
 
-def _manager_outage_warnings(
-    hosts: Sequence[HostConfig], timeline: Sequence[TimelineEntry], duration: Micros
+def heartbeat_warnings(
+    cluster: ClusterConfig, managers: Sequence[str], timeline: Sequence[TimelineEntry], duration: Micros
 ) -> list[str]:
-    """Return a warning if the timeline keeps a manager unavailable for long enough to make the run slow."""
-    managers = {host.name for host in hosts if host.role == "manager"}
+    """Return a warning if heartbeats cannot be skipped for long enough to make the run slow."""
+    times = Counter[str]()
+    if cluster.network.loss:
+        times["the network loses packets"] = duration
     for entry in timeline:
-        if not entry.action.makes_unreachable or entry.targets.get(entry.verb) is None:
-            continue
-        length = min(duration, entry.duration_range[1] if entry.duration_range else duration)
-        seconds = length / HOUR * SECONDS_PER_HOUR
-        names = [name for name in candidates(entry.targets[entry.verb]) if name in managers]
-        if names and len(managers) > 1 and seconds > SLOW_RUN_SECONDS:
-            cause = f"{names[0]} is unavailable for {format_duration(length)}"
-            return [f"{cause}, so every manager heartbeat is simulated: the run takes about {seconds / 60:.0f} min"]
+        freezes_manager = entry.verb == "freeze" and not set(managers).isdisjoint(candidates(entry.targets["freeze"]))
+        if freezes_manager or entry.verb == "slow" or isinstance(entry.action, LinkFault):
+            times[f"`{entry.verb}` is active"] += _active_time(entry, duration)
+    for cause, length in times.most_common(1):
+        hours = min(length, duration) / HOUR
+        if hours * SECONDS_PER_HOUR > SLOW_RUN_SECONDS:
+            cost = f"the run can take {hours * SECONDS_PER_HOUR / 60:.0f} min or more"
+            return [f"{cause} for about {hours:.0f} hours, in which every heartbeat is simulated: {cost}"]
     return []
+
+
+def _active_time(entry: TimelineEntry, duration: Micros) -> Micros:
+    length = sum(entry.duration_range) // 2 if entry.duration_range else duration - entry.at.low
+    if entry.rate is None:
+        return length
+    return len(entry.rate.sources(entry.targets[entry.verb])) * length * duration // (entry.rate.mtbf + length)
 
 
 def _requested_replicas(entry: TimelineEntry) -> int:
