@@ -5,6 +5,8 @@ is one, and the first of these circumstances that applies, as in `crash: no lead
 
     no leader                   most of the time went into waiting for a leader
     no suitable node            most of it went into waiting for a node that could take a replica
+    not restarted               for most of it, the restart policy allowed no new task
+    dependency down             the last replica failed for lack of a service that it `needs`
     never started               no replica was lost
     single replica              only one replica was desired
     overlapping failures        the other replicas were already missing for another reason
@@ -21,7 +23,7 @@ from collections import Counter
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerStarted, FaultStarted, HostCrashed
+from swarmsim.trace.events import ContainerFailing, ContainerStarted, FaultStarted, HostCrashed
 from . import History
 from .downtime import ServiceOutage, first_loss
 from .entries import TimelineAction
@@ -32,7 +34,12 @@ from .replicas import Loss
 from .step_function import Period, StepFunction
 
 ON_ONE_NODE = "all replicas on one node"
-_WAITS = {Reason.NO_LEADER: "no leader", Reason.PENDING: "no suitable node", Reason.NO_NODE: "no suitable node"}
+_WAITS = {
+    Reason.NO_LEADER: "no leader",
+    Reason.PENDING: "no suitable node",
+    Reason.NO_NODE: "no suitable node",
+    Reason.NOT_RESTARTED: "not restarted",
+}
 
 
 class OutageRecord(NamedTuple):
@@ -78,6 +85,8 @@ def _record(history: History, name: str, outage: ServiceOutage, down: tuple[Peri
     lost_together = [each for each in losses if entry_of_loss(history, each) is entry]
     if wait := _main_wait(history, name, longest):
         circumstance = wait
+    elif loss is not None and isinstance(loss.event.event, ContainerFailing) and loss.event.event.needs:
+        circumstance = "dependency down"
     elif not losses:
         circumstance = "never started"
     elif desired == 1:

@@ -173,7 +173,7 @@ def _uptime_report(grid: SweepGrid, everything: bool) -> Iterator[str]:
         yield from _table(grid, title, headings, [_uptime_cells(row) for row in rows], notes)
     if any(row.too_few_runs and not row.not_measured for rows in grid.uptimes.values() for row in rows):
         yield "Too few runs: rare outages could more than double the time down. Quote the lower bound, or add seeds."
-    yield "Only the failures in the file are counted.\n"
+    yield "Only the failures in the file are counted. Each run starts with a fresh swarm and unused restart attempts.\n"
 
 
 def _uptime_cells(row: MeanUptime) -> list[str]:

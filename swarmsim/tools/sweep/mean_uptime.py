@@ -27,6 +27,7 @@ from swarmsim.scenario.loader import Scenario
 from .intervals import Estimate, total_bounds
 
 YEAR = 365 * 86_400
+_CLEAN_EXITS = ("exit", "stop_engine")
 
 
 class RunDowntime(NamedTuple):
@@ -39,6 +40,7 @@ class RunDowntime(NamedTuple):
     longest: float
     squares: float  # the sum of the squared lengths
     causes: dict[str, float]  # the time down for each cause
+    unseen: float = 0  # see `_possible_outage`
 
     @classmethod
     def of(cls, measured: float, outages: list[tuple[float, str]], is_complete: bool, ends_down: bool) -> RunDowntime:
@@ -69,6 +71,8 @@ class MeanUptime(NamedTuple):
     @property
     def text(self) -> str:
         value, low, high = self.percent
+        if low is None and not (self.outages or self.not_measured):
+            return "no outage seen"
         if low is None:
             return f"{format_uptime(value)} in the time measured" if self.outages else "unknown"
         text = f"at least {format_uptime(low)}"
@@ -85,7 +89,7 @@ def mean_uptime(runs: Sequence[RunDowntime], repair: float) -> MeanUptime:
     outages = sum(run.outages for run in runs)
     not_measured = sum(not run.is_complete for run in runs)
     totals = [sum(run.causes.values()) for run in runs]
-    unseen = max(repair, *(run.longest for run in runs))
+    unseen = max(repair, *(max(run.longest, run.unseen) for run in runs))
     down = _per_year(totals, sum(run.squares for run in runs), unseen, years, YEAR)
     count = _per_year([run.outages for run in runs], outages, 1, years, inf)
     if not_measured:
@@ -128,8 +132,21 @@ def read_downtimes(result: Result, services: Sequence[str]) -> dict[str, RunDown
             outages = [(period.length / 1e6, _cause(history, name, period)) for period in uptime.down_periods]
             ends_down = any(period.until == uptime.period.until for period in uptime.down_periods)
             downtime = RunDowntime.of(uptime.period.length / 1e6, outages, is_complete, ends_down)
+            if name != LEADER:
+                spans = history.services.by_name[name].desired.spans(*uptime.period)
+                desired = sum(until - since for since, until, count in spans if count)
+                downtime = downtime._replace(measured=desired / 1e6, unseen=_possible_outage(result, name))
             downtimes[result.scenario.stack.short_name(name)] = downtime
     return downtimes
+
+
+def _possible_outage(result: Result, name: str) -> float:
+    """Return the seconds for which the service could be down, where the time of a repair says nothing about that."""
+    can_exit_with_0 = any(entry.rate and entry.verb in _CLEAN_EXITS for entry in result.scenario.timeline)
+    for spec in (write.event for write in result.history.services.by_name[name].events):
+        if spec.max_attempts or spec.condition == "none" or (spec.condition != "any" and can_exit_with_0):
+            return result.ended_at / 2e6  # the restart policy can give up for the rest of the run
+    return 0 if longest_repair(result.scenario) else result.history.downtime[name].longest / 1e6
 
 
 def _cause(history: History, name: str, down: Period) -> str:

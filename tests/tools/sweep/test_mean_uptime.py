@@ -9,7 +9,9 @@ from typing import NamedTuple
 
 import pytest
 
+import swarmsim
 from swarmsim.tools.sweep.mean_uptime import NOT_MEASURED, YEAR, MeanUptime, RunDowntime, mean_uptime
+from tests.scenario.test_rates import PINNED, Data, scenario
 from tests.support import nightly
 
 HOUR, DAY = 3600, 86_400
@@ -125,3 +127,46 @@ def test_one_incomplete_run_removes_the_lower_bound(last: RunDowntime) -> None:
 
     assert (result.percent.low, result.not_measured, result.too_few_runs) == (None, 1, True)
     assert not mean_uptime(runs, HOUR).too_few_runs
+
+
+def swept(service: Data, *timeline: Data) -> MeanUptime:
+    services = {"web": {"image": "web:1", **service}, "db": PINNED}
+    return swarmsim.run_grid(scenario(*timeline, services=services), {}, [1], jobs=1).uptimes["web"][0]
+
+
+@pytest.mark.parametrize(
+    ("policy", "rare", "too_few"),
+    [
+        ({}, "exit", False),
+        ({"condition": "on-failure"}, "kill", False),
+        ({"condition": "on-failure"}, "exit", True),
+        ({"max_attempts": 99}, "kill", True),
+    ],
+    ids=str,
+)
+def test_the_interval_allows_for_a_restart_policy_that_gives_up(policy: Data, rare: str, too_few: bool) -> None:
+    result = swept({"deploy": {"restart_policy": policy}}, {"kill": "web", "mtbf": "1h"}, {rare: "web", "mtbf": "999d"})
+
+    assert result.too_few_runs == too_few
+
+
+def test_the_time_of_a_restart_bounds_the_overlaps_of_killed_containers() -> None:
+    assert swept({"deploy": {"replicas": 2}}, {"kill": "web", "mtbf": "6h"}).text.startswith("at least 99.9")
+
+
+def test_the_time_after_a_removal_is_not_counted() -> None:
+    result = swept({}, {"kill": "web", "mtbf": "1h"}, {"at": "6h", "remove": "web"})
+
+    assert result.years * YEAR == pytest.approx(6 * HOUR, abs=10)
+
+
+@pytest.mark.parametrize(
+    ("service", "killed", "cause"),
+    [
+        ({"x-sim": {"needs": {"db": "fail"}}}, "db", "kill: dependency down"),
+        ({"x-sim": {"needs": ["db"]}}, "db", "kill: dependency down"),
+        ({"deploy": {"restart_policy": {"max_attempts": 1}}}, "web", "kill: not restarted"),
+    ],
+)
+def test_a_single_replica_is_not_blamed_where_more_would_not_help(service: Data, killed: str, cause: str) -> None:
+    assert next(iter(swept(service, {"kill": killed, "mtbf": "3h"}).causes)) == cause
