@@ -154,7 +154,7 @@ class Simulation:
     def _finish(self, observer: InvariantObserver | None, start_time: float) -> Result:
         ended_at, reason = self._run_until_end(self.scenario.duration)
         if self.scenario.has_rates and ended_at == self.timeline.failures_end:
-            self.trace.record(FailuresEnded(), ended_at, 0)
+            self.trace.record(FailuresEnded(max(0, self.timeline.repairs_due - ended_at)), ended_at, 0)
             if reason == "duration" and (end := end_of_recovery(self.timeline)) > ended_at:
                 ended_at, reason = self._run_until_end(end)
         scenario = self.scenario.with_drawn(self.timeline.drawn)

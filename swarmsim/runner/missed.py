@@ -97,7 +97,8 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
         reason = why_requests_prove_nothing(e.names[0], history)
         return f"{reason}; send requests throughout the disturbance; {_IF_INTENDED}"
     if e.property == "uptime":
-        return f"nothing failed; add a fault such as {{crash: nodes, mtbf: 30d, mttr: 1h}}; {_IF_INTENDED}"
+        advice = "use a longer `duration`" if scenario.has_rates else "add {crash: nodes, mtbf: 30d, mttr: 1h}"
+        return f"nothing failed; {advice}; {_IF_INTENDED}"
     if e.restored_within is None:
         advice = "to check a recovery, use `restored_within`; " if e.subject == "service" else ""
         return f"its condition held throughout; {advice}{_IF_INTENDED}"

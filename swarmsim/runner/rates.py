@@ -78,16 +78,17 @@ class RateRunner:
             at = repaired_at + _exponential(self._rate.mtbf, random.random())
             if at >= end:
                 return
-            repaired_at = min(at + self._repair_time(random.random()), end)
+            repaired_at = at + self._repair_time(random.random())
             if at <= timeline.env.now:
                 continue  # the slot did not exist yet
             yield timeline.event_at(at, BEGIN_PRIORITY + self._entry.order)
             try:
-                failure = timeline.prepare_now(self._repetition(selector, at, repaired_at - at))
+                failure = timeline.prepare_now(self._repetition(selector, at, min(repaired_at, end) - at))
             except NoMatch as reason:
                 timeline.states[self._entry.label].last_miss = str(reason)
                 continue
             self._count += 1
+            timeline.repairs_due = max(timeline.repairs_due, repaired_at)
             yield from failure
 
     def _repair_time(self, uniform: float) -> Micros:

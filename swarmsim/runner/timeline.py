@@ -141,6 +141,7 @@ class TimelineRunner:
         self.on_change: list[Callable[[], None]] = []  # called whenever an entry starts, ends or is abandoned
         self.triggers: ConditionWatcher | None = None
         self.start_rate: Callable[[TimelineEntry], None] | None = None  # see `rates.py`
+        self.repairs_due: Micros = 0  # when the last drawn failure would end, if `duration` did not end it
         self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
         self._pause: Pause | None = None
         if scenario.crash_point is not None:

@@ -43,7 +43,6 @@ class Action(BaseModel):
     generated: ClassVar[bool] = True  # `explore` uses the action in generated scenarios
     stops_containers: ClassVar[bool] = False  # it can cause running containers to be stopped gracefully
     uses_digests: ClassVar[bool] = False  # it needs a registry that distinguishes versions of an image by digest
-    makes_unreachable: ClassVar[bool] = False  # its target nodes stop answering while it lasts
     keeps_routes: ClassVar[bool] = False  # it neither stops nor starts an engine, nor disturbs its gossip
     can_add_managers: ClassVar[bool] = False
     changes_eligible_nodes: ClassVar[bool] = False  # it can change which nodes satisfy a service's constraints

@@ -47,6 +47,8 @@ class SteadyReached(NamedTuple):
 class FailuresEnded(NamedTuple):
     """The `duration` is over, and so are all faults with `mtbf`. Uptime ends here. Emitted by runner/live."""
 
+    saved: Micros  # how much longer the last repair would have taken, or 0 if none was under way
+
 
 class StateRestored(NamedTuple):
     """The swarm is in the state of the scenario's `now` section, and its orchestrators start. Emitted by the runner.

@@ -136,12 +136,12 @@ def test_containers_that_exit_too_often_are_refused() -> None:
         Scenario(cluster={"managers": 1}, services={"web": service}, duration="300d")
 
 
-def test_a_manager_outage_of_months_causes_a_run_time_warning() -> None:
-    timeline = [{"at": "1m", "crash": "m2", "for": "95d"}]
+def test_a_partition_of_months_causes_a_run_time_warning() -> None:
+    timeline = [{"at": "1m", "partition": "m2", "for": "95d"}]
 
     (warning,) = Scenario(cluster={"managers": 3}, timeline=timeline, duration="96d").warnings
 
-    assert warning.startswith("m2 is unavailable for 95d")
+    assert warning.startswith("`partition` is active for about 2280 hours")
     assert Scenario(cluster={"managers": 3}, timeline=timeline, duration="1h").warnings == []
 
 

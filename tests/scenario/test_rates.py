@@ -99,7 +99,7 @@ def test_every_fault_takes_a_rate(verb: str) -> None:
         [CRASHES | {"mttr": "8h"}, {"kill": "db", "mtbf": "3h"}],
         [CRASHES | {"mttr": "100d"}],
         [CRASHES | {"crash": "m1", "at": "23h55m", "mtbf": "1s"}],
-        [CRASHES | {"mtbf": "3000d"}],
+        [CRASHES, CRASHES | {"mtbf": "3000d"}],
     ],
     ids=["overlaps", "no task", "no container", "open repair", "no leader at the end", "no failure"],
 )
@@ -116,6 +116,23 @@ def test_an_open_repair_does_not_hide_a_service_that_is_gone() -> None:
     db = {"image": "db:1", "deploy": {"restart_policy": {"condition": "none"}}}
 
     assert run(CRASHES | {"mttr": "100d"}, services={"db": db}, strict=True).state == "FAIL"
+
+
+@pytest.mark.parametrize(
+    ("expect", "state"),
+    [
+        ({"service": "db", "restored_within": "3h"}, "UNKNOWN"),
+        ({"service": "db", "running": 1, "within": "3h", "after": "crash"}, "UNKNOWN"),
+        ({"service": "db", "restored_within": "30m"}, "FAIL"),
+        ({"service": "db", "restored_within": "5h"}, "PASS"),
+        ({"service": "db", "restored_within": "1m", "after": "crash.end"}, "PASS"),
+        ({"service": "web", "restored_within": "3h"}, "PASS"),
+        ({"service": "web", "running": 2, "within": "3h", "after": "crash"}, "PASS"),
+    ],
+    ids=str,
+)
+def test_a_repair_that_is_ended_early_meets_no_deadline(expect: Data, state: str) -> None:
+    assert run({"at": "23h", "crash": "w1", "mtbf": "1s", "for": "4h"}, expect=[expect]).state == state
 
 
 def test_a_rate_that_never_finds_its_target_gets_a_warning() -> None:

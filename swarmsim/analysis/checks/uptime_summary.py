@@ -22,6 +22,8 @@ def uptime_lines(history: History) -> list[str]:
     rows = uptime_rows(history)
     width = max(len(name) for name, _ in rows)
     lines = [*(f"{name:<{width}}  {text}" for name, text in rows), SCOPE]
+    if skipped := history.entries.skipped_repairs:
+        lines.append(f"The repairs that were under way at {format_seconds(skipped.since)} were ended there.")
     outages = worst_outages(history)
     shown = outages[:MAX_OUTAGES]
     if shown:

@@ -164,13 +164,17 @@ def _advice(history: History, hidden: HiddenOutage) -> Advice:
     if not hidden.shown:
         return Advice(_NO_LEADER)
     record = history.replicas.of(hidden.service)
+    shown: Counter[tuple[str, Reason, int]] = Counter()  # how long each replica had each status
+    for name, replica in record.replicas.items():
+        for start, end, status in replica.status.spans(*hidden.period):
+            if status is not None:
+                shown[name, status.reason, status.event.seq] += end - start
     times: Counter[Advice] = Counter()
     for task in record.tasks:
         for start, end, status in task.status.spans(*hidden.period):
             if status is not None and status.reason not in View.REACHABLE.value:
                 # A task that has been replaced no longer decides the status of its replica.
-                spans = record.replicas[task.name].status.spans(start, end)
-                times[_advice_for(task, status)] += sum(until - since for since, until, its in spans if its == status)
+                times[_advice_for(task, status)] += min(end - start, shown[task.name, status.reason, status.event.seq])
     advice = max(+times, key=times.__getitem__, default=Advice(_TASKS))
     if advice.template in (_NODE_READY, _NO_ROUTE, _TASKS):
         return _node_marked_down(history, hidden) or advice

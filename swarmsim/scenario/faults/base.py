@@ -205,8 +205,6 @@ class HostOutage:
 class HostFault(Fault):
     """Base class of faults that turn engines off. An engine starts again when the last such fault on it ends."""
 
-    makes_unreachable: ClassVar[bool] = True
-
     for_: Times | None = Field(
         None, alias="for", description="How long the engine is off, including the time that the host needs to boot."
     )

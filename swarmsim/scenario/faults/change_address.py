@@ -73,7 +73,6 @@ class ChangeAddress(Fault):
     needs_swarm: ClassVar[bool] = True
     independent_of_gossip: ClassVar[bool] = True
     stops_containers: ClassVar[bool] = True  # a node that returns stops the tasks that have been replaced
-    makes_unreachable: ClassVar[bool] = True
     changes_eligible_nodes: ClassVar[bool] = True  # through constraints on `node.ip`
 
     change_address: RawSelector = Field(description="The nodes that get a new address.")

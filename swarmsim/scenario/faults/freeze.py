@@ -29,7 +29,6 @@ class Freeze(Fault):
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"freeze": "nodes"}
     stops_containers: ClassVar[bool] = True  # a node marked DOWN stops its tasks when it resumes, if they were replaced
-    makes_unreachable: ClassVar[bool] = True
 
     freeze: RawSelector = Field(description="The nodes whose engines are suspended.")
     for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")

@@ -54,7 +54,6 @@ class Partition(LinkFault):
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"partition": "nodes", "peers": "nodes"}
     stops_containers: ClassVar[bool] = True  # a node that reconnects stops the tasks that have been replaced
-    makes_unreachable: ClassVar[bool] = True
     independent_of_gossip: ClassVar[bool] = True
 
     partition: RawSelector = Field(description="The nodes that are cut off.")

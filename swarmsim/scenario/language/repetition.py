@@ -93,7 +93,8 @@ def parse_repeat(data: Mapping[Any, Any], path: tuple[Any, ...], problems: Probl
             problems.add((*path, key), f"`{key}`: {quoted_number_error(value) or text}")
             return ONCE
     if "times" in data and "parallel" in data:
-        problems.add((*path, "parallel"), "`times` and `parallel` cannot be used in the same entry")
+        hint = "write an entry with `times` for each node"
+        problems.add((*path, "parallel"), f"`times` and `parallel` cannot be used in the same entry; {hint}")
     elif "times" in data and "every" not in data:
         problems.add((*path, "times"), "`times` requires `every`, the interval between starts; write every: 10s")
     elif "every" in data and "times" not in data and "parallel" not in data:

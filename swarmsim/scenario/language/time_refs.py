@@ -125,6 +125,9 @@ class Anchorable(Protocol):
     def step(self) -> RunbookStep | None: ...
 
     @property
+    def rate(self) -> object: ...
+
+    @property
     def live(self) -> bool:
         """True if the entry was recorded in a live simulation. An anchor then cannot refer to it by its verb."""
 
@@ -172,7 +175,7 @@ class AnchorResolver:
         if entry is not None:
             return entry
         matches = self._by_verb.get(anchor, [])
-        if len(matches) == 1 and getattr(matches[0], "rate", None):
+        if len(matches) == 1 and matches[0].rate:
             raise ValueError(f"`{anchor}` has a rate and a name; write `{matches[0].label}`")
         if len(matches) == 1:
             return matches[0]
@@ -236,7 +239,7 @@ class AnchorResolver:
                 return None
             if entry.label in waiting or entry.label in delays:
                 raise ValueError(_cycle_message([*waiting, *delays], entry.label))
-            if time_ref.at_end and entry.duration_range:
+            if time_ref.at_end and entry.duration_range and entry.rate is None:
                 delay += entry.duration_range[0]
             delays[entry.label] = delay
             time_ref = TimeRef(None, self._earliest[entry.label]) if entry.label in self._earliest else entry.at

@@ -148,6 +148,7 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
     problems_before = len(problems.collected)
     rate = parse_rate(verb, data, path, problems)
     if len(problems.collected) > problems_before:
+        _check_unknown_keys(verb, {key: data[key] for key in data if key not in RATE_KEYS}, path, problems)
         return None
     if rate is not None:
         data = {"at": time_refs.STEADY, **data}

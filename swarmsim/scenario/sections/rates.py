@@ -35,7 +35,7 @@ def check_rates(scenario: Scenario, problems: ProblemCollector) -> None:
         failures += count * max(0, scenario.duration - entry.at.low) // cycle
         if failures > MAX_FAILURES:
             text = f"the rates give about {failures:,} failures, and the limit is {MAX_FAILURES:,}"
-            problems.add(path, f"`mtbf`: {text}; shorten `duration` and run more seeds")
+            problems.add(path, f"`mtbf`: {text}; write a shorter `duration` or a longer `mtbf`")
         elif not entry.rate.together and any(map(_is_changing_group, sources)):
             text = "these nodes are known only during the run, so they cannot each have a rate"
             problems.add(path, f"`mtbf`: {text}; write names or a group such as managers, or add together: true")

@@ -192,7 +192,10 @@ def describe_reduction(data: YamlDict, smaller: YamlDict) -> str:
     counts = {"entries": "timeline", "expectations": "expect", "services": "services"}
     pairs = [(label, len(data.get(key) or ()), len(smaller.get(key) or ())) for label, key in counts.items()]
     pairs.append(("nodes", _node_count(data["cluster"]), _node_count(smaller["cluster"])))
-    return ", ".join(f"{after} of {before} {label}" for label, before, after in pairs if before) + " are left"
+    parts = [f"{after} of {before} {label}" for label, before, after in pairs if before]
+    if any("mtbf" in entry for entry in data.get("timeline") or ()):  # its failures may have become entries
+        parts[0] = f"{_entry_count(smaller)} of the entries and failures"
+    return ", ".join(parts) + " are left"
 
 
 def _node_count(cluster: Mapping[str, Any]) -> int:

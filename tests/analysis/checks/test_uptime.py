@@ -66,7 +66,16 @@ def test_a_service_that_never_ran_has_no_uptime(deploy: Data) -> None:
     assert result.verdicts[0].state == "UNKNOWN"
 
 
-@pytest.mark.parametrize("timeline", [[], [{"at": "1h", "scale": "db", "replicas": 0}]], ids=["no fault", "turned off"])
+@pytest.mark.parametrize(
+    "timeline",
+    [
+        [],
+        [{"kill": "db", "mtbf": "3000d"}],
+        [{"at": "1h", "scale": "db", "replicas": 0}],
+        [{"at": "20h", "create": "db"}],
+    ],
+    ids=["no fault", "none drawn", "turned off", "created late"],
+)
 def test_an_uptime_that_proves_nothing_fails_a_strict_run(timeline: list[Data]) -> None:
     result = run(*timeline, expect=[{"service": "db", "uptime": "99%"}], strict=True)
 

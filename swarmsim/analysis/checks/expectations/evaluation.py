@@ -27,6 +27,7 @@ from .cause_texts import MAX_TARGETS
 from .caveats import UNREACHABLE
 from .levels import LevelProperty
 from .properties import judge_of
+from .recoveries import deadline_of, recoveries
 
 EXPECTATION = "expectation"
 
@@ -102,12 +103,29 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     if e.missing:
         return Answer(UNKNOWN, e.missing)
     answer = judge_of(e).judge(e, history, end)
+    if answer.state is PASS and _relies_on_early_repair(e, history):
+        return Answer(UNKNOWN, "`duration` ended a repair that would have lasted beyond the deadline")
     if answer.state is FAIL:
         assert answer.failed_at <= end, f"`{e.text}` failed at {answer.failed_at}, after the run ended at {end}"
     if answer.state is not PASS:
         assert not answer.caveat, f"`{e.text}` is {answer.state}, but has the caveat of a PASS: {answer.caveat}"
         assert not answer.undisturbed, f"`{e.text}` is {answer.state}, but is marked as an undisturbed PASS"
     return answer
+
+
+def _relies_on_early_repair(e: BoundExpectation, history: History) -> bool:
+    """Return whether the subject was waiting at `duration`, with a deadline before the repairs would have ended."""
+    skipped = history.entries.skipped_repairs
+    if skipped is None or (e.after is not None and e.after >= skipped.since):
+        return False
+    if e.restored_within is not None:
+        waiting = (each for each in recoveries(e, history) if each.since < skipped.since <= each.until)
+        return any(deadline_of(recovery, e) < skipped.until for recovery in waiting)
+    level = judge_of(e)
+    if e.after is None or e.within is None or not isinstance(level, LevelProperty):
+        return False
+    is_met = all(q.is_met(q.steps.at(skipped.since - 1)) for q in level.quantities(e, history))
+    return not is_met and skipped.since <= e.after + e.within[1] < skipped.until
 
 
 def _combine_batches(e: BoundExpectation, answers: list[Answer]) -> Answer:

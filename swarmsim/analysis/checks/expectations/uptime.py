@@ -11,7 +11,7 @@ from swarmsim.analysis.history.uptime import LEADER, Uptime, format_uptime, upti
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_length, format_seconds
-from .answer import Answer, Property, empty_period, service_in
+from .answer import Answer, Property, empty_period
 from .cause_texts import because_of
 from .caveats import NOT_DESIRED
 
@@ -28,12 +28,10 @@ class UptimeLimit(Property):
             return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before {format_seconds(e.until)}")
         if history.why_not_measured:
             return Answer(UNKNOWN, history.why_not_measured)
-        has_rates = history.entries.failures_ended_at is not None  # a seed without any failure is a result too
-        is_tested = has_rates or e.nothing_happens or uptime.down or history.entries.actions
+        is_tested = e.nothing_happens or uptime.down or history.entries.actions
         answer = Answer(PASS, f"{format_uptime(uptime.percent)}, {_describe(uptime)}", undisturbed=not is_tested)
-        spans = service_in(e, history).desired.spans(*uptime.period) if e.subject == "service" else ()
-        if absent := sum(until - since for since, until, desired in spans if not desired):
-            return answer.with_caveat(NOT_DESIRED, f"it desired no replica for {format_length(absent)} of that time")
+        if e.subject == "service" and (caveat := _describe_uncounted(e, uptime, history)):
+            return answer.with_caveat(NOT_DESIRED, caveat)
         return answer
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
@@ -62,6 +60,15 @@ def _allowed(e: BoundExpectation, uptime: Uptime) -> Micros:
     """Return the most time down that the limit allows, in the whole period even if the run ended earlier."""
     length = (e.until or uptime.period.until) - uptime.period.since
     return int(length * (1 - Fraction(str(e.expected).removesuffix("%")) / 100))
+
+
+def _describe_uncounted(e: BoundExpectation, uptime: Uptime, history: History) -> str:
+    """Name the time without a replica that is no outage, if the limit would not allow it."""
+    spans = history.replicas.of(e.names[0]).counts[View.AVAILABLE].spans(*uptime.period)
+    without = sum(until - since for since, until, available in spans if not available)
+    if without <= _allowed(e, uptime):
+        return ""
+    return f"it had no replica for another {format_length(without - uptime.down)}, while it was starting or turned off"
 
 
 def _describe(uptime: Uptime) -> str:
