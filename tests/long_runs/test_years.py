@@ -71,3 +71,11 @@ def test_a_year_of_failures_violates_no_invariant(seed: int) -> None:
     assert result.passed
     assert result.outcome == "recovered"
     assert not unexplained_outages(result.history)
+
+
+@pytest.mark.parametrize(("managers", "off"), [(1, "m1"), (3, "m1..m2")])
+def test_a_last_command_without_a_quorum_violates_no_invariant(managers: int, off: str) -> None:
+    timeline = [{"at": "1m", "crash": off, "for": "2h"}, {"at": "90m", "update": "a", "force": True}]
+    keys = {"cluster": {"managers": managers}, "services": {"a": {"image": "app:1"}}, "checks": "invariants"}
+
+    assert swarmsim.run(swarmsim.Scenario(**keys, timeline=timeline, duration="3h")).outcome == "recovered"

@@ -57,7 +57,7 @@ def snapshot_at_pause(result: FinishedRun) -> RunSnapshot | None:
 def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnapshot]]:
     """Yield the problems before the last command, except those of services whose update is making progress."""
     paused = snapshot_at_pause(result)
-    if paused is None:
+    if paused is None or _lacks_quorum(paused):
         return
     since = paused.at - MIN_PAUSE
     busy = {r.event.service for r in paused.events(events.TaskChanged) if r.at > since}
@@ -76,6 +76,15 @@ def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnaps
         if node.state is not NodeState.READY and ends_ready and node.node not in excused:
             template = "{node} was {state}, and came back only when something else happened"
             yield violation("node-back-late", template, node=node.node, state=node.state.name, at=paused.at), paused
+
+
+def _lacks_quorum(run: RunSnapshot) -> bool:
+    """Return whether faults keep too many managers off for the swarm to fix anything."""
+    off = {node for fault in run.lasting_faults if fault.off for node in fault.nodes}
+    if not off:
+        return False
+    membership = run.result.history.reachability.membership.at(run.at)
+    return not membership.is_quorum([name for name in membership.members if name not in off])
 
 
 def _awaits_delay(problem: Violation, run: RunSnapshot) -> bool:
