@@ -35,6 +35,8 @@ def _uses_routes(scenario: Scenario) -> bool:
     for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
         if isinstance(e, Expectation) and e.subject == "service" and e.aspect in ("serving", *RECOVERY_KEYS):
             return True
+    if any(e.aspect == "uptime" for e in scenario.expect) and _has_key(scenario.data.get("timeline"), "port"):
+        return True
     specs = [*scenario.services.values(), *(spec for stack in scenario.deploys.values() for spec in stack.services)]
     # A step or the settings of a user's command can also give a service its `needs`.
     return any(spec.task.container.behaviour.needs for spec in specs) or _has_key(scenario.data, "needs")

@@ -29,6 +29,8 @@ from .timeline import BEGIN_PRIORITY, ProcessBody, TimelineRunner
 
 #: Exponential times are rounded to this, so that the last bits of a platform's logarithm do not matter.
 RESOLUTION: Micros = 1_000
+#: If more failures than this found no target, and none found one, the selector is probably wrong.
+MAX_CHANCE_MISSES = 5
 #: The invariants need this much time after the last fault, whatever the bound of convergence is.
 MIN_RECOVERY_TIME: Micros = 90_000_000
 
@@ -45,7 +47,7 @@ class RateRunner:
         # Only entries with a rate are counted, so that adding a single fault changes no failure.
         similar = [other.label for other in timeline.scenario.timeline if other.rate and other.verb == entry.verb]
         self._stream = entry.name or f"{entry.verb} {similar.index(entry.label) + 1}"
-        self._count = 0
+        self._count = self._misses = 0
         self._sources: set[str] = set()
         self._services: set[str] = set()  # those whose slots each fail by themselves
 
@@ -85,7 +87,9 @@ class RateRunner:
             try:
                 failure = timeline.prepare_now(self._repetition(selector, at, min(repaired_at, end) - at))
             except NoMatch as reason:
-                timeline.states[self._entry.label].last_miss = str(reason)
+                self._misses += 1
+                if self._misses > MAX_CHANCE_MISSES:
+                    timeline.states[self._entry.label].last_miss = str(reason)
                 continue
             self._count += 1
             timeline.repairs_due = max(timeline.repairs_due, repaired_at)

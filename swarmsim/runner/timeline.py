@@ -74,7 +74,7 @@ class EntryState:
     injection: Injection | None = None  # for a fault that has started
     started_seq: int = 0  # for a fault: the seq of its FaultStarted event
     is_rate_active: bool = False  # for an entry with a rate, which may never fire all the same
-    last_miss: str = ""  # for an entry with a rate: why a failure was last left out
+    last_miss: str = ""  # for an entry with a rate: why its failures keep being left out
 
     @property
     def is_active(self) -> bool:

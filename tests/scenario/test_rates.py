@@ -137,6 +137,7 @@ def test_a_repair_that_is_ended_early_meets_no_deadline(expect: Data, state: str
 
 def test_a_rate_that_never_finds_its_target_gets_a_warning() -> None:
     assert [warning.kind for warning in run({"kill": "web.9", "mtbf": "1h"}).unused] == ["fault"]
+    assert not run({"kill": "db", "mtbf": "12h"}, {"at": "10s", "crash": "w1"}).unused
 
 
 def test_a_rate_that_never_begins_does_not_pass() -> None:

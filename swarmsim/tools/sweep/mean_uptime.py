@@ -1,8 +1,8 @@
 """Estimates the mean uptime over the runs of a scenario whose faults occur at a rate (docs/sweeps.md#uptime).
 
 The spread between runs is not enough for an interval, because a long outage that no run had can outweigh all that were
-seen. The interval therefore allows for unseen outages as long as the file's longest mean repair time, or the longest
-outage seen if that is longer. The runs are *too few* if the downtime could then be more than twice the measured one.
+seen. The interval therefore allows for unseen outages as long as the file's longest mean repair time, the longest
+outage seen, or `_possible_outage`. The runs are *too few* if the downtime could then be over twice the measured one.
 
 A run that was not measured to its end counts as far as it was measured. The rest could have been one long outage, so
 the uptime then has no lower bound.
@@ -21,9 +21,11 @@ from swarmsim.analysis.history import History
 from swarmsim.analysis.history.leaderless import working_managers
 from swarmsim.analysis.history.outage_records import outage_records
 from swarmsim.analysis.history.step_function import Period, StepFunction
+from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.uptime import LEADER, format_uptime, uptime_of
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
+from swarmsim.trace.events import ContainerBoots
 from .intervals import Estimate, total_bounds
 
 YEAR = 365 * 86_400
@@ -135,18 +137,26 @@ def read_downtimes(result: Result, services: Sequence[str]) -> dict[str, RunDown
             if name != LEADER:
                 spans = history.services.by_name[name].desired.spans(*uptime.period)
                 desired = sum(until - since for since, until, count in spans if count)
-                downtime = downtime._replace(measured=desired / 1e6, unseen=_possible_outage(result, name))
-            downtimes[result.scenario.stack.short_name(name)] = downtime
+                downtime = downtime._replace(measured=desired / 1e6)
+            downtimes[result.scenario.stack.short_name(name)] = downtime._replace(unseen=_possible_outage(result, name))
     return downtimes
 
 
 def _possible_outage(result: Result, name: str) -> float:
     """Return the seconds for which the service could be down, where the time of a repair says nothing about that."""
+    history, rest_of_run = result.history, result.ended_at / 2e6
+    if result.scenario.cluster.swarm.autolock:
+        return rest_of_run  # nobody unlocks a manager after a drawn failure
+    if name == LEADER:
+        return 0
     can_exit_with_0 = any(entry.rate and entry.verb in _CLEAN_EXITS for entry in result.scenario.timeline)
-    for spec in (write.event for write in result.history.services.by_name[name].events):
+    specs = [write.event for write in history.services.by_name[name].events]
+    for spec in specs:
         if spec.max_attempts or spec.condition == "none" or (spec.condition != "any" and can_exit_with_0):
-            return result.ended_at / 2e6  # the restart policy can give up for the rest of the run
-    return 0 if longest_repair(result.scenario) else result.history.downtime[name].longest / 1e6
+            return rest_of_run  # the restart policy can give up
+    boots = (boot.event.takes for boot in history.trace.of(ContainerBoots) if service_of(boot.event.name) == name)
+    restart: int = max(spec.restart_delay + spec.start_time for spec in specs) + max(boots, default=0)
+    return restart / 1e6
 
 
 def _cause(history: History, name: str, down: Period) -> str:

@@ -6,7 +6,7 @@ import pytest
 
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.errors import ScenarioError
-from tests.scenario.test_rates import Data, run, scenario
+from tests.scenario.test_rates import PINNED, Data, run, scenario
 
 CRASH = {"at": "10m", "crash": "w1", "for": "10m"}
 
@@ -27,6 +27,17 @@ CRASH = {"at": "10m", "crash": "w1", "for": "10m"}
 )
 def test_uptime_is_an_exact_lower_limit_in_its_period(keys: Data, state: str) -> None:
     assert run(CRASH, expect=[{"service": "db", **keys}]).state == state
+
+
+@pytest.mark.parametrize(("limit", "has_caveat"), [("99%", True), ("50%", False)])
+def test_a_blocked_port_that_would_break_the_limit_is_a_caveat(limit: str, has_caveat: bool) -> None:
+    block = {"at": "1m", "partition": "w1", "port": 4789, "for": "1m"}
+    services = {"db": PINNED | {"ports": ["80:80"]}}
+
+    result = run(block, services=services, expect=[{"service": "db", "uptime": limit}], duration="10m")
+
+    assert result.passed
+    assert bool(result.verdicts[0].caveat) == has_caveat
 
 
 def test_a_degraded_service_is_up() -> None:
@@ -73,8 +84,9 @@ def test_a_service_that_never_ran_has_no_uptime(deploy: Data) -> None:
         [{"kill": "db", "mtbf": "3000d"}],
         [{"at": "1h", "scale": "db", "replicas": 0}],
         [{"at": "20h", "create": "db"}],
+        [{"at": "1m", "update": "db", "x-sim": {"run": "1m"}, "deploy": {"restart_policy": {"condition": "none"}}}],
     ],
-    ids=["no fault", "none drawn", "turned off", "created late"],
+    ids=["no fault", "none drawn", "turned off", "created late", "finished"],
 )
 def test_an_uptime_that_proves_nothing_fails_a_strict_run(timeline: list[Data]) -> None:
     result = run(*timeline, expect=[{"service": "db", "uptime": "99%"}], strict=True)

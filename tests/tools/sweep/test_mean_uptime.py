@@ -154,6 +154,13 @@ def test_the_time_of_a_restart_bounds_the_overlaps_of_killed_containers() -> Non
     assert swept({"deploy": {"replicas": 2}}, {"kill": "web", "mtbf": "6h"}).text.startswith("at least 99.9")
 
 
+@pytest.mark.parametrize(
+    "service", [{"deploy": {"restart_policy": {"delay": "1h"}}}, {"x-sim": {"listen": "1h"}}], ids=str
+)
+def test_an_unseen_outage_lasts_as_long_as_a_slow_restart(service: Data) -> None:
+    assert swept(service, {"crash": "workers", "mtbf": "999d", "for": "1m"}).text.startswith("at least 84.")
+
+
 def test_the_time_after_a_removal_is_not_counted() -> None:
     result = swept({}, {"kill": "web", "mtbf": "1h"}, {"at": "6h", "remove": "web"})
 

@@ -6,22 +6,25 @@ from fractions import Fraction
 
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.leaderless import faults_behind
-from swarmsim.analysis.history.step_function import FOREVER
+from swarmsim.analysis.history.step_function import FOREVER, joint_spans, subtract_periods
 from swarmsim.analysis.history.uptime import LEADER, Uptime, format_uptime, uptime_of
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of
+from swarmsim.trace.events import PortBlocked
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_length, format_seconds
 from .answer import Answer, Property, empty_period
 from .cause_texts import because_of
-from .caveats import NOT_DESIRED
+from .caveats import NOT_DESIRED, UNREACHABLE
 
 
 class UptimeLimit(Property):
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         uptime = _measure(e, history)
+        if history.measured_until <= e.from_ <= end:
+            return Answer(UNKNOWN, f"uptime is measured only until {format_seconds(history.measured_until)}")
         if uptime is None:
             reason = "it has no uptime: it is a job, or it desired no replica in that period"
-            return empty_period(e, history.measured_until - 1) or Answer(UNKNOWN, reason)
+            return empty_period(e, end) or Answer(UNKNOWN, reason)
         if uptime.down > _allowed(e, uptime):
             return Answer(FAIL, failed_at=uptime.period.until, variant="uptime")
         if e.until is not None and e.until > end + 1:
@@ -32,6 +35,8 @@ class UptimeLimit(Property):
         answer = Answer(PASS, f"{format_uptime(uptime.percent)}, {_describe(uptime)}", undisturbed=not is_tested)
         if e.subject == "service" and (caveat := _describe_uncounted(e, uptime, history)):
             return answer.with_caveat(NOT_DESIRED, caveat)
+        if e.subject == "service" and (unreachable := _time_behind_blocked_ports(e, uptime, history)):
+            return answer.with_caveat(UNREACHABLE, f"clients could not reach it for {format_length(unreachable)}")
         return answer
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
@@ -64,11 +69,22 @@ def _allowed(e: BoundExpectation, uptime: Uptime) -> Micros:
 
 def _describe_uncounted(e: BoundExpectation, uptime: Uptime, history: History) -> str:
     """Name the time without a replica that is no outage, if the limit would not allow it."""
-    spans = history.replicas.of(e.names[0]).counts[View.AVAILABLE].spans(*uptime.period)
-    without = sum(until - since for since, until, available in spans if not available)
+    counts = history.replicas.of(e.names[0]).counts[View.AVAILABLE], history.services.by_name[e.names[0]].running
+    without = sum(until - since for since, until, numbers in joint_spans(*uptime.period, *counts) if not all(numbers))
     if without <= _allowed(e, uptime):
         return ""
-    return f"it had no replica for another {format_length(without - uptime.down)}, while it was starting or turned off"
+    return (
+        f"it had no replica for another {format_length(without - uptime.down)}: it was starting, finished or turned off"
+    )
+
+
+def _time_behind_blocked_ports(e: BoundExpectation, uptime: Uptime, history: History) -> Micros:
+    """Return the time unreachable if it exceeds the limit. Without a blocked port, gossip may have been skipped."""
+    if not any(history.trace.of(PortBlocked)):
+        return 0
+    reachable = subtract_periods([uptime.period], history.unreachable[e.names[0]].down_periods)
+    unreachable = uptime.period.length - sum(period.length for period in reachable)
+    return unreachable if unreachable > _allowed(e, uptime) else 0
 
 
 def _describe(uptime: Uptime) -> str:
