@@ -19,7 +19,7 @@ COMMAND = re.compile(r"^(?:\$ )?(swarmsim [a-z].*)$|`(swarmsim [a-z][^`\n]* [^`\
 NAMED_FILE = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 #: The exit code of each command of a page, in order. A command that finds a failure exits with 1.
 EXIT_CODES = {
-    "README.md": [0, 0, 1, 0, 0, 0, 0, 1, 0],
+    "README.md": [0, 0, 1, 0, 0, 0, 0, 0, 1, 0],
     "docs/first-stack.md": [0, 0, 0, 0],
     "docs/first-election.md": [0, 0, 1, 0],
     "docs/first-scheduler.md": [1, 0, 0, 1],

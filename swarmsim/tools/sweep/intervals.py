@@ -77,7 +77,7 @@ def rate_difference(flags: Sequence[float], base: Sequence[float]) -> Estimate:
 
 
 def total_bounds(totals: Sequence[float], squares: float, unseen: float) -> tuple[float, float]:
-    """Bound the expected sum of the sizes of random events, with the gamma interval of Fay and Feuer (1997).
+    """Bound the expected sum of the sizes of random events, with gamma distributions that have its mean and variance.
 
     `totals` has the sum of each run. `squares`, the sum of all squared sizes, is the variance if the events are
     independent; if they come in bursts, the runs differ by more. The upper bound adds an event of the size `unseen`.
@@ -88,7 +88,7 @@ def total_bounds(totals: Sequence[float], squares: float, unseen: float) -> tupl
 
 
 def _gamma_quantile(mean: float, spread: float, z: float) -> float:
-    """Approximate a quantile of the gamma distribution with the variance `spread`, after Wilson and Hilferty."""
+    """Approximate a quantile of the gamma distribution with the variance `spread`. Its cube root is nearly normal."""
     if not mean:
         return 0.0
     deviation = sqrt(spread) / (3 * mean)
