@@ -20,7 +20,7 @@ from swarmsim.scenario.language.repetition import nth_label
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.language.selectors import TaskSelector
 from swarmsim.scenario.language.time_refs import TimeRef
-from swarmsim.trace.events import ContainerStarted
+from swarmsim.trace.events import ContainerBoots, ContainerStarted
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim import rng
 from .invariant_setup import limits_of
@@ -120,7 +120,8 @@ def end_of_recovery(timeline: TimelineRunner) -> Micros:
         return 0
     bound = ConvergenceBound(limits_of(scenario))
     dispatch_events(timeline.trace, [bound])
-    waits = [MIN_RECOVERY_TIME, bound.total]
+    listening = max((boot.event.takes for boot in timeline.trace.of(ContainerBoots)), default=0)
+    waits = [MIN_RECOVERY_TIME, bound.total + listening]
     for e in scenario.expect:
         limit = e.within[1] if e.within else e.restored_within or 0
         waits.append(limit + e.after.low if e.after else e.bound or 0)

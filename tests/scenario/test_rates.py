@@ -135,6 +135,22 @@ def test_a_repair_that_is_ended_early_meets_no_deadline(expect: Data, state: str
     assert run({"at": "23h", "crash": "w1", "mtbf": "1s", "for": "4h"}, expect=[expect]).state == state
 
 
+@pytest.mark.parametrize("phase", ["start", "listen"])
+@pytest.mark.parametrize(("limit", "state"), [("4h10m", "UNKNOWN"), ("5h", "PASS")])
+def test_a_slow_start_comes_on_top_of_the_full_repair(phase: str, limit: str, state: str) -> None:
+    crash = {"at": "23h", "crash": "w1", "mtbf": "1s", "for": "4h"}
+    services = {"db": PINNED | {"x-sim": {phase: "30m"}}}
+
+    for keys in ({"restored_within": limit}, {"serving": 1, "within": limit, "after": "crash"}):
+        assert run(crash, services=services, expect=[{"service": "db", **keys}]).state == state
+
+
+def test_the_time_after_the_duration_does_not_count_as_up() -> None:
+    expect = [{"service": "db", "uptime": "1%", "from": "crash", "until": "crash.end + 1m"}]
+
+    assert run({"at": "23h", "crash": "w1", "mtbf": "1s", "for": "4h"}, expect=expect).state == "UNKNOWN"
+
+
 def test_a_rate_that_never_finds_its_target_gets_a_warning() -> None:
     assert [warning.kind for warning in run({"kill": "web.9", "mtbf": "1h"}).unused] == ["fault"]
     assert not run({"kill": "db", "mtbf": "12h"}, {"at": "10s", "crash": "w1"}).unused

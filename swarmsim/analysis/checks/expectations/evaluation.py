@@ -16,6 +16,7 @@ from dataclasses import replace
 from typing import Any
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.step_function import FOREVER, Period, merge_periods, period_at
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import RouteAssumed
@@ -104,7 +105,7 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
         return Answer(UNKNOWN, e.missing)
     answer = judge_of(e).judge(e, history, end)
     if answer.state is PASS and _relies_on_early_repair(e, history):
-        return Answer(UNKNOWN, "`duration` ended a repair that would have lasted beyond the deadline")
+        return Answer(UNKNOWN, "`duration` shortened a repair, and the full one could have missed the deadline")
     if answer.state is FAIL:
         assert answer.failed_at <= end, f"`{e.text}` failed at {answer.failed_at}, after the run ended at {end}"
     if answer.state is not PASS:
@@ -114,18 +115,26 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
 
 
 def _relies_on_early_repair(e: BoundExpectation, history: History) -> bool:
-    """Return whether the subject was waiting at `duration`, with a deadline before the repairs would have ended."""
+    """Return whether the subject was waiting at `duration`, and would be late after the rest of the repairs."""
     skipped = history.entries.skipped_repairs
     if skipped is None or (e.after is not None and e.after >= skipped.since):
         return False
     if e.restored_within is not None:
         waiting = (each for each in recoveries(e, history) if each.since < skipped.since <= each.until)
-        return any(deadline_of(recovery, e) < skipped.until for recovery in waiting)
+        return any(recovery.until + skipped.length > deadline_of(recovery, e) for recovery in waiting)
     level = judge_of(e)
     if e.after is None or e.within is None or not isinstance(level, LevelProperty):
         return False
-    is_met = all(q.is_met(q.steps.at(skipped.since - 1)) for q in level.quantities(e, history))
-    return not is_met and skipped.since <= e.after + e.within[1] < skipped.until
+    deadline = e.after + e.within[1]
+    if deadline < skipped.since:
+        return False
+    for quantity in level.quantities(e, history):
+        spans = quantity.steps.spans(e.after, FOREVER)
+        unmet = merge_periods(Period(since, until) for since, until, value in spans if not quantity.is_met(value))
+        wait = period_at(unmet, skipped.since - 1)
+        if wait is not None and wait.until + skipped.length > deadline:
+            return True
+    return False
 
 
 def _combine_batches(e: BoundExpectation, answers: list[Answer]) -> Answer:

@@ -27,8 +27,8 @@ class UptimeLimit(Property):
             return empty_period(e, end) or Answer(UNKNOWN, reason)
         if uptime.down > _allowed(e, uptime):
             return Answer(FAIL, failed_at=uptime.period.until, variant="uptime")
-        if e.until is not None and e.until > end + 1:
-            return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before {format_seconds(e.until)}")
+        if e.until is not None and e.until > history.measured_until + 1:
+            return Answer(UNKNOWN, f"uptime is measured only until {format_seconds(history.measured_until)}")
         if history.why_not_measured:
             return Answer(UNKNOWN, history.why_not_measured)
         is_tested = e.nothing_happens or uptime.down or history.entries.actions
