@@ -16,7 +16,7 @@ from .values import Micros
 MAX_JITTER: Micros = 500_000
 DEFAULT_PERIOD: Micros = 5_000_000
 #: The shortcuts for long runs begin at this time. They draw other random numbers, and so would change a short run.
-LONG_RUN: Micros = 3_600_000_000
+FIRST_HOUR: Micros = 3_600_000_000
 #: In a long run, about this many skipped heartbeats are drawn one by one, before `_jump` takes over.
 REPLAYED_HEARTBEATS = 60
 #: How far a session's average period may be from the configured one in `_jump`, as a share of the jitter.
@@ -69,7 +69,7 @@ def catch_up(pulse: Pulse, session_id: str, out: StreamSource) -> Pulse:
         return pulse
     name = f"heartbeat/{session_id}/{at}"
     stream = out.stream(name)
-    replay_until = max(LONG_RUN, at + REPLAYED_HEARTBEATS * mean)
+    replay_until = max(FIRST_HOUR, at + REPLAYED_HEARTBEATS * mean)
     while at + period <= out.now:
         at += period
         if at > replay_until:

@@ -80,7 +80,7 @@ def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnaps
 
 def _lacks_quorum(run: RunSnapshot) -> bool:
     """Return whether faults keep too many managers off for the swarm to fix anything."""
-    off = {node for fault in run.lasting_faults if fault.off for node in fault.nodes}
+    off = _off_nodes(run)
     if not off:
         return False
     membership = run.result.history.reachability.membership.at(run.at)
@@ -103,9 +103,13 @@ def _awaits_delay(problem: Violation, run: RunSnapshot) -> bool:
     return run.at - run.slot_changes(problem.service, None)[-1].at < slot_count * delay
 
 
+def _off_nodes(run: RunSnapshot) -> set[str]:
+    return {node for fault in run.lasting_faults if fault.off for node in fault.nodes}
+
+
 def _off_or_locked(run: RunSnapshot) -> set[str]:
     """Return the nodes that could not take part in the swarm at that time."""
-    return {node for fault in run.lasting_faults if fault.off for node in fault.nodes} | _unlocked_later(run)
+    return _off_nodes(run) | _unlocked_later(run)
 
 
 def _unlocked_later(run: RunSnapshot) -> set[str]:

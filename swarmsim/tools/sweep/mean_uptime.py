@@ -116,7 +116,7 @@ def _per_year(totals: Sequence[float], squares: float, unseen: float, years: flo
 
 def longest_repair(scenario: Scenario) -> float:
     """Return the longest mean repair time of the faults at a rate, in seconds, however rarely they occur."""
-    repairs = (entry.rate.mttr or sum(entry.duration_range or ()) / 2 for entry in scenario.timeline if entry.rate)
+    repairs = (sum(entry.duration_range or ()) / 2 for entry in scenario.timeline if entry.rate)
     return max(repairs, default=0) / 1e6
 
 

@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from math import prod, sqrt
 from typing import NamedTuple
 
-from swarmsim.api.heartbeat import LONG_RUN
+from swarmsim.api.heartbeat import FIRST_HOUR
 from swarmsim.machine import SECOND, Disturbed, Micros
 from swarmsim.swarm.manager.proxy import LOST_QUORUM_TICKS
 from swarmsim.swarm.manager.raft_node import RaftNode
@@ -66,7 +66,7 @@ class Standstill:
         if self.network.standstill is not None:
             self._end()
         if not self._is_check_scheduled and self.network.disturbed_hosts:
-            self._check_at(max(self.env.now + SETTLE_TIME, LONG_RUN))
+            self._check_at(max(self.env.now + SETTLE_TIME, FIRST_HOUR))
 
     def _check_at(self, when: Micros) -> None:
         self._is_check_scheduled = True

@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 import simpy
 
-from swarmsim.api.heartbeat import LONG_RUN
+from swarmsim.api.heartbeat import FIRST_HOUR
 from swarmsim.api.values import Micros
 from swarmsim.machine import OUT_OF_BAND, REPLY, STREAM, Address, Disturbed, Transport
 from swarmsim.trace.events import MessageDropped
@@ -530,7 +530,7 @@ class Network:
 
     def is_absent(self, node: str, sender: str) -> bool:
         """Return whether `node` is off in a long run, and nothing else affects what `sender` sends to it."""
-        if self.env.now < LONG_RUN or self.hosts[node].up:
+        if self.env.now < FIRST_HOUR or self.hosts[node].up:
             return False
         return not self._is_unreliable((sender, node), PORT_CONTROL)
 

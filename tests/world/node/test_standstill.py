@@ -10,7 +10,7 @@ import pytest
 from simpy.events import NORMAL
 
 import swarmsim
-from swarmsim.api.heartbeat import LONG_RUN
+from swarmsim.api.heartbeat import FIRST_HOUR
 from swarmsim.api.states import NodeState
 from swarmsim.machine import SECOND
 from swarmsim.runner.live import Simulation
@@ -52,7 +52,7 @@ def measure(name: str, seed: int, skips: bool) -> dict[str, float]:
         run.cluster.network.wake_sleepers("")
 
     if not skips:
-        call_later(run.env, send_everything, NORMAL, LONG_RUN)
+        call_later(run.env, send_everything, NORMAL, FIRST_HOUR)
     result = run.run_to_end()
     trace = result.trace
     began, ended = next(trace.of(events.FaultStarted)).at, max(r.at for r in trace.of(events.FaultEnded))
@@ -105,7 +105,7 @@ def test_skipped_terms_are_on_the_disk_of_a_survivor_that_crashes() -> None:
 
 def test_reading_the_terms_does_not_change_the_run() -> None:
     read, unread = (outage("two of five left", "5h") for _ in range(2))
-    call_later(read.env, lambda _: read.cluster.standstill.catch_up(), NORMAL, 3 * LONG_RUN)
+    call_later(read.env, lambda _: read.cluster.standstill.catch_up(), NORMAL, 3 * FIRST_HOUR)
 
     assert read.run_to_end().digest == unread.run_to_end().digest
 
@@ -144,7 +144,7 @@ def test_the_term_is_up_to_date_when_a_run_ends_or_pauses_without_a_quorum() -> 
     paused = Simulation(ended.scenario)
 
     ended.run_to_end()
-    paused.advance(11 * LONG_RUN)
+    paused.advance(11 * FIRST_HOUR)
 
     for run in (ended, paused):
         raft = run.cluster.nodes["m3"].raft

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from swarmsim.api.heartbeat import LONG_RUN
+from swarmsim.api.heartbeat import FIRST_HOUR
 from swarmsim.api.messages import ResumeHeartbeats, SkipHeartbeats
 from swarmsim.machine import OUT_OF_BAND, Address, Micros, Outbox
 from swarmsim.swarm.raft.messages import NONE
@@ -42,7 +42,7 @@ class TickingLayer(RaftNodeState):
         return self.node in members and out.quiet(*members)
 
     def absent_members(self, out: Outbox) -> dict[int, str]:
-        if out.now < LONG_RUN:
+        if out.now < FIRST_HOUR:
             return {}  # saves a question about each member at each tick
         return {id: member.host for id, member in self.group.members.items() if out.absent(member.host)}
 
