@@ -3,8 +3,8 @@
 Bash's `SECONDS`, `EPOCHSECONDS`, `EPOCHREALTIME` and `printf '%(%s)T'` are set up through BASH_ENV, and cannot be
 exported. Before bash 5.1, only the first two are simulated, and only if the main script names one. `time` is real.
 
-These stay real: `/bin/sleep`, `read -t`, file times, thread and socket timeouts, and the clocks of other shells and of
-languages other than Python. While a program waits for one of them, simulated time follows the wall clock.
+Bash's `read -t` is simulated if the main script uses it. These stay real: `/bin/sleep`, file times, alarms, socket
+timeouts, and the clocks of other shells and of languages other than Python.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-_MODULES = {"sleep": "swarmsim_wait", "timeout": "swarmsim_wait", "date": "swarmsim_date"}
+_MODULES = {"date": "swarmsim_date", **dict.fromkeys(["sleep", "timeout", "swarmsim_no_input"], "swarmsim_wait")}
 #: No shell comes between the command and Python, because dash would drop exported functions from the environment.
 _LAUNCHER = """#!{python} -IS
 import sys

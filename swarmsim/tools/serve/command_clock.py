@@ -3,6 +3,8 @@
 The command's `sleep`, `timeout`, `date` and Python programs get the time from the socket `.clock` (see `shims/`). Once
 all of the command's processes are blocked, time jumps to the end of the earliest sleep or request. If a process waits
 for something else, such as a Go timer or a terminal, time follows the wall clock and the run is not repeatable.
+Time does not wait for a real timer in a process that also sleeps or has children, or during a step. Each real timer is
+one of the clock's `problems`, unless the run is in real time. An answer from another server takes no simulated time.
 
 A command's time starts at 2025-01-01 00:00 UTC, and the API's timestamps follow it. A request takes 10 ms; in a loop
 that never sleeps, that grows to 2 s after the first 100. A long sleep uses up only one minute of the time limit.
@@ -12,6 +14,7 @@ Without /proc, a sleep ends once the command has sent no request for 1% of its l
 from __future__ import annotations
 
 import asyncio
+import os
 import socket
 import sys
 import time
@@ -25,6 +28,7 @@ from swarmsim.trace.recorder import Recorded
 from . import processes, real_clocks
 from .processes import ProcessSnapshot
 from .state import ServerState
+from .waits import Wait, read_waits
 
 CLOCK_SOCKET, TIME_FILE = ".clock", ".now"
 #: 2025-01-01T00:00:00Z, in nanoseconds. A fixed date keeps runs equal even if the command sends what `date` prints.
@@ -41,6 +45,8 @@ FREE_CLOCK_READS, CLOCK_READ_LATENCY = 300, 100_000
 MAX_COUNTED_SLEEP, ENDLESS_SLEEP = 60_000_000, 30 * 86_400_000_000
 #: Real seconds that a process must wait for something unknown before simulated time follows the wall clock.
 GRACE_SECONDS = 0.02
+#: Real seconds for which time stands still while a program awaits another server's answer, or works during a step.
+ANSWER_SECONDS, STEP_WORK_SECONDS = 3.0, 10.0
 #: Without /proc, a command may still be working while it sleeps in the background. Time jumps to the end of a sleep
 #: only after the command has been quiet for this fraction of it in real time, or for `MAX_QUIET_SECONDS`.
 QUIET_FRACTION, MAX_QUIET_SECONDS = 0.01, 2.0
@@ -78,6 +84,10 @@ class CommandClock:
         self._last_blocked: dict[int, ProcessSnapshot] = {}  # the processes when they last all waited
         self._inspected: set[tuple[int, str]] = set()  # the ID and name of each process that was checked for clocks
         self._timers: list[CommandTimer] = []
+        self._waits: dict[int, list[Wait]] = {}  # what the threads of `_last_blocked` wait for, by process
+        self._silent_sockets = 0  # the number of waits on sockets that have outlasted `ANSWER_SECONDS`
+        self._asked_at: float | None = None  # the real time since which another server's answer is awaited
+        self._steps: dict[asyncio.Future[None], Micros] = {}  # the time at which each running step ends
         self._poll_count = 0  # requests since the last sleep or write
         self._read_count = 0  # clock reads since the last sleep or request
         self._activity_count = 0  # increases whenever the command starts a request or a wait
@@ -92,7 +102,7 @@ class CommandClock:
         self.known_pids, self.waited, self.real_time, self.is_stopped = set(), 0, {}, False
         self.timed_out.clear()
         self._poll_count = self._read_count = 0
-        self._problems, self._inspected = [], set()
+        self._problems, self._inspected, self._silent_sockets = [], set(), 0
 
     def problems(self) -> list[str]:
         """Return a sentence for each clock that could not be simulated. Call this before stopping the command."""
@@ -100,6 +110,27 @@ class CommandClock:
             return [real_clocks.WITHOUT_PROC, *dict.fromkeys(self._problems)]
         on_hang = real_clocks.hang_problems(self._last_blocked) if self.timed_out.is_set() else []
         return list(dict.fromkeys(self._problems + on_hang))
+
+    async def run_programs_until(self, until: Micros) -> None:
+        """Advance to `until` as fast as the command's programs allow. Return early if there are none, or one spins."""
+        pids = set(self.scan_processes())
+        # The server may be waiting to start a program again.
+        if not pids or (pids == {os.getpid()} and not self.pacer.waiters):
+            return
+        ended, before = asyncio.get_running_loop().create_future(), -1
+        self._steps[ended] = until
+        self._wake()
+        try:
+            while not (ended.done() or self.is_stopped) and self.simulation.now > before:
+                before = self.simulation.now
+                await asyncio.wait([ended], timeout=STEP_WORK_SECONDS)
+        finally:
+            self._steps.pop(ended, None)
+        if not (ended.done() or self.is_stopped):
+            self._problems.append("A program in the background never waited, so a step went on without it.")
+        if self._is_test_process(self.root_pid):
+            for problem in self.problems():
+                self.server.warn(problem)
 
     # -- requests from the command --
     def next_request_delay(self, writes: bool) -> Micros:
@@ -184,6 +215,7 @@ class CommandClock:
             self._write_time_file()
             self.pacer.after_advance.append(self._write_time_file)
             self.simulation.trace.listeners.append(self._on_event)
+            self.server.run_programs_until = self.run_programs_until
             ready.set()
             await self._run_loop()
         finally:
@@ -204,6 +236,10 @@ class CommandClock:
             if blocked is None or self.is_stopped or self._activity_count != activity_count:
                 # The command is working, or has been stopped.
                 idle_since, in_real_time = None, False
+            elif self._steps:
+                await self._advance_step()
+                idle_since, in_real_time, interval = None, False, MIN_SCAN_INTERVAL
+                continue
             elif not (unknown_waiter := self._unknown_waiter(blocked)) and not is_paced:
                 # The command waits only for the server, so no real time has to pass.
                 await self._jump()
@@ -244,14 +280,33 @@ class CommandClock:
         cli_count = sum(process.name == "docker" for process in self._externally_waiting(first_scan))
         if cli_count > self.open_requests or not self.root_pid:
             return None
+        waits = {pid: read_waits(process) for pid, process in first_scan.items() if not self._is_test_process(pid)}
         if first_scan != self.scan_processes():
             return None
         for pid, process in first_scan.items():
             if (pid, process.name) not in self._inspected:
                 self._inspected.add((pid, process.name))
                 self._problems += filter(None, [real_clocks.shell_problem(pid)])
-        self._last_blocked = first_scan
-        return first_scan
+        self._last_blocked, self._waits = first_scan, waits
+        if self.paced and self.pacer.speed == 1 and not (self._steps or self.pacer.paused):
+            return first_scan
+        for pid, kinds in waits.items():
+            problem = real_clocks.REAL_TIMER.format(first_scan[pid].name)
+            if "timer" in kinds and problem not in self._problems:
+                self._problems.append(problem)
+        return None if self._awaits_other_server(cli_count) else first_scan
+
+    def _awaits_other_server(self, cli_count: int) -> bool:
+        """Return whether more threads wait on sockets than our own requests explain, and an answer may still come."""
+        own_requests = self.open_requests - cli_count + self.server.control_requests
+        others = sum(waits.count("socket") for waits in self._waits.values()) - own_requests
+        if others <= self._silent_sockets:
+            self._asked_at = None
+            return False
+        self._asked_at = self._asked_at or time.monotonic()
+        if time.monotonic() - self._asked_at > ANSWER_SECONDS:
+            self._silent_sockets = others
+        return True
 
     def _may_be_working(self) -> bool:
         """Guess, without /proc, whether the command is doing something besides its sleeps."""
@@ -284,19 +339,34 @@ class CommandClock:
 
     def _unknown_waiter(self, blocked: dict[int, ProcessSnapshot]) -> str:
         """Return the name of a program that waits for something other than the server, or "" if there is none."""
-        waiting_processes, pending_waits = self._externally_waiting(blocked), self.pacer.driving_waiters
+        idle = {pid for pid, waits in self._waits.items() if set(waits) == {"idle"} and not blocked[pid].children}
+        waiting_processes = [process for process in self._externally_waiting(blocked) if process.pid not in idle]
+        pending_waits = self.pacer.driving_waiters
         # A process waits for the server if the pacer has a wait pending for its request, or if it reads a stream (any
-        # other open request). We can only compare the counts. Only docker and single-threaded programs count as stream
-        # readers, because in other programs a second thread may be waiting for the program's own timer.
-        stream_readers = sum(process.name == "docker" or len(process.states) == 1 for process in waiting_processes)
+        # other open request). We can only compare the counts.
+        stream_readers = sum(map(self._may_only_read, waiting_processes))
         streams = min(max(self.open_requests - pending_waits, 0), stream_readers)
         if len(waiting_processes) > pending_waits + streams:
             return next((process.name for process in waiting_processes if process.name != "docker"), "docker")
         # A sleep always counts. The timer of a `timeout` counts only if the processes could be inspected, which is the
         # case if `blocked` is not empty.
         has_timer = any(timer.is_sleep or blocked for timer in self._timers)
-        is_streaming_until_limit = streams and self.limit is not None
-        return "" if pending_waits or has_timer or is_streaming_until_limit else "the command"
+        waits_until_limit = (streams or idle) and self.limit is not None
+        return "" if pending_waits or has_timer or waits_until_limit else "the command"
+
+    def _may_only_read(self, process: ProcessSnapshot) -> bool:
+        """Return whether the process has no real timer. If its waits are hidden, a second thread may have one."""
+        if waits := self._waits.get(process.pid):
+            return "timer" not in waits
+        return process.name == "docker" or len(process.states) == 1
+
+    async def _advance_step(self) -> None:
+        """Advance toward the end of the earliest step, or end it, now that the programs have had their last turn."""
+        ended, until = min(self._steps.items(), key=lambda step: step[1])
+        if self.simulation.now >= until or self.simulation.stopped:
+            del self._steps[ended]
+            ended.set_result(None)
+        await self._drive(until)
 
     async def _jump(self) -> None:
         """Advance as fast as possible to the earliest timer, or toward the time limit if there is no timer."""
@@ -324,11 +394,13 @@ class CommandClock:
     async def _drive(self, to: Micros) -> None:
         """Advance to the time `to`, or until something happens that the command may react to."""
         client_is_waiting = bool(self.open_requests or self.pacer.driving_waiters)
-        streams = [queue for host in self.server.hosts.values() for queue in host.events.subscribers]
+        # The queues of the subscribers would not show an event, because their handlers empty them while we advance.
+        logs = (host.events for host in self.server.hosts.values())
+        counts = [(log, log.published_count) for log in logs if log.subscribers]
         self._host_crashed, activity_count = False, self._activity_count
 
         def interrupted() -> bool:
-            has_events = any(queue.qsize() for queue in streams)
+            has_events = any(log.published_count != count for log, count in counts)
             return (client_is_waiting and self._host_crashed) or self._activity_count != activity_count or has_events
 
         await self.pacer.drive(to, interrupted, client_is_waiting)

@@ -38,6 +38,7 @@ class Control:
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         name = scope["path"].removeprefix("/")
+        self.server.control_requests += 1
         try:
             if name not in COMMANDS or scope["method"] != "POST":
                 raise SwarmsimError("this socket is for `swarmsim inject`; `swarmsim env` shows those of the hosts")
@@ -52,6 +53,8 @@ class Control:
             response = error_response(400, str(error))
         except Exception as error:
             response = error_response(500, self.server.report_bug(error, f"swarmsim inject {name}"))
+        finally:
+            self.server.control_requests -= 1
         await response(scope, receive, send)
 
     async def endpoint(self, host: str | None = None) -> str:
@@ -129,8 +132,15 @@ class Control:
             raise SwarmsimError(f"step: {error}") from None
         if self.simulation.now + length >= TEN_YEARS:
             raise SwarmsimError("step: a simulation lasts at most ten years")
-        await self.pacer.step(length)
+        await self.pacer.step(await self._run_programs(length))
         return await self.status()
+
+    async def _run_programs(self, duration: Micros) -> Micros:
+        """Let the programs in the background run for `duration`, if there are any. Return the time that is left."""
+        until = self.simulation.now + duration
+        if self.server.run_programs_until:
+            await self.server.run_programs_until(until)
+        return until - self.simulation.now
 
     async def status(self) -> str:
         pacer = self.pacer
@@ -155,7 +165,7 @@ class Control:
         """Let time pass until every check is decided, and return the result."""
         step, waited = 5_000_000, 0
         while (result := await self.result()).state == "UNKNOWN" and waited < SETTLE_TIMEOUT:
-            await self.pacer.step(step, lambda: bool(self.simulation.stopped))
+            await self.pacer.step(await self._run_programs(step), lambda: bool(self.simulation.stopped))
             step, waited = step * 2, waited + step
         return result
 

@@ -33,6 +33,7 @@ class EventLog:
         self.now = now
         self.past: deque[DaemonEvent] = deque(maxlen=MAX_PAST_EVENTS)
         self.subscribers: list[Subscriber] = []
+        self.published_count = 0
         self.stats_candidates: list[Subscriber] = []  # subscribers with the same filter as `docker stats`
         self.stats_subscriber: Subscriber | None = None  # the latest candidate confirmed as `docker stats`
         node.manager.on_commit = self._on_commit
@@ -71,6 +72,7 @@ class EventLog:
         if kind in ("container", "image"):  # legacy fields from API 1.21
             event |= omit_empty(status=action, id=id, **{"from": attributes.get("image")})
         self.past.append(event)
+        self.published_count += 1
         for queue in list(self.subscribers):
             # Drop a client that has fallen too far behind.
             if queue.full():

@@ -68,7 +68,7 @@ class Pacer:
         # `wall + rate * elapsed`, where `_segments[i]` is (wall, rate).
         self._segment_starts: list[Micros] = []
         self._segments: list[tuple[int, float]] = []
-        self._waiters: list[Waiter] = []
+        self.waiters: list[Waiter] = []
         self._wake = asyncio.Event()
         self._busy = False  # the last time slice ended before the simulation had caught up
         self._lost_time, self._warned_at = 0, -WARNING_INTERVAL
@@ -150,12 +150,12 @@ class Pacer:
     async def _await(self, waiter: Waiter) -> None:
         if waiter.condition():
             return
-        self._waiters.append(waiter)
+        self.waiters.append(waiter)
         self.wake()
         try:
             await waiter.done
         finally:
-            self._waiters.remove(waiter)
+            self.waiters.remove(waiter)
 
     def wake(self) -> None:
         """Wake up the main loop. Call this after changing the simulation."""
@@ -169,7 +169,7 @@ class Pacer:
     @property
     def driving_waiters(self) -> int:
         """The number of unfinished waits for which `Waiter.drives` is set."""
-        return sum(waiter.drives and not waiter.done.done() for waiter in self._waiters)
+        return sum(waiter.drives and not waiter.done.done() for waiter in self.waiters)
 
     async def drive(self, to: Micros, interrupted: Callable[[], bool], watched: bool) -> None:
         """Advance as fast as possible until the time `to`, until a waiter is released, or until `interrupted`.
@@ -213,7 +213,7 @@ class Pacer:
     def _sleep_duration(self) -> float:
         if self.paused or self.driven or self.simulation.stopped:
             return MAX_SLEEP_SECONDS
-        due = min([self._finish_microsecond_and_peek() + 1, *(waiter.deadline for waiter in self._waiters)])
+        due = min([self._finish_microsecond_and_peek() + 1, *(waiter.deadline for waiter in self.waiters)])
         return float(min(max((due - self._target_time()) / self.speed / 1e6, 0.001), MAX_SLEEP_SECONDS))
 
     def _finish_microsecond_and_peek(self) -> float:
@@ -233,7 +233,7 @@ class Pacer:
     def _should_jump(self) -> bool:
         """Return whether a waiter needs time to pass as fast as possible."""
         advances_on_demand = self.paused and not self.driven
-        pending = (waiter for waiter in self._waiters if not waiter.done.done())
+        pending = (waiter for waiter in self.waiters if not waiter.done.done())
         return any(waiter.fast_forwards or (waiter.drives and advances_on_demand) for waiter in pending)
 
     def _advance(self) -> None:
@@ -279,14 +279,14 @@ class Pacer:
         becomes true. The cap of 10**12 keeps the target finite when no event is scheduled.
         """
         simulation = self.simulation
-        deadlines = [waiter.deadline for waiter in self._waiters if not waiter.done.done()]
+        deadlines = [waiter.deadline for waiter in self.waiters if not waiter.done.done()]
         overshoot = overshoot or (1_000 if deadlines else 20_000)
         target = min([limit, self._finish_microsecond_and_peek() + overshoot, simulation.now + 10**12, *deadlines])
         simulation.advance_to(max(int(target), simulation.now + 1))
         self._release_waiters()
 
     def _release_waiters(self) -> None:
-        for waiter in self._waiters:
+        for waiter in self.waiters:
             if waiter.done.done():
                 continue
             if self.simulation.now >= waiter.deadline or waiter.condition():

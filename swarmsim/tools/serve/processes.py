@@ -10,6 +10,8 @@ from typing import NamedTuple
 AVAILABLE = os.path.exists(f"/proc/self/task/{os.getpid()}/children")
 #: Extracts the program's name and its state letter from a `status` file.
 _STATUS = re.compile(r"Name:\t(.*)\n(?s:.*?)State:\t(.)")
+#: Matches if the mask of caught signals has bit 13, which is SIGALRM.
+_CATCHES_ALARM = re.compile(r"SigCgt:\t\w*[2367abef]\w{3}\n")
 
 
 class ProcessSnapshot(NamedTuple):
@@ -21,6 +23,8 @@ class ProcessSnapshot(NamedTuple):
     context_switches: tuple[str, ...]  # the counters of each thread
     children: tuple[int, ...]
     waits_on_pipe: bool
+    threads: list[str]
+    catches_alarm: bool
 
     @property
     def has_ended(self) -> bool:
@@ -33,7 +37,7 @@ class ProcessSnapshot(NamedTuple):
         return bool(self.states.strip("STtZX"))
 
 
-def _read(path: str) -> str:
+def read_file(path: str) -> str:
     try:
         with open(path, "rb", buffering=0) as file:
             return file.read(1 << 16).decode(errors="replace")
@@ -50,14 +54,17 @@ def read_process(pid: int, ignored: Collection[int] = ()) -> ProcessSnapshot | N
     names, states, switches, children, on_pipe = [], "", [], list[int](), False
     for thread in threads:
         folder = f"/proc/{pid}/task/{thread}"
-        status = _read(f"{folder}/status")
-        children += [child for child in map(int, _read(f"{folder}/children").split()) if child not in ignored]
-        on_pipe = on_pipe or "pipe" in _read(f"{folder}/wchan")
+        status = read_file(f"{folder}/status")
+        children += [child for child in map(int, read_file(f"{folder}/children").split()) if child not in ignored]
+        on_pipe = on_pipe or "pipe" in read_file(f"{folder}/wchan")
         match = _STATUS.match(status)
         names.append(match[1] if match else "")
         states += match[2] if match else "R"  # the thread has just exited
         switches.append(status[status.find("voluntary_ctxt") :])
-    return ProcessSnapshot(pid, names[0], states, tuple(switches), tuple(children), on_pipe) if threads else None
+    if not threads:
+        return None
+    catches_alarm = bool(_CATCHES_ALARM.search(status))
+    return ProcessSnapshot(pid, names[0], states, tuple(switches), tuple(children), on_pipe, threads, catches_alarm)
 
 
 def read_tree(roots: Iterable[int], ignored: Collection[int] = ()) -> dict[int, ProcessSnapshot]:

@@ -23,6 +23,10 @@ WITHOUT_PROC = (
     "Without Linux's /proc, swarmsim cannot see whether the command is working or waiting, so its sleeps and time "
     "limits can end too early. Run swarmsim on Linux, for example in a container."
 )
+REAL_TIMER = (
+    "{} waits for a timer on the real clock, which swarmsim cannot simulate. To run in real time, use "
+    "`--set command.real_time=true`, or in the pytest fixture `speed=1` without `step`."
+)
 #: The clocks that each shell has built in, by the start of its program's name.
 _SHELL_CLOCKS = {
     "bash": r"\b(?:EPOCH)?SECONDS\b|\bEPOCHREALTIME\b|%\([^)]*\)T",
@@ -32,7 +36,7 @@ _SHELL_CLOCKS = {
     "busybox": r"\bEPOCH(?:SECONDS|REALTIME)\b",
 }
 #: Go, Node and Java are recognized by their threads. These interpreters have only one.
-_INTERPRETERS = ("perl", "ruby", "php", "lua", "tclsh", "expect")
+INTERPRETERS = ("perl", "ruby", "php", "lua", "tclsh", "expect")
 #: These have threads, but their clock is simulated, or they set no deadline for their children.
 _HARMLESS = ("python", "docker", "npm")
 _MAX_SCRIPT_BYTES = 1 << 20
@@ -41,7 +45,7 @@ _MAX_SCRIPT_BYTES = 1 << 20
 def shell_problem(pid: int) -> str | None:
     """Return a sentence if the process is a shell whose script uses a built-in clock that is not simulated."""
     with suppress(OSError, IndexError):  # the process has ended
-        process, program = Path(f"/proc/{pid}"), _program(pid)
+        process, program = Path(f"/proc/{pid}"), program_of(pid)
         shell = next((name for name in _SHELL_CLOCKS if program.startswith(name)), None)
         if shell is None:
             return None
@@ -70,8 +74,8 @@ def hang_problems(tree: dict[int, ProcessSnapshot]) -> list[str]:
     problems = []
     for pid, process in tree.items():
         with suppress(OSError):
-            program = _program(pid)
-            has_clock = len(process.states) > 1 or program.startswith(_INTERPRETERS)
+            program = program_of(pid)
+            has_clock = len(process.states) > 1 or program.startswith(INTERPRETERS)
             is_harmless = program.startswith(_HARMLESS) or process.name.startswith(_HARMLESS)
             if process.children and has_clock and not is_harmless:
                 problems.append(
@@ -81,7 +85,7 @@ def hang_problems(tree: dict[int, ProcessSnapshot]) -> list[str]:
     return problems
 
 
-def _program(pid: int) -> str:
+def program_of(pid: int) -> str:
     return os.path.basename(os.readlink(f"/proc/{pid}/exe"))
 
 

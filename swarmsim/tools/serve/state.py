@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -49,6 +49,9 @@ class ServerState:
     listeners: dict[str, SocketListener] = field(default_factory=dict)
     hosts: dict[str, LocalState] = field(default_factory=dict)
     write_log: WriteLog | None = None  # set while a user's command runs
+    control_requests = 0  # the open requests on the control socket
+    #: Set by a command's clock: advances toward a time, and lets the command's programs run on the way.
+    run_programs_until: Callable[[int], Awaitable[None]] | None = None
     #: Removes the random location of a command's working copy from the body of a write request.
     with_real_paths: Callable[[bytes], bytes] = bytes
 

@@ -57,6 +57,9 @@
             *')T'* | *source* | *eval* | *[[:space:]\;\&\(].\ *) . "${BASH_SOURCE[0]%/*}/printf.bash" ;;
             *) if compgen -A function >/dev/null; then . "${BASH_SOURCE[0]%/*}/printf.bash"; fi ;;
         esac
+        if [[ ${_swarmsim_text[2]} =~ read(\ [^[:cntrl:]\;\|]*)?\ -[ers]*t ]]; then
+            . "${BASH_SOURCE[0]%/*}/read.bash"
+        fi
     elif [[ ${_swarmsim_text[2]:-SECONDS} == *SECONDS* ]]; then
         # The arithmetic of an older bash does not follow such references, so it needs a trap. See also real_clocks.py.
         unset SECONDS EPOCHSECONDS

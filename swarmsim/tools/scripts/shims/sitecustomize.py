@@ -1,6 +1,6 @@
 """Puts a Python program on simulated time. Python imports this module at startup, because it is on PYTHONPATH.
 
-It covers `time`, `datetime.now`, `asyncio` and the timeouts of `subprocess`. `python -I` does not import it.
+It covers `time`, `datetime.now`, `asyncio`, `select.select`, `subprocess` and threads. `python -I` does not import it.
 """
 
 from __future__ import annotations
@@ -109,6 +109,22 @@ def _patch_waits(clock: Any) -> None:
         subprocess.Popen._wait = wait  # type: ignore[attr-defined]
 
 
+def _patch_select(clock: Any) -> None:
+    import select as module
+    from contextlib import closing
+
+    real = module.select
+
+    def select(readers: Any, writers: Any, errors: Any, timeout: float | None = None) -> Any:
+        if timeout is None or timeout <= 0:
+            return real(readers, writers, errors, timeout)
+        with closing(clock.ask("sleep", timeout)[0]) as timer:
+            readers, writers, errors = real([*readers, timer], writers, errors)
+        return [reader for reader in readers if reader is not timer], writers, errors
+
+    module.select = select
+
+
 def _run_shadowed_module() -> None:
     """Run the installation's own `sitecustomize` module, if this module shadows one."""
     from importlib.machinery import PathFinder
@@ -129,6 +145,9 @@ def _start() -> None:
         _patch_time(clock)
         _patch_datetime()
         _patch_waits(clock)
+        _patch_select(clock)
+        __import__("swarmsim_threads").patch_locks(clock)
+        __import__("swarmsim_threads").patch_join()
     _run_shadowed_module()
 
 

@@ -18,8 +18,10 @@ def ask(kind: str, seconds: float = 0, text: str = "") -> tuple[_socket.socket, 
     try:
         connection.settimeout(None)
         connection.connect(SOCKET)
-        connection.sendall(f"{kind} {int(min(seconds, MAX_SECONDS) * 1e6 + 0.999)} {text}\n".encode(errors="replace"))
-        return connection, int(connection.recv(64))
+        micros = max(int(min(seconds, MAX_SECONDS) * 1e6 + 0.999), int(seconds > 0))
+        connection.sendall(f"{kind} {micros} {text}\n".encode(errors="replace"))
+        # The server would take a `recv` for a wait for some other server's answer.
+        return connection, int(os.read(connection.fileno(), 64))
     except (OSError, ValueError):
         connection.close()
         raise ConnectionError("the simulated clock has stopped") from None
@@ -37,7 +39,7 @@ def now() -> int:
 def wait(seconds: float) -> None:
     connection, _ = ask("sleep", seconds)
     try:
-        connection.recv(1)
+        os.read(connection.fileno(), 1)
     finally:
         connection.close()
 

@@ -42,6 +42,14 @@ def sleep(original: Original, args: list[str]) -> int:
     return 0
 
 
+def swarmsim_no_input(_: Original, args: list[str]) -> int:
+    """Succeed if nothing arrives on standard input for a number of seconds. See read.bash."""
+    import select
+
+    timer = clock.ask("sleep", _gnu_seconds(args[0]))[0]
+    return int(0 in select.select([0, timer.fileno()], [], [])[0])
+
+
 def _sleep_seconds(original: Original, args: list[str]) -> float:
     try:
         return sum(map(_plain_seconds, args or [""]))
