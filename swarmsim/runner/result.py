@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, Unused, unread
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Micros, parse_duration
 from swarmsim.errors import SwarmsimError, import_pandas
 from swarmsim.scenario.files.stamp import SESSION, Stamp
@@ -75,6 +76,10 @@ class Result:
     assumes_hit: bool = False  # a fault counts as a hit only because it might have affected gossip, which was skipped
     #: Gives more verdicts on a run whose other verdicts pass. It must not read `verdicts`.
     further_judge: Callable[[Result], list[Verdict]] | None = None
+    restarts: int | None = None  # how often the user's controller was started again; None if there is none
+    #: The verdicts from the time when the controller stopped. They replace those on the whole run.
+    verdicts_at_stop: tuple[Verdict, ...] = ()
+    is_in_doubt: bool = False  # the user's command did not run as it really would, so a FAIL of the swarm is UNKNOWN
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
@@ -127,17 +132,25 @@ class Result:
 
             verdicts = final_verdicts(self, self.is_strict)
         if self.further_judge is not None and all(verdict.passed for verdict in verdicts):
-            return [*verdicts, *self.further_judge(self)]
-        return verdicts
+            verdicts = [*verdicts, *self.further_judge(self)]
+        return list(map(self._with_doubt, verdicts)) if self.is_in_doubt else verdicts
+
+    def _with_doubt(self, verdict: Verdict) -> Verdict:
+        from swarmsim.analysis.checks.verdict import FAIL, UNKNOWN
+
+        if verdict.state is not FAIL or verdict is self.command_verdict:
+            return verdict
+        seen = f"the command did not run as it really would, which may explain this: {verdict.seen}"
+        return replace(verdict, state=UNKNOWN, seen=seen, explanation=None)
 
     def _command_verdicts(self) -> list[Verdict]:
         from swarmsim.analysis.checks.verdict import UNKNOWN, Verdict
 
         if self.command_verdict is not None:
             return [self.command_verdict]
-        if self.scenario.command is None or not self.scenario.command.run:
+        if self.scenario.command is None or not (self.scenario.command.run or self.scenario.has_controller):
             return []
-        advice = f"was not run; to run it, add{script_suffix(self.scenario.command.run)}"
+        advice = f"was not run; to run it, add{script_suffix(self.scenario.command.run or ['COMMAND'])}"
         return [Verdict(COMMAND_VERDICT, UNKNOWN, advice)]
 
     @cached_property
@@ -151,10 +164,15 @@ class Result:
                 observed = self.observer.verdicts()
                 finished = self.observer.finished_checks(self.trace)
             checked = judge(self.scenario, self.trace, self.history, self.limits, finished)
+            if self.verdicts_at_stop:
+                earlier = group_pairs((verdict.name, verdict) for verdict in self.verdicts_at_stop)
+                checked = [earlier[new.name].pop(0) if earlier.get(new.name) else new for new in checked]
             if self.scenario.crash_point is not None and not self.early_violations:
                 from swarmsim.analysis.judging.same_end import same_end_verdict
 
                 checked.append(same_end_verdict(self))
+            if self.is_in_doubt:
+                checked = list(map(self._with_doubt, checked))
             return [*checked, *observed, *self._command_verdicts()]
 
     @cached_property

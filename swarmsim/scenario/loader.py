@@ -473,6 +473,11 @@ class Scenario:
         return text
 
     @property
+    def has_controller(self) -> bool:
+        """True if the user's command is a controller, and not a deploy script."""
+        return self.command is not None and self.command.controller
+
+    @property
     def is_session(self) -> bool:
         """True if the scenario was recorded from a live simulation."""
         return self.recorded_end is not None or any(entry.live for entry in self.timeline)

@@ -20,6 +20,8 @@ class RunResult(Protocol):
     trace: Trace
     ended_at: Micros
     took: float  # wall-clock seconds
+    command_verdict: Any
+    restarts: int | None  # of the user's controller, if there is one
 
     @property
     def history(self) -> History: ...

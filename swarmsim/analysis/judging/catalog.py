@@ -12,7 +12,8 @@ from ..invariants.monitors.base import Monitor
 #: The verdicts that do not come from a class in `CHECKS`. A word in capitals stands for a name that varies.
 _OTHER_VERDICTS = {
     "command": "The exit code of the script after `--` tells the truth about its deployment.\n\nIt is UNKNOWN if the "
-    "scenario names a command that was not run. For its rules and limits, see docs/scripts.md#the-verdict.",
+    "scenario names a command that was not run. For its rules and limits, see docs/scripts.md#the-verdict. "
+    "A controller's exit code is not judged; see docs/controllers.md.",
     "survives NAME": "The stack survives the failure case of `--failure NAME`.\n\nIt appears only as a FAIL, when "
     "all other verdicts pass but the stricter rules of docs/survive.md find a problem.",
     "invariants": "No built-in invariant was violated.\n\nIt replaces `timeline` and `convergence` in `explore`, and "

@@ -47,7 +47,10 @@ def find_failures(result: RunResult) -> list[Failure]:
     left = [
         f for f in result.judgement.findings if f.outcome is Outcome.LIMITATION or f.advice or f.problem.responsible
     ]
-    for verdict, explanation in explain_all(result.verdicts, result.history):
+    verdicts = result.verdicts
+    if result.restarts is not None and not result.command_verdict.passed:
+        verdicts = [result.command_verdict]  # the others say nothing if the controller did not run properly
+    for verdict, explanation in explain_all(verdicts, result.history):
         own = tuple(finding for finding in left if _explains(finding, verdict))
         left = [finding for finding in left if finding not in own]
         causes = [*explanation.causes, *_describe_findings(own, explanation)]

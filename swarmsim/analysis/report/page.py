@@ -124,7 +124,10 @@ def _harm_lines(result: RunResult, missing_data: Sequence[MissingData]) -> list[
 def _remark_lines(result: RunResult, quiet: bool = False) -> list[Line]:
     """Return what a PASS must not hide: caveats, expected violations, why the swarm did not recover, and warnings."""
     lines = [*_outcome_section(result, is_brief=True), *_warning_lines(result)]
-    if notable := [v for v in result.verdicts if v.caveat or (v.violates and v.passed and not quiet)]:
+    notable = [v for v in result.verdicts if v.caveat or (v.violates and v.passed and not quiet)]
+    if result.restarts is not None and result.command_verdict.passed and (result.restarts or not quiet):
+        notable.append(result.command_verdict)
+    if notable:
         from .verdicts import verdict_lines
 
         lines[:0] = verdict_lines(notable, result.scenario.file)

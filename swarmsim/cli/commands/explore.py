@@ -125,6 +125,8 @@ def explore(
     if matrix:
         reject_options({"--json": json_, "--log": log, "--for": for_, "--first": first, **switches}, "--matrix")
     base = _load_base(file, overrides, command)
+    if base is not None and base.has_controller:
+        raise SwarmsimError("`explore` takes no controller; use `swarmsim test` with --seeds or --crash-points")
     if base is not None:
         warn_of_unused(overrides, [base], has_clients=command is not None, has_report=True)
     outputs = Outputs({"log": log, "explore json": json_, "junit": junit}, force)

@@ -14,7 +14,7 @@ from .output import Force, Outputs, echo, figure_format, figure_path, output_opt
 from .parsing import reject_options
 from .progress import run_progress
 from .report_options import FigureFile, FigureFolder, Json, Junit, Quiet, Strict
-from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
+from .script import AllowDaemon, Controller, NoCopy, XSim, script_of, with_script_options
 from .seeds import Seed
 from .unused_options import warn_of_unused
 
@@ -60,6 +60,7 @@ def run(
     x_sim: XSim = None,
     allow_daemon: AllowDaemon = None,
     no_copy: NoCopy = False,
+    controller: Controller = False,
 ) -> int:
     """Run a scenario or a stack file, and report what happened.
 
@@ -76,7 +77,9 @@ def run(
         draw = ctx.with_resource(figure_drawer(in_parallel="" not in (out, figure) and not script))
     from swarmsim.scenario.run_spec import RunSpec
 
-    spec = RunSpec(file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy), script=script)
+    spec = RunSpec(
+        file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy, controller), script=script
+    )
     scenario = spec.load()
     warn_of_unused(overrides, [scenario], has_clients=script is not None, has_report=True)
     seed = scenario.seed if seed is None else seed

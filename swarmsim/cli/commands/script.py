@@ -24,6 +24,9 @@ AllowDaemon = Annotated[
 NoCopy = Annotated[
     bool, typer.Option("--no-copy", help="Repeat a command in the working folder itself, instead of in copies of it.")
 ]
+Controller = Annotated[
+    bool, typer.Option("--controller", help="Keep the command running until the scenario ends, and judge the swarm.")
+]
 
 
 def script_of(ctx: typer.Context) -> tuple[str, ...] | None:
@@ -57,13 +60,15 @@ def with_script_options(
     x_sim: list[str] | None = None,
     allow_daemon: list[str] | None = None,
     no_copy: bool = False,
+    controller: bool = False,
 ) -> Overrides:
     """Add these options to the overrides as settings, so that saved scenarios and printed commands include them."""
     if x_sim and script is None:
         raise SwarmsimError("--x-sim applies to the images that a command deploys; add -- COMMAND")
-    if (allow_daemon or no_copy) and script is None:
-        raise SwarmsimError(f"{'--allow-daemon' if allow_daemon else '--no-copy'} applies to a command; add -- COMMAND")
-    settings: dict[str, Any] = {}
+    for option, value in {"--allow-daemon": allow_daemon, "--no-copy": no_copy, "--controller": controller}.items():
+        if value and script is None:
+            raise SwarmsimError(f"{option} applies to a command; add -- COMMAND")
+    settings: dict[str, Any] = {"command.controller": True} if controller else {}
     if x_sim:
         settings["command.images"] = parse_x_sim(x_sim)
     if allow_daemon:

@@ -91,6 +91,8 @@ def serve(
         raise SwarmsimError("--strict applies to the report after a command; add -- COMMAND")
     overrides = with_script_options(overrides, command, allow_daemon=allow_daemon)
     scenario = prepare_for_serving(starting_scenario(file, overrides, command or (), hosts))
+    if command and scenario.has_controller:
+        raise SwarmsimError("`serve` takes no controller; use `swarmsim run`, or start it in another terminal")
     warn_of_unused(overrides, [scenario], has_clients=True)
     outputs = Outputs({"scenario": save}, force)
     if command is None:  # otherwise the report says it

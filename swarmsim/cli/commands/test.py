@@ -22,7 +22,7 @@ from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
 from .report_options import Json, Junit, Quiet, Strict, UpdateBaseline
-from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
+from .script import AllowDaemon, Controller, NoCopy, XSim, script_of, with_script_options
 from .seeds import parse_seeds, seeds_option
 from .unused_options import warn_of_unused_in_files
 
@@ -88,6 +88,7 @@ def test(
     x_sim: XSim = None,
     allow_daemon: AllowDaemon = None,
     no_copy: NoCopy = False,
+    controller: Controller = False,
 ) -> int:
     """Run scenarios and stack files with many seeds, in parallel.
 
@@ -101,11 +102,9 @@ def test(
     from swarmsim.tools.suite.runs import run_all
 
     script = script_of(ctx)
-    overrides = with_script_options(overrides, script, x_sim, allow_daemon, no_copy)
+    overrides = with_script_options(overrides, script, x_sim, allow_daemon, no_copy, controller)
     if script:
-        reject_options(
-            {"--twice": twice, "--mutate": mutate, "--dask": dask, "--crash-points": crash_points}, "a command"
-        )
+        reject_options({"--mutate": mutate, "--dask": dask, "--crash-points": crash_points}, "a command")
     if not crash_points and (max_points is not None or out is not None):
         raise SwarmsimError(f"{'--max-points' if max_points else '--out'} needs --crash-points")
     if out is not None:

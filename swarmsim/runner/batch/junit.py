@@ -34,8 +34,8 @@ def junit(records: Sequence[RunRecord], notes: Mapping[str, Sequence[str]] | Non
             kind = "failure" if record.state in ("FAIL", "UNKNOWN") else "error"
             element = SubElement(case, kind, message=printable(record.summary), type=record.state)
             element.text = printable("\n".join([*record.failure_lines(), *record.again_lines()]))
-        if notes and notes.get(record.file):
-            SubElement(case, "system-out").text = printable("\n".join(notes[record.file]))
+        if output := [*(notes or {}).get(record.file, ()), *record.controller_lines()]:
+            SubElement(case, "system-out").text = printable("\n".join(output))
     indent(suite)
     return tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
 

@@ -48,6 +48,7 @@ class RunRecord:
     blocks: tuple[str, ...] = ()  # the lines that explain the verdicts that did not pass, if they were asked for
     block_headline: str = ""  # that of the main block
     in_blocks: tuple[str, ...] = ()  # the `reasons` that the blocks cover
+    controller: dict[str, Any] | None = None  # its `summary`, `restarts` and `last_output`
     strict: bool = False
     seconds: float = field(default=0.0, compare=False)  # wall-clock time
 
@@ -76,6 +77,9 @@ class RunRecord:
         fields |= {"digest": digest, "judgement": result.judgement, "unused": result.unused}
         fields["caveats"] = tuple(verdict_line(verdict) for verdict in result.verdicts if verdict.caveat)
         fields["downtime"] = _downtime(result)
+        if result.restarts is not None and (own := result.command_verdict) is not None:
+            output = [line.removeprefix("| ") for line in own.details]
+            fields["controller"] = {"summary": own.seen, "restarts": result.restarts, "last_output": output}
         return cls(spec, result.seed, result.state, reasons, strict=result.strict, **(fields | extra))
 
     @classmethod
@@ -116,6 +120,11 @@ class RunRecord:
         options = ["--strict"] if self.strict else []
         return self.spec.command(None if self.seed < 0 else self.seed, *options)
 
+    def controller_lines(self) -> list[str]:
+        if self.controller is None:
+            return []
+        return [self.controller["summary"], *(f"| {line}" for line in self.controller["last_output"])]
+
     def again_lines(self) -> list[str]:
         """Return the `again:` line that ends the report of a run that did not pass, or no lines."""
         return [f"again: {self.command}"] if self.state != "PASS" and self.command else []
@@ -149,6 +158,7 @@ class RunRecord:
             | ({} if self.judgement is None else self.judgement.to_json())
             | {"unused": [unused.to_json() for unused in self.unused or ()], "downtime": self.downtime}
             | ({"caveats": list(self.caveats)} if self.caveats else {})
+            | ({"controller": self.controller} if self.controller else {})
             | {"error": self.error or None, "again": self.command or None}
         )
 

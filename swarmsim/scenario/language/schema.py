@@ -354,9 +354,13 @@ class WriteFault(ScenarioModel):
 class CommandConfig(ScenarioModel):
     """The settings for testing a user's command (docs/scripts.md). `run` is only a record, and is never executed."""
 
-    time_limit: DurationField | None = Field(
-        default=None, description="How long the command may wait, in simulated time."
+    controller: StrictBool = Field(
+        default=False, description="The command runs until the scenario ends, like with the option `--controller`."
     )
+    real_time: StrictBool = Field(
+        default=False, description="Waits take real time, for a program whose clock cannot be simulated."
+    )
+    time_limit: DurationField | None = Field(default=None, description="How long a script may wait, in simulated time.")
     images: dict[str, dict[str, Any]] = Field(
         default_factory=dict, description="`x-sim` settings by image, like the option `--x-sim`."
     )

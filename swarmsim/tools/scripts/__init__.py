@@ -7,4 +7,6 @@ on simulated time (`stand_ins.py`, `shims/`). `records.py` keeps what the run di
 `command_verdict.py` has the rule for the exit code. It asks `swarm_state.py` whether two runs left the same state, and
 `deployments.py` whether the services were ready. `report.py` words the result. `testing.py` offers the same server as
 a pytest fixture.
+
+`controller.py` has the rules for a program that runs until the scenario ends, and `watchdog.py` stops one that spins.
 """

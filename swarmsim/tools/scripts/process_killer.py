@@ -49,6 +49,14 @@ class ProcessKiller:
                 self.kill()
             await asyncio.wait([exited], timeout=GRACE_SECONDS)
 
+    def kill_now(self, root: int, exited: asyncio.Future[int]) -> None:
+        """Send SIGKILL, first to the process `root`, so that it cannot react to the end of its children."""
+        if not exited.done():
+            self._pids = set(processes.read_tree([root]))
+            with suppress(OSError):
+                os.kill(-root if self.needs_session else root, signal.SIGKILL)
+        self.kill()
+
     def kill(self) -> None:
         for _ in range(MAX_KILL_ROUNDS):
             if not self._signal_all(signal.SIGKILL):

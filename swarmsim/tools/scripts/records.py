@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections import Counter
 from dataclasses import dataclass
-from typing import IO
+from typing import IO, NamedTuple
 
 from swarmsim.analysis.checks.verdict import Verdict
 from swarmsim.api.values import Micros
@@ -22,15 +22,26 @@ MAX_OUTPUT_BYTES = 1 << 20
 MAX_FAULT_WAIT: Micros = 3_600_000_000
 
 
+class Exit(NamedTuple):
+    at: Micros
+    how: str  # such as "exited with code 1"
+
+
 class FinishedCommand:
     """What a command did to the swarm. Create it before the command starts, and call `finish` when it has exited."""
 
-    def __init__(self, server: Server, command: tuple[str, ...]) -> None:
+    def __init__(self, server: Server, command: tuple[str, ...], is_controller: bool = False) -> None:
         self.server, self.command, simulation = server, command, server.simulation
         config = simulation.scenario.command
         self.log = WriteLog(simulation, config.fault if config else None)
         self.deployments = DeploymentTracker(self.log)
-        self.exit_code = 0
+        self.is_controller = is_controller
+        self.exit_code = 0  # stays 0 for a controller
+        self.exits: list[Exit] = []
+        self.restarts = 0
+        self.last_output = ""  # up to the last of `exits`, or else to the end
+        self.given_up = ""  # why the watchdog stopped it, as a phrase that can follow "the command"
+        self.verdicts_at_stop: list[Verdict] = []  # see `Result`
         self.started_at = self.ended_at = simulation.now
         self.requests: list[Micros] = []
         self.state = State(facts := read_facts(server), facts)
@@ -43,7 +54,7 @@ class FinishedCommand:
         self.was_cut_off = not simulation.cluster.hosts[simulation.cluster.names[0]].up  # its daemon was down
         self.hung_after: Micros | None = None  # the time limit, if the command was stopped for exceeding it
         #: The time that each program spent waiting for something other than the simulated clock.
-        self.real_time: dict[str, Micros] = {}
+        self.real_time = Counter[str]()
         #: Each refused attempt to leave the simulation, as a phrase that can follow "the command".
         self.escapes: list[str] = []
         #: A sentence for each clock of the command that could not be simulated.
@@ -57,8 +68,12 @@ class FinishedCommand:
 
     def before_request(self) -> None:
         self.requests.append(self.server.simulation.now)
-        self.deployments.observe()
-        self._read_written_objects()
+        if not self.is_controller:
+            self.deployments.observe()
+            self._read_written_objects()
+
+    def add_clock_problems(self, problems: list[str]) -> None:
+        self.clock_problems = list(dict.fromkeys(self.clock_problems + problems))
 
     def _read_written_objects(self) -> None:
         for target in {(write.kind, write.name) for write in self.log.writes[self._seen_writes :]}:
@@ -174,13 +189,17 @@ class CommandRun:
 
     @property
     def last_lines(self) -> list[str]:
-        return [f"| {line[:200]}" for line in self.output.splitlines()[-3:]]
+        return last_lines(self.output)
 
     def __repr__(self) -> str:
         return "\n".join([f"CommandRun({self.result.state}: {self.verdict.seen})", *self.last_lines])
 
     def __bool__(self) -> bool:
         return self.passed
+
+
+def last_lines(output: str) -> list[str]:
+    return [f"| {line[:200]}" for line in output.splitlines()[-3:]]
 
 
 def read_output(file: IO[bytes]) -> str:

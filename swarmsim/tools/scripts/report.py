@@ -14,6 +14,7 @@ from swarmsim.runner.run import run
 from swarmsim.runner.unused import unused_images
 from swarmsim.text import join_commas
 from .command_verdict import Judge
+from .controller import with_controller
 from .records import CommandRun
 from .swarm_state import Fact, State, drained_nodes
 
@@ -23,21 +24,26 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
     done, server = judge.done, judge.done.server
     if server.bugs:
         raise server.bugs[0]
+    facts = done.started_at, done.ended_at, done.requests, done.log.writes, done.may_have_escaped
+    unused = [image.warning for image in unused_images(server.images, server.simulation.cluster)]
+    if done.is_controller:
+        return CommandRun(done.command, 0, with_controller(server.simulation.result(file), done), *facts, unused)
     result, notes, verdict = server.simulation.result(file), [], _verdict(judge)
     if done.is_swarm_dissolved:
         notes.append("All hosts have left the swarm. The report and the checks leave out these last commands.")
         result = _before_teardown(result)
     warnings = [*done.clock_problems, *_real_time_waits(judge), *(_not_judged(judge) if verdict.passed else ())]
     notes += [f"warning: {text}" for text in warnings]
-    notes += [unused.warning for unused in unused_images(server.images, server.simulation.cluster)]
     excused = (Convergence.name, Applications.name) if done.exit_code and not judge.as_test else ()
     result = replace(result, command=done.command, command_verdict=verdict, excused=excused)
-    times = done.started_at, done.ended_at, done.requests
-    return CommandRun(done.command, done.exit_code, result, *times, done.log.writes, done.may_have_escaped, notes)
+    result.is_in_doubt = bool(done.clock_problems or done.given_up)
+    return CommandRun(done.command, done.exit_code, result, *facts, notes + unused)
 
 
 def _verdict(judge: Judge) -> Verdict:
     done = judge.done
+    if done.given_up and not done.escapes:
+        return Verdict(COMMAND_VERDICT, UNKNOWN, done.given_up)
     violations = tuple(replace(item, at=done.ended_at) for item in judge.violations())
     first, *others = [item.message for item in violations] or [_true_outcome(judge)]
     if done.log.hit is not None:

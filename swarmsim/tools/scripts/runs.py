@@ -58,6 +58,11 @@ class CommandRunner:
 
     def run(self, scenario: Scenario, seed: int, capture: bool = True, in_copy: bool = True) -> CommandRun:
         """Run and judge the command. Without `capture`, its output goes to standard error. Raises `SearchEnded`."""
+        if scenario.has_controller:
+            done, output, notes = self._execute(scenario, seed, EPOCH, True, in_copy)
+            if not (capture or done.given_up):
+                sys.stderr.write(output)
+            return self._judged(scenario, None, done, output, notes)
         if not has_faults(scenario):
             done, output, notes = self._execute(scenario, seed, EPOCH, capture, in_copy)
             self.goal = self.goal or Goal.of(done)

@@ -10,6 +10,7 @@ import threading
 import warnings
 from collections.abc import Coroutine, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, wait
+from contextlib import AsyncExitStack
 from dataclasses import replace
 from typing import Any, Self, TypeVar, cast
 
@@ -26,8 +27,9 @@ from ..serve.initial_scenario import Hosts, check_images, empty_swarm, prepare_f
 from ..serve.server import Server
 from .command import open_session, use_command_clock
 from .command_verdict import Judge
+from .controller import with_controller
 from .guard import absolute_url
-from .records import CommandRun, read_output
+from .records import CommandRun, FinishedCommand, read_output
 from .report import command_run_of
 
 T = TypeVar("T")
@@ -63,6 +65,8 @@ class ServedSwarm:
             start = empty_swarm(managers, workers, hosts, **cluster or {})
         else:
             start = _load(scenario, managers, workers, hosts).but(cluster=dict(cluster or {}))
+        if start.has_controller:  # the test chooses between `run` and `start_controller`
+            start = start.but(command={"controller": False})
         if allow_daemons:
             urls = [allow_daemons] if isinstance(allow_daemons, str) else allow_daemons
             start = start.but(command={"allowed_daemons": list(map(absolute_url, urls))})
@@ -80,6 +84,8 @@ class ServedSwarm:
         self._paced = speed is not None
         self._control = self._server.control
         self._last_run: CommandRun | None = None
+        self._controller: FinishedCommand | None = None
+        self._cleanup = AsyncExitStack()
         self._stop = asyncio.Event()
         self._ended: Future[None] = Future()
         ready: Future[asyncio.AbstractEventLoop] = Future()
@@ -89,7 +95,7 @@ class ServedSwarm:
 
     def _serve(self, ready: Future[asyncio.AbstractEventLoop]) -> None:
         async def until_closed() -> None:
-            async with open_session(self._server, self._paced) as self._session:
+            async with open_session(self._server, self._paced) as self._session, self._cleanup:
                 this_process = processes.read_process(os.getpid())
                 ignored = {threading.get_native_id(), *(this_process.children if this_process else ())}
                 # The command to track is the test's own process, without this thread and the children that it already
@@ -120,13 +126,18 @@ class ServedSwarm:
         return self._await(asyncio.run_coroutine_threadsafe(coroutine, self._loop))
 
     def close(self) -> None:
-        """Stop serving. If the simulator itself has failed, raise its exception."""
+        """Stop serving. Raise an error if the simulator has failed, or if a controller had to be stopped early."""
         if not self._ended.done():
             self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join()
         self._ended.result()
         if self._server.bugs:
             raise self._server.bugs.pop(0)
+        done, self._controller = self._controller, None
+        if done is not None and (done.escapes or done.given_up):
+            raise SwarmsimError(f"the controller {done.given_up or done.escapes[0]}")
+        if done is not None and not done.requests:
+            warnings.warn("the controller sent no request to the swarm, so it was not tested", stacklevel=2)
 
     def __enter__(self) -> Self:
         return self
@@ -148,7 +159,7 @@ class ServedSwarm:
 
         The script runs once, in the real folder. The answer has `passed`, `returncode`, `output` and `result`.
         """
-        arguments = shlex.split(command) if isinstance(command, str) else [os.fspath(word) for word in command]
+        arguments = self._arguments(command)
 
         async def run() -> CommandRun:
             await self._session.await_services()
@@ -159,6 +170,33 @@ class ServedSwarm:
         with postponing(TERMINATION_SIGNALS, self.close):
             self._last_run = self._call(run())
         return self._last_run
+
+    def start_controller(self, command: str | Sequence[str | os.PathLike[str]]) -> None:
+        """Run a controller in the real folder until `close()`, and restart it whenever it exits (docs/controllers.md).
+
+        It acts whenever time passes, as in `run_for`. `result()` and `settle()` include the verdict on it.
+        """
+        arguments = self._arguments(command)
+
+        async def start() -> FinishedCommand:
+            await self._session.await_services()
+            done = FinishedCommand(self._server, arguments, is_controller=True)
+            output = self._cleanup.enter_context(tempfile.TemporaryFile())  # noqa: SIM115
+            await self._cleanup.enter_async_context(self._session.in_background(done, output))
+            return done
+
+        self._controller = self._call(start())
+
+    def _arguments(self, command: str | Sequence[str | os.PathLike[str]]) -> tuple[str, ...]:
+        if self._controller is not None:
+            raise SwarmsimError("a controller is already running; start other programs with `subprocess`")
+        return tuple(shlex.split(command) if isinstance(command, str) else [os.fspath(word) for word in command])
+
+    def _with_controller(self, result: Result) -> Result:
+        if self._controller is None:
+            return result
+        self._controller.add_clock_problems(self._session.clock.problems())
+        return with_controller(result, self._controller)
 
     # -- faults --
     def inject(self, fault: str, target: Any, **settings: Any) -> None:
@@ -220,11 +258,11 @@ class ServedSwarm:
 
     def settle(self) -> Result:
         """Let time pass until every check is decided, and return the result."""
-        return self._call(self._control.settle())
+        return self._with_controller(self._call(self._control.settle()))
 
     def result(self) -> Result:
         """Return the result so far, in the same form as `swarmsim.run`."""
-        return self._call(self._control.result())
+        return self._with_controller(self._call(self._control.result()))
 
     def report(self, path: str | os.PathLike[str]) -> str:
         """Save the scenario, and return the text of the report, which ends with the command that replays it."""
@@ -232,7 +270,7 @@ class ServedSwarm:
 
         result = self._call(self._control.result(os.fspath(path)))
         _write_new(os.fspath(path), scenario_text(result))
-        lines = [line.text for line in report_lines(result, again=())]
+        lines = [line.text for line in report_lines(self._with_controller(result), again=())]
         lines[-1] = lines[-1].removesuffix(f" · exit {result.exit_code}")  # no command has ended
         if (run := self._last_run) is not None and not run.verdict.passed:
             remark = "the command below replays the requests that it sent, and does not judge it again"

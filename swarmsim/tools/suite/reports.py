@@ -13,6 +13,8 @@ With `--crash-points`, a run that passed by itself has `crash_points`, and takes
 - `groups`: the points with one effect, worst first. Each group has its `state`, `outcome` and `sentences`, the saved
   `scenario` and the command that runs it (`again`). Its `points` have the commit's `time` and the `interruptions`.
 
+A run with a controller has `controller`: a `summary`, the number of `restarts`, and the lines of its `last_output`.
+
 A run has `caveats` if a verdict passed but leaves something out, such as a service that clients could not reach.
 
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:

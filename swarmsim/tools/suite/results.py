@@ -184,7 +184,7 @@ class FileReport:
     def details(self) -> list[str]:
         """Return the lines below the heading: for each cause, the findings of its first seed and how to repeat it."""
         if self.state == "PASS":
-            return [*self._not_recovered(), *self._notes_on_crash_points()]
+            return [*self._not_recovered(), *self._restarts(), *self._notes_on_crash_points()]
         if self.state == "SKIPPED":
             return []
         if self.state == "ERROR":
@@ -197,6 +197,14 @@ class FileReport:
                 lines += ["", f"cause {number} of {len(groups)}: {format_seeds([run.seed for run in runs])}"]
             lines += [*islice(self._choices(runs), MAX_CHOICES), *runs[0].failure_lines(), *runs[0].again_lines()]
         return lines
+
+    def _restarts(self) -> list[str]:
+        """Describe the first run whose controller was restarted."""
+        for run in self.runs:
+            if run.controller and run.controller["restarts"]:
+                summary, *output = run.controller_lines()
+                return [f"seed {run.seed}: {summary}", *output]
+        return []
 
     def _choices(self, runs: list[SuiteRun]) -> Iterator[str]:
         """Name the nodes that these runs chose, for each timeline entry whose nodes depend on the seed."""

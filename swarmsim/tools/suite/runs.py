@@ -45,17 +45,19 @@ def run_one(
     with_routes: bool = False,
     load: Callable[[RunSpec], Scenario] = RunSpec.load,
     with_digest: bool = True,
+    twice: bool = False,
 ) -> SuiteRun:
     """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run.
 
     A spec with a script needs the `stop_file` of the suite. `with_routes` also measures the time unreachable.
+    `twice` repeats the run of a script even if it passes.
     """
     started = time.perf_counter()
     try:
         scenario = load(spec)
         seed = scenario.seed if seed is None else seed
         if stop is not None:
-            record = _run_with_script(spec, scenario, seed, strict, stop)
+            record = _run_with_script(spec, scenario, seed, strict, stop, twice)
         else:
             result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario), strict=strict)
             record = _make_record(spec, result, use_mutants, with_digest)
@@ -65,7 +67,7 @@ def run_one(
     return record
 
 
-def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool, stop: Path) -> SuiteRun:
+def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool, stop: Path, twice: bool) -> SuiteRun:
     """Run the scenario with the user's script. Repeat a failing run, to detect a nondeterministic script."""
     from ..scripts.runs import NOT_REPEATED, SearchEnded
 
@@ -75,10 +77,15 @@ def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool,
     try:
         script_run = runner.run(scenario, seed)
         record = _make_record(spec, judged(script_run.result, strict), use_mutants=False)
-        if record.state != "PASS":
-            rerun = judged(runner.run(scenario, seed).result, strict)
+        if record.state != "PASS" and scenario.has_controller:
+            record.reasons += [*(record.controller_lines() if script_run.verdict.passed else ()), *script_run.notes]
+        elif record.state != "PASS":
             record.reasons += [*script_run.verdict.details, *script_run.notes, *script_run.last_lines]
+        if (twice or record.state != "PASS") and not (script_run.result.is_in_doubt and record.state == "UNKNOWN"):
+            rerun = judged(runner.run(scenario, seed).result, strict)
             if rerun.digest != record.digest:
+                if twice:
+                    record.state, record.twice = "DIFFERED", True
                 record.reasons.append(f"the command is not deterministic: a second run differed, and was {rerun.state}")
     except SearchEnded as ended:
         stop.touch()
@@ -188,8 +195,9 @@ def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, for_
         with_routes=for_json,
         load=load,
         with_digest=twice or for_json,
+        twice=twice,
     )
-    if twice and record.digest:  # a run without a digest has already reported an error
+    if twice and record.digest and not spec.script:  # a run without a digest has already reported an error
         from .twice import run_again
 
         run_again(record)

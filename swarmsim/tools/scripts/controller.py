@@ -1,0 +1,99 @@
+"""Decides how long a controller runs, and judges its run (docs/controllers.md).
+
+`expect` is judged when the controller stops. If a check is still undecided then, for example because the controller has
+just scaled a service, the swarm runs on without it. That time can make such a check pass but not fail, because the
+controller may have been stopped in the middle of its work.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict, format_seconds
+from swarmsim.analysis.checks.violation import violation
+from swarmsim.api.values import Micros
+from swarmsim.errors import SwarmsimError
+from swarmsim.runner.live import Simulation
+from swarmsim.runner.result import COMMAND_VERDICT, Result
+from swarmsim.scenario.loader import Scenario
+from swarmsim.text import count_of
+from .records import FinishedCommand, last_lines
+
+#: Without `duration`, a controller has this long to react after the last entry and the last deadline.
+REACTION_TIME: Micros = 120_000_000
+#: The steps in which the swarm runs on after the controller, while a check is undecided.
+SETTLING_STEPS = [5_000_000 * 2**doublings for doublings in range(7)]
+
+
+def check_scenario(scenario: Scenario) -> None:
+    """Refuse what a controller would be blamed for: a live simulation does not repair its drawn failures at the end."""
+    for e in scenario.expect if scenario.has_rates else ():
+        if e.aspect != "uptime" and not (e.after or e.from_ or e.until or e.restored_within or e.waived):
+            raise SwarmsimError(
+                f"`{e.text}` is about the end of the run, but with a controller the failures of `mtbf` go on until "
+                "then; expect `uptime` or `restored_within` instead"
+            )
+
+
+def end_time(simulation: Simulation, started_at: Micros) -> Micros:
+    """Return when the controller stops, as far as that is known now. The time can only become later."""
+    scenario, timeline = simulation.scenario, simulation.timeline
+    if scenario.duration is not None:
+        return scenario.duration
+    if timeline.open_entries.under_way:
+        return simulation.now + REACTION_TIME
+    states = (timeline.states[entry.label] for entry in scenario.timeline)
+    times = [started_at, *(state.ended_at or state.fired_at or 0 for state in states)]
+    times += [
+        timeline.time_of(at) or 0 for e in scenario.expect for at in (*e.batches, e.after, e.from_, e.until) if at
+    ]
+    waits = [e.within[1] if e.within else e.restored_within or e.bound or 0 for e in scenario.expect]
+    return max(times) + max(waits, default=0) + REACTION_TIME
+
+
+async def settle(done: FinishedCommand) -> None:
+    """Let the swarm run on until its checks are decided, and record the verdicts that this time must not change."""
+    simulation = done.server.simulation
+    has_pending_entries = any(state.fired_at is None for state in simulation.timeline.states.values())
+    if has_pending_entries or simulation.scenario.stops_early or done.escapes or _doubt(done):
+        return
+    at_stop = latest = simulation.result().standard_verdicts
+    for step in SETTLING_STEPS:
+        if not any(verdict.always and verdict.state is UNKNOWN for verdict in latest):
+            break
+        await done.server.pacer.step(step, lambda: bool(simulation.stopped))
+        latest = simulation.result().standard_verdicts
+    passed = {verdict.name for verdict in latest if verdict.always and verdict.passed}
+    for verdict in at_stop:
+        if not verdict.always or verdict.state is FAIL or (verdict.state is UNKNOWN and verdict.name not in passed):
+            done.verdicts_at_stop.append(verdict)
+
+
+def with_controller(result: Result, done: FinishedCommand) -> Result:
+    """Add the verdict on the controller itself, which says what it did. Its exit codes are not judged."""
+    doubt, requests = _doubt(done), count_of(len(done.requests), "request")
+    text = doubt or f"the controller sent {requests}, with {count_of(len(done.log.writes), 'write')}"
+    if done.exits:
+        text += f"; it {done.exits[-1].how} at {format_seconds(done.exits[-1].at)}"
+    if done.restarts:
+        text += f", and was restarted {count_of(done.restarts, 'time')} in all"
+    output = tuple(last_lines(done.last_output))
+    verdict = Verdict(COMMAND_VERDICT, UNKNOWN if doubt else PASS, text, details=output)
+    if done.escapes:
+        problems = tuple(violation("left-simulation", "{text}", text=text, at=done.ended_at) for text in done.escapes)
+        verdict = replace(verdict, state=FAIL, seen=done.escapes[0], violations=problems)
+    result = replace(result, command=done.command, command_verdict=verdict, restarts=done.restarts)
+    return replace(result, verdicts_at_stop=tuple(done.verdicts_at_stop), is_in_doubt=bool(doubt))
+
+
+def _doubt(done: FinishedCommand) -> str:
+    """Return why the run says nothing about the controller, or ""."""
+    if done.given_up:
+        return f"the controller {done.given_up}"
+    if not done.requests:
+        return "the controller sent no request to the swarm at DOCKER_HOST, so nothing was tested"
+    if done.server.simulation.stopped:
+        return f"the simulation stopped because of {done.server.simulation.stopped}"
+    if done.log.fault is not None and done.log.hit is None:
+        return f"the controller did not send the request that `command.fault` names: {done.log.fault.write}"
+    return " ".join(done.clock_problems).removesuffix(".")
