@@ -16,7 +16,7 @@ from .option_groups import with_overrides
 from .output import Force, Outputs, divert_text, echo, is_file_name, output_option
 from .progress import progress_line
 from .report_options import Strict
-from .script import AllowDaemon, Controller, NoCopy, XSim, script_of, with_script_options
+from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
 from .seeds import seed_option
 from .unused_options import echo_assumed_cluster
 
@@ -50,7 +50,6 @@ def shrink(
     x_sim: XSim = None,
     allow_daemon: AllowDaemon = None,
     no_copy: NoCopy = False,
-    controller: Controller = False,
 ) -> int:
     """Minimize a failing scenario by removing everything that the failure does not need.
 
@@ -63,13 +62,11 @@ def shrink(
     from swarmsim.tools.explore.shrink import shrink as shrink_scenario
 
     script = script_of(ctx)
-    scenario = RunSpec(
-        file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy, controller), script=script
-    ).load()
+    scenario = RunSpec(file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy), script=script).load()
+    if scenario.has_controller:
+        raise SwarmsimError("`shrink` takes no controller: without the entries that it reacts to, a correct one fails")
     if not script and scenario.command is not None and scenario.command.run:
         raise SwarmsimError(f"{file}: fails with a command; to run it, add{script_suffix(scenario.command.run)}")
-    if not script and scenario.has_controller:
-        raise SwarmsimError(f"{file}: tests a controller; to run it, add -- COMMAND")
     flags = [flag for flag, value in (("--regression", save), ("--out", out), ("--output", output)) if value]
     if len(flags) > 1:
         raise SwarmsimError(f"{flags[0]} and {flags[1]} cannot be used together")

@@ -51,7 +51,8 @@ class Goal:
 
     @classmethod
     def of(cls, done: FinishedCommand) -> Goal:
-        has_failed = done.hung_after or Judge(done).failures() or (done.exit_code and done.had_setback)
+        was_stopped = done.hung_after or done.given_up
+        has_failed = was_stopped or Judge(done).failures() or (done.exit_code and done.had_setback)
         seed, state = done.server.simulation.seed, None if has_failed else done.state
         facts, deployed = done.seen_facts | done.state.final, list(done.deployments.current)
         return cls(seed, state, facts, deployed, done.log.writes, done.step_targets, done.stops)

@@ -27,7 +27,8 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
     facts = done.started_at, done.ended_at, done.requests, done.log.writes, done.may_have_escaped
     unused = [image.warning for image in unused_images(server.images, server.simulation.cluster)]
     if done.is_controller:
-        return CommandRun(done.command, 0, with_controller(server.simulation.result(file), done), *facts, unused)
+        notes = unused + [f"warning: {text}" for text in _real_time_waits(judge)]
+        return CommandRun(done.command, 0, with_controller(server.simulation.result(file), done), *facts, notes)
     result, notes, verdict = server.simulation.result(file), [], _verdict(judge)
     if done.is_swarm_dissolved:
         notes.append("All hosts have left the swarm. The report and the checks leave out these last commands.")

@@ -10,7 +10,7 @@ import threading
 import warnings
 from collections.abc import Coroutine, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, wait
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, ExitStack
 from dataclasses import replace
 from typing import Any, Self, TypeVar, cast
 
@@ -86,6 +86,7 @@ class ServedSwarm:
         self._last_run: CommandRun | None = None
         self._controller: FinishedCommand | None = None
         self._cleanup = AsyncExitStack()
+        self._signal_handlers = ExitStack()
         self._stop = asyncio.Event()
         self._ended: Future[None] = Future()
         ready: Future[asyncio.AbstractEventLoop] = Future()
@@ -130,6 +131,7 @@ class ServedSwarm:
         if not self._ended.done():
             self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join()
+        self._signal_handlers.close()
         self._ended.result()
         if self._server.bugs:
             raise self._server.bugs.pop(0)
@@ -186,6 +188,7 @@ class ServedSwarm:
             return done
 
         self._controller = self._call(start())
+        self._signal_handlers.enter_context(postponing(TERMINATION_SIGNALS, self.close))
 
     def _arguments(self, command: str | Sequence[str | os.PathLike[str]]) -> tuple[str, ...]:
         if self._controller is not None:

@@ -16,6 +16,7 @@ MAX_OUTPUT_MEGABYTES = 100
 MAX_BUSY_SECONDS, MAX_REAL_WAIT_SECONDS = 15, 10
 #: A controller spins if it sends this many writes to a tenth as many objects, within this much simulated time.
 SPINNING_WRITES, SPINNING_TIME = 500, 30_000_000
+_REAL_CLOCK = "waits for a clock that is not simulated; to run in real time, add --set command.real_time=true"
 
 
 async def await_runaway(done: FinishedCommand, clock: CommandClock, pid: int, output: IO[bytes] | None) -> str:
@@ -34,6 +35,8 @@ async def await_runaway(done: FinishedCommand, clock: CommandClock, pid: int, ou
         elif is_alone or any(process.is_working for process in processes.read_tree([pid]).values()):
             busy_seconds += CHECK_INTERVAL_SECONDS
         if busy_seconds > MAX_BUSY_SECONDS:
+            if processes.AVAILABLE and clock.problems():  # time also stands still in a loop of very short real waits
+                return _REAL_CLOCK
             return f"spins: it worked for {MAX_BUSY_SECONDS} real seconds without a sleep or a request"
         writes = done.log.writes[-SPINNING_WRITES:]
         is_fast = len(writes) == SPINNING_WRITES and writes[-1].at - writes[0].at < SPINNING_TIME
@@ -41,4 +44,4 @@ async def await_runaway(done: FinishedCommand, clock: CommandClock, pid: int, ou
             return f"spins: it sent {SPINNING_WRITES} writes without a pause, the last one to {writes[-1]}"
         waited = sum(done.real_time.values()) + sum(clock.real_time.values())
         if is_alone and not clock.paced and waited > MAX_REAL_WAIT_SECONDS * 10**6:
-            return "waits for a clock that is not simulated; to run in real time, add --set command.real_time=true"
+            return _REAL_CLOCK

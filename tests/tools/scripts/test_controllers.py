@@ -132,7 +132,9 @@ def test_a_runaway_is_given_up(monkeypatch: Any, limit: str, value: float, loop:
 
 def test_a_real_clock_is_allowed_in_real_time(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watchdog, "MAX_REAL_WAIT_SECONDS", 0.2)
-    assert control(f"{READ}; /bin/sleep 99", duration="6s", expect=None, command={"controller": True, "real_time": True})
+    assert control(
+        f"{READ}; /bin/sleep 99", duration="6s", expect=None, command={"controller": True, "real_time": True}
+    )
 
 
 @pytest.mark.parametrize("is_controller", [True, False])

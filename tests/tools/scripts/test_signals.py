@@ -98,6 +98,8 @@ def scene() -> Iterator[Scene]:
     [
         ("run shop.yml -q", STUCK, os.kill, signal.SIGTERM),
         ("run shop.yml -q --crash w1@20s", STUCK, os.kill, signal.SIGINT),
+        ("run shop.yml -q --controller", STUCK, os.killpg, signal.SIGINT),
+        ("test shop.yml --controller", STUCK, os.kill, signal.SIGTERM),
         ("shrink shop.yml", STUCK, os.kill, signal.SIGHUP),
         ("explore shop.yml -j1", STUCK, os.kill, signal.SIGTERM),
         ("explore shop.yml -j2", STUCK_LATER, os.kill, signal.SIGTERM),
