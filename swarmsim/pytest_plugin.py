@@ -1,8 +1,8 @@
 """Runs scenario files as pytest tests: `pytest scenarios --swarmsim-seeds 1..5` (docs/ci.md#with-pytest).
 
 The plugin is installed with the package, so it must not touch the files of projects that do not use it. It collects
-scenarios from folders only if seeds are given, by the option or by `swarmsim_seeds` in the configuration. A file named
-on the command line is a test even without seeds, and may be a stack file.
+scenarios from folders only with a `--swarmsim-*` option, or with `swarmsim_seeds` in the configuration. A file named
+on the command line is always a test, and may be a stack file.
 
 It also provides the fixture `docker_swarm`: a simulated swarm behind Docker's API
 (docs/serve.md#test-a-script-with-pytest).
@@ -52,7 +52,7 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ScenarioFile | None:
     config = parent.config
     is_explicit = parent.session.isinitpath(file_path)
-    if not is_yaml(file_path.name) or not (is_explicit or _seeds_option(config)):
+    if not is_yaml(file_path.name) or not (is_explicit or _collects_folders(config)):
         return None
     from .scenario.files.file_kinds import kind_of
 
@@ -118,6 +118,11 @@ def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
             unused = [Unused(*json.loads(str(value))) for name, value in run.user_properties if name == "unused"]
             files.setdefault(run.nodeid.partition("::")[0], []).append(unused)
     return (printable(f"{file}: {item.warning}") for file in sorted(files) for item in unused_in_all(files[file]))
+
+
+def _collects_folders(config: pytest.Config) -> bool:
+    has_option = any(value for name, value in vars(config.option).items() if name.startswith("swarmsim_"))
+    return has_option or bool(_seeds_option(config))
 
 
 def _seeds_option(config: pytest.Config) -> str:

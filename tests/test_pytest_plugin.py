@@ -41,6 +41,11 @@ def test_each_seed_is_a_test_and_a_failure_prints_the_command_to_repeat_it(proje
     assert "settings.yaml" not in out
 
 
+@pytest.mark.parametrize("option", ["strict", "crash-points", "component=swarmsim.components:BinPack"])
+def test_every_option_collects_the_scenarios(project: Path, option: str) -> None:
+    assert "2 tests collected" in run(project, f"--swarmsim-{option}", "--collect-only")
+
+
 def test_scenarios_are_not_collected_by_default(project: Path) -> None:
     assert "no tests ran" in run(project)
 

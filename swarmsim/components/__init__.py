@@ -12,7 +12,7 @@
 |---------------------|----------------------------|----------------------------------------------------------|
 | `Placement`         | `choose`                   | which node a task gets                                   |
 | `RestartSupervisor` | `delay_of`, `refusal`      | when, and whether, a task that ended is replaced         |
-| `Orchestrator`      | `handle`                   | what else the leader does when something changes         |
+| `Orchestrator`      | `begin`, `handle`          | what else the leader does when something changes         |
 | `Updater`           | `order`, `delay_after`     | in which order, and how fast, slots are updated          |
 | `Dispatcher`        | `grace`                    | when a silent node is marked DOWN                        |
 | `Invariant`         | `check`, `at_end`          | whether a run violated a rule; it changes nothing        |

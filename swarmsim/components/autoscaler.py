@@ -14,7 +14,6 @@ from swarmsim.errors import ApiError
 from swarmsim.machine import SECOND, Outbox
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.manager.orchestrator.signals import Work
-from swarmsim.swarm.store.actions import Change
 
 
 class Autoscaler(Orchestrator):
@@ -32,9 +31,6 @@ class Autoscaler(Orchestrator):
 
     def begin(self, out: Outbox) -> None:
         out.start(self.loop(out))
-
-    def handle(self, changes: tuple[Change, ...], out: Outbox) -> None:
-        """Ignore commits, because the load changes without them."""
 
     def loop(self, out: Outbox) -> Work:
         while True:

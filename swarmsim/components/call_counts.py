@@ -31,8 +31,8 @@ def call_counts(classes: Sequence[type]) -> CallCounts:
 def never_called(before: CallCounts) -> Iterator[tuple[str, str]]:
     """Yield ("Class.method", hint) for each method that was not called since the counts `before` were taken.
 
-    A helper method is skipped, because the method that should have called it is reported instead. A mixin
-    may have methods for other classes, so those are skipped too, unless their names resemble a hook's.
+    A helper method is skipped, because the method that should have called it is reported instead. An unused
+    method may be meant for another class, so it is skipped too, unless its name resembles a hook's.
     """
     for (cls, name), count in before.items():
         if count == NOT_COUNTED or _call_count(cls, name) > count:
@@ -43,10 +43,8 @@ def never_called(before: CallCounts) -> Iterator[tuple[str, str]]:
             yield f"{cls.__name__}.{name}", ""
         elif name in unreferenced_methods(defined):
             similar_hook = closest_match(name, [hook for hook in hooks_of(base) if hook not in defined])
-            hint = f"; did you mean `{similar_hook}`?" if similar_hook else ""
-            is_helper = name.startswith("_") or not issubclass(_owner_of(cls, name), base)
-            if similar_hook or not is_helper:
-                yield f"{cls.__name__}.{name}", f"{base.__name__} has no such method{hint}"
+            if similar_hook:
+                yield f"{cls.__name__}.{name}", f"{base.__name__} has no such method; did you mean `{similar_hook}`?"
 
 
 def is_never_called(cls: type, before: CallCounts) -> bool:

@@ -31,7 +31,7 @@ from .modules import error_text, load_module
 _NAME = re.compile(r"(.*/)?([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")
 
 #: The method that a subclass of each of these classes must override.
-REQUIRED_METHODS: dict[type, str] = {Placement: "choose", Orchestrator: "handle"}
+REQUIRED_METHODS: dict[type, str] = {Placement: "choose"}
 
 
 def load_component(name: Any, file: str) -> type:
@@ -105,6 +105,8 @@ def validate_component(cls: type) -> None:
     required = REQUIRED_METHODS.get(base)
     if required and required not in overrides:
         raise ComponentError.at(cls, f"`{cls.__name__}` has no method `{required}`; write {_def_line(base, required)}")
+    if base is Orchestrator and "handle" not in overrides:
+        _check_needs_no_handle(cls, defined)
     if not overrides or (base is Invariant and overrides.keys() == {"__init__"}):
         methods = hooks_of(base)
         close = [match for name in defined if (match := closest_match(name, methods))]
@@ -124,6 +126,17 @@ def validate_component(cls: type) -> None:
             raise ComponentError.at(method, f"`{name}` may not be `async`; write {_def_line(base, name)}")
         if not _has_compatible_signature(method, getattr(base, name)):
             raise ComponentError.at(method, f"`{name}` has the wrong signature; write {_def_line(base, name)}")
+
+
+def _check_needs_no_handle(cls: type, defined: dict[str, Any]) -> None:
+    """Raise `ComponentError` if nothing starts the orchestrator's work, or an unused method was meant as `handle`."""
+    advice = f"write {_def_line(Orchestrator, 'handle')}"
+    for name in unreferenced_methods(defined):
+        takes_changes = inspect.isfunction(defined[name]) and _def_line(cls, name).endswith("(self, changes, out):")
+        if takes_changes or closest_match(name, ["handle"], cutoff=0.75):
+            raise ComponentError.at(cls, f"`{name}` of `{cls.__name__}` is never called; {advice}")
+    if defined.keys().isdisjoint(hooks_of(Orchestrator)):
+        raise ComponentError.at(cls, f"`{cls.__name__}` has no method `begin` or `handle`; {advice}")
 
 
 def owned_fields(cls: type) -> frozenset[str]:

@@ -39,7 +39,7 @@ from .language.vocabulary import VERBS
 from .language.written_entries import written_entries
 from .options.overrides import Origin
 from .options.settings import Setting, changed_paths, lines_except, mentioning_settings, merged, with_settings
-from .sections import cross_checks, entries, top_keys
+from .sections import creations, cross_checks, entries, top_keys
 from .sections.expectations import parse_expectations
 from .sections.hosts import link_overrides, missing_entries, resolve_hosts, spare_managers
 from .sections.live_entries import LiveEntryReader
@@ -227,6 +227,8 @@ class Scenario:
         can_resolve = bool(self.cluster and stack)
         known.lacks_entries = not all_parsed
         self.timeline = entries.resolve_entries(drafts, known, time_limit, problems, stack, can_resolve, deploys)
+        has_own_logic = "command" in data or any(map(top_keys.is_orchestrator, self.components))
+        creations.check_creations(self.timeline, self.services, has_own_logic, problems)
         known_to_expect = known  # expectations may also name the hosts and services that live entries introduce
         items = data["timeline"] if isinstance(data.get("timeline"), list | tuple) else ()
         if can_resolve and any(map(entries.is_live, items)):
@@ -239,7 +241,7 @@ class Scenario:
         self.anchors = known.entries = known_to_expect.entries = AnchorResolver(self.timeline, time_limit)
         if all_parsed:
             entries.check_anchors(self.timeline, self.anchors, problems)
-        if "command" in data:
+        if has_own_logic:
             known_to_expect = copy(known_to_expect)
             known_to_expect.allows_any_service = True
         names = known_to_expect if can_resolve else None
@@ -490,7 +492,7 @@ class Scenario:
     @property
     def deferred_services(self) -> list[str]:
         """The services that are created by a `create` entry instead of at 0s."""
-        return [e.targets["create"] for e in self.timeline if e.verb == "create" and not e.live]
+        return creations.deferred_services(self.timeline, self.anchors)
 
 
 def is_starting_state(entry: Mapping[str, Any]) -> bool:

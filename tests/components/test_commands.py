@@ -29,9 +29,6 @@ def acting(action: Callable[..., Any], at: int = 10) -> type[Orchestrator]:
         def begin(self, out: Any) -> None:
             out.start(self.later(out))
 
-        def handle(self, changes: Any, out: Any) -> None:
-            pass
-
         def later(self, out: Any) -> Any:
             yield out.sleep(at * SECOND)
             yield from action(self, self.store.by_name(Service, "web"), out)
@@ -371,3 +368,43 @@ def test_a_limitation_that_the_operators_drain_would_meet_too_is_not_the_compone
     result = run(acting(maintain, at=30), services={"web": web}, timeline=timeline, checks="invariants", duration="5m")
 
     assert result.judgement.summary == "SwarmKit limitation (attempts-used-up)"
+
+
+def create_canary(self: Orchestrator, web: Service, out: Any) -> Any:
+    return self.api.create(web.spec.evolve(name="canary", endpoint=None), out)
+
+
+@pytest.mark.parametrize(
+    ("name", "count", "state"),
+    [("canary", 2, "PASS"), ("canary", 0, "FAIL"), ("canry", 2, "FAIL"), ("canry", 0, "UNKNOWN")],
+)
+def test_expect_can_name_a_service_that_a_component_creates(name: str, count: int, state: str) -> None:
+    result = run(components=[acting(create_canary)], checks="invariants", expect=[{"service": name, "running": count}])
+
+    assert [v.state.name for v in result.verdicts if v.name.startswith(name)] == [state]
+    assert result.passed == (state == "PASS")
+
+
+def test_a_name_is_free_only_after_its_service_is_removed() -> None:
+    def replace(self: Orchestrator, web: Service, out: Any) -> Any:
+        with pytest.raises(ApiError, match="already exists"):
+            yield from self.api.create(web.spec.evolve(endpoint=None), out)
+        yield from self.api.remove(web, out)
+        with pytest.raises(ApiError, match="not found"):
+            yield from self.api.remove(web, out)
+        created = yield from self.api.create(web.spec, out)
+        yield from self.api.scale(created, 3, out)
+
+    result = run(acting(replace), checks="invariants", expect=[{"service": "web", "running": 3}])
+
+    assert [verb for verb, _, _ in commands(result)] == ["remove", "create", "scale"]
+    assert result.passed
+
+
+@pytest.mark.parametrize(
+    "methods",
+    [{"handel": lambda self, c, o: None}, {"Handle": lambda self: None}, {"react": lambda self, changes, out: None}],
+)
+def test_a_misnamed_handle_is_an_error(methods: dict[str, Any]) -> None:
+    with pytest.raises(ComponentError, match="is never called; write def handle"):
+        validate_component(type("Mine", (acting(scale),), methods))

@@ -182,7 +182,7 @@ IMPORT = "from swarmsim.components import Orchestrator, Placement, RawNode, Rest
         ),
         (
             IMPORT + "class Mine(Orchestrator): pass",
-            "mine.py:2: `Mine` has no method `handle`; write def handle(self, ch",
+            "mine.py:2: `Mine` has no method `begin` or `handle`; write def handle(self, ch",
         ),
         (
             IMPORT + "class Mine(Placement):\n  def choose(self, task): pass",

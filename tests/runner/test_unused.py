@@ -217,7 +217,7 @@ def test_a_misspelt_method_gets_a_suggestion_and_the_run_still_passes() -> None:
     assert result.passed
 
 
-def test_a_mixin_gets_a_warning_only_for_a_hook_or_a_misspelt_one() -> None:
+def test_an_unused_method_gets_a_warning_only_if_it_is_a_hook_or_a_misspelt_one() -> None:
     class Shared:
         def count_zones(self) -> None: ...
         def delay_afer(self, slot: Any) -> None: ...
@@ -226,7 +226,7 @@ def test_a_mixin_gets_a_warning_only_for_a_hook_or_a_misspelt_one() -> None:
     class Mine(Shared, Updater):
         def spare(self) -> None: ...
 
-    assert unused(components=[Mine]) == ["Mine", "Mine.delay_afer", "Mine.cancel", "Mine.spare"]
+    assert unused(components=[Mine]) == ["Mine", "Mine.delay_afer", "Mine.cancel"]
 
 
 def test_a_placement_is_not_called_for_a_global_service() -> None:

@@ -362,7 +362,7 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
     "a service created twice": (
         "timeline:\n  - {at: 1s, create: web}\n  - {at: 2s, create: web}\n",
         6,
-        "a service can be created only once",
+        "to create it again, `remove` it first",
     ),
     "a seed that is not a valid number": ("seed: abc\n", 4, "`seed`: `abc` is not a valid seed"),
     "a seed below zero": ("seed: -1\n", 4, "is not a valid seed; expected an integer from 0 to 2^63-1"),

@@ -168,7 +168,7 @@ class ServiceHistory:
         for since, error in self._waiting.values():
             self._pending.append(PendingPeriod(since, at, error))
         self._waiting.clear()
-        for count in (self.running, self.serving, self.listed, *self.tasks_in.values()):
+        for count in (self.running, self.serving, self.listed, self.completed, *self.tasks_in.values()):
             count.put(at, 0)
 
     def count_container(self, recorded: Recorded, change: int) -> None:

@@ -179,7 +179,8 @@ def _cannot_be_killed(problem: Violation, run: RunSnapshot) -> bool:
     if problem.kind != slots.EXTRA_CONTAINERS:
         return False
     survivors = {r.event.task for r in run.events(events.ContainerNotKilled)}
-    containers = (key for slot in run.watch.services[problem.service].slots.values() for key in slot.containers)
+    services = (each for each in run.watch.services.values() if each.name == problem.service)  # also removed ones
+    containers = (key for service in services for slot in service.slots.values() for key in slot.containers)
     surplus = int(problem.facts["count"])
     return surplus <= sum(task in survivors for task, _ in containers)
 

@@ -154,7 +154,7 @@ class KnownNames:
     later_labels: Sequence[str] = ()  # the keys of the labels that nodes can get during the run
     images: Sequence[str] = ()  # the services' images that are named by tag
     roles_unknown: bool = False  # only the run can show whether a host is in a swarm, and in which role
-    allows_any_service: bool = False  # a user's command may create services, so any service name is accepted
+    allows_any_service: bool = False  # a user's command or orchestrator may create services with any name
     lacks_entries: bool = False  # an entry was invalid, so a name that is not in `entries` may be right
 
     @property

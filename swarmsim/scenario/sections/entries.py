@@ -321,7 +321,6 @@ def resolve_entries(
             rate=draft.rate,
         )
         timeline.append(entry)
-    _check_created_once(timeline, stack, problems)
     return timeline
 
 
@@ -476,22 +475,6 @@ def _check_patch(update: Update, service: str, stacks: list[Any], path: KeyPath,
             errors = errors or [str(error)]
     for text in errors:
         problems.add(path, text)
-
-
-def _check_created_once(timeline: list[TimelineEntry], stack: Any, problems: ProblemCollector) -> None:
-    seen: dict[str, TimelineEntry] = {}
-    for entry in timeline:
-        service = entry.targets.get("create")
-        if service is None:
-            continue
-        path = (*entry.path, "create")
-        if service in seen:
-            hint = "a service can be created only once"
-            problems.add(path, f"`create`: {service} is already created by `{seen[service].label}`; {hint}")
-        elif not any(spec.name == service for spec in stack.services):
-            hint = "define it under services:, or remove this entry"
-            problems.add(path, f"`create`: {service} is already created by a `deploy`; {hint}")
-        seen[service] = entry
 
 
 def check_anchors(timeline: list[TimelineEntry], resolver: AnchorResolver, problems: ProblemCollector) -> None:

@@ -136,3 +136,9 @@ def load_components(data: Mapping[Any, Any], problems: ProblemCollector) -> tupl
             problems.collected.append(error.problem)
     problems.check_key(("components",), check_compatible, classes)
     return tuple(classes)
+
+
+def is_orchestrator(component: type) -> bool:
+    from swarmsim.components import Orchestrator
+
+    return issubclass(component, Orchestrator)

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 
 class Create(Step):
-    """Create one of this file's services at this time instead of at 0s."""
+    """Create one of this file's services at this time instead of at 0s, or again after its removal."""
 
     verb: ClassVar[str] = "create"
     title: ClassVar[str] = "Create a service"

@@ -99,7 +99,7 @@ def _with_component(kind: type, scenario: Scenario) -> Scenario | None:
         return None
     if issubclass(kind, Placement) and not scenario.services:
         return None
-    return scenario.but(components=None).using([kind])
+    return scenario.copy_with(components=(kind,))  # `expect` may name a service of the original components
 
 
 def _without(rule: str, scenario: Scenario) -> Scenario | None:
@@ -108,7 +108,7 @@ def _without(rule: str, scenario: Scenario) -> Scenario | None:
 
 
 def _unmodified(scenario: Scenario) -> Scenario | None:
-    return scenario.but(without=None, components=None) if scenario.without or scenario.components else None
+    return scenario.copy_with(without=(), components=()) if scenario.without or scenario.components else None
 
 
 def _with_entries(applies: Callable[[Any], bool], change: Callable[[Any], Any], scenario: Scenario) -> Scenario | None:

@@ -160,7 +160,8 @@ class ConvergenceWatch:
     def converged_services(self) -> dict[str, bool]:
         """Return, for each service, whether it matches its spec now."""
         self._evaluate_all()
-        return {service.name: service.is_converged for service in self.services.values()}
+        failing = {service.name for service in self.services.values() if not service.is_converged}
+        return {service.name: service.name not in failing for service in self.services.values()}
 
     def problems(self, tolerated: bool = False) -> list[Violation]:
         """Return every reason why the swarm has not converged.
@@ -230,6 +231,9 @@ class ConvergenceWatch:
 
     def _on_service_changed(self, recorded: Recorded) -> None:
         e: events.ServiceChanged = recorded.event
+        if e.action == "CREATE" and e.service in self.services:
+            # The new service inherits no slots, but the containers of the removed one must still stop.
+            self.services[f"{e.service} before event {recorded.seq}"] = self.services.pop(e.service)
         service = self.services.get(e.service)
         if service is None:
             service = self.services[e.service] = TrackedService(e.service)

@@ -27,6 +27,8 @@ class ScenarioLike(Protocol):
     timeline: list[Any]
     anchors: Any
     services: dict[str, Any]
+    known: Any
+    components: tuple[type, ...]
     command: Any
     by_invariants: bool
     link_overrides: tuple[Any, ...]
@@ -114,7 +116,14 @@ class ScenarioBinding:
             nodes=nodes,
             per=source.per,
             entry=self._label(anchor.entry) if anchor is not None and anchor.entry else "",
+            not_measured=self._why_unknown(names[0]) if source.subject == "service" and names else "",
         )
+
+    def _why_unknown(self, service: str) -> str:
+        """Keep a misspelt name from passing `running: 0`, since any name may be that of a component's service."""
+        if not self.scenario.components or service in (*self.scenario.known.services, *self.history.services.by_name):
+            return ""
+        return f"the file has no service `{service}`, and no component created it"
 
     def _resolve_time(self, point: TimeRef | None, missing: list[str]) -> Micros | None:
         """Return the time in microseconds. If its anchor never occurred, add the reason to `missing` instead."""
@@ -168,9 +177,9 @@ class ScenarioBinding:
         return tuple(dict.fromkeys(names))
 
     def _resolve_service(self, name: str) -> str:
-        """Expand a short name (web) to the full one (shop_web), if the user's command has created that service."""
+        """Expand a short name (web) to the full one (shop_web), if the user's logic has created that service."""
         created = self.history.services.by_name
-        if self.scenario.command is None or name in self.scenario.services or name in created:
+        if name in self.scenario.known.services or name in created:
             return name
         matches = [full for full in created if full.endswith(f"_{name}")]
         return matches[0] if len(matches) == 1 else name

@@ -54,7 +54,7 @@ class ControlApi(Machine):
         assert not isinstance(result, Generator), f"{request!r} is not a read"
         return result
 
-    def change_for(self, request: m.UpdateService | m.UpdateNode, out: Outbox) -> Callable[[Any], Any]:
+    def change_for(self, request: object, out: Outbox) -> Callable[[Any], Any]:
         """Validate a request, and return its transaction for the caller to run. Both steps can raise `ApiError`."""
         result = self._handlers[type(request)](request, out)
         assert isinstance(result, Generator), f"{request!r} is not a write"

@@ -11,7 +11,7 @@ import sys
 from collections.abc import Callable, Generator, Mapping
 from typing import Any, TypeVar
 
-from swarmsim.api.messages import GetNetwork, UpdateNode, UpdateService
+from swarmsim.api.messages import CreateService, GetNetwork, RemoveService, UpdateNode, UpdateService
 from swarmsim.api.objects import Node, Service
 from swarmsim.api.specs import NodeSpec, Replicated, ReplicatedJob, ServiceSpec, scaled
 from swarmsim.api.states import Availability, NodeRole
@@ -23,6 +23,7 @@ from ..controlapi import ControlApi
 
 T = TypeVar("T")
 Command = Generator[Any, Any, T]
+Request = CreateService | UpdateService | RemoveService | UpdateNode
 
 
 class ComponentApi:
@@ -50,6 +51,19 @@ class ComponentApi:
         self.has_busy_loop = False
         # The calls that have not finished, each with the error to report if it never starts.
         self._calls: dict[Command[Any], ComponentMisuse] = {}
+
+    def create(self, spec: ServiceSpec, out: Outbox) -> Command[Service]:
+        """Create a service, like `docker service create`. The call does not wait for its tasks.
+
+        For a copy of a service without its published ports, pass `service.spec.evolve(name="canary", endpoint=None)`.
+        """
+        check_types(spec, ServiceSpec)
+        return self._track("create", self._send(CreateService(spec), out))
+
+    def remove(self, service: Service, out: Outbox) -> Command[None]:
+        """Remove a service, like `docker service rm`, even if it has changed since you read it."""
+        _require("service", service, Service)
+        return self._track("remove", self._send(RemoveService(service.id), out))
 
     def scale(self, service: Service, replicas: int, out: Outbox) -> Command[Service]:
         """Set the number of replicas, like `docker service scale`. A global service cannot be scaled."""
@@ -93,14 +107,14 @@ class ComponentApi:
         check_types(spec, NodeSpec)
         return self._send(UpdateNode(node.id, node.version, spec), out)
 
-    def change_for(self, request: UpdateService | UpdateNode, out: Outbox) -> Callable[[Any], Any]:
+    def change_for(self, request: Request, out: Outbox) -> Callable[[Any], Any]:
         """Validate the request and return its transaction. Like the engine, refuse an unknown network first."""
-        if isinstance(request, UpdateService) and request.spec is not None:
+        if isinstance(request, CreateService | UpdateService) and request.spec is not None:
             for attachment in request.spec.task.networks:
                 self.control_api.read(GetNetwork(attachment.target))
         return self.control_api.change_for(request, out)
 
-    def _send(self, request: UpdateService | UpdateNode, out: Outbox) -> Command[Any]:
+    def _send(self, request: Request, out: Outbox) -> Command[Any]:
         try:
             change = self.change_for(request, out)
             # A `ComponentTransaction` would pass the change through the control API a second time.
@@ -110,6 +124,8 @@ class ComponentApi:
         except ApiError as error:
             out.emit(RequestRefused(self.control_api.node, type(request).__name__, error.text))
             raise
+        if isinstance(request, RemoveService):
+            return None
         # Only the stored object has the version of the commit, which a further call needs.
         return self.control_api.store.get(type(written), written.id) or written
 

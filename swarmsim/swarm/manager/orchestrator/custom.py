@@ -52,7 +52,7 @@ class Orchestrator(EventLoop):
     # `api` and `load` are not set in `__init__` and are not methods, so that a subclass may use these names itself.
     @cached_property
     def api(self) -> ComponentApi:
-        """The operator's commands: `scale`, `update`, `rollback`, `set_availability` and `set_labels`."""
+        """The commands `create`, `scale`, `update`, `rollback`, `remove`, `set_availability` and `set_labels`."""
         return self._component_api
 
     @cached_property
@@ -82,7 +82,7 @@ class Orchestrator(EventLoop):
 
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work | None:
         """React to a commit. Later commits wait until this finishes, but `self.store` is always up to date."""
-        raise NotImplementedError
+        return None
 
     def move(self, task: Task, out: Outbox) -> Generator[Any, Any, Task | None]:
         """Stop a task, let the scheduler place its replacement, and wait until the replacement runs or ends.
