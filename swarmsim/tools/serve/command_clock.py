@@ -18,6 +18,7 @@ import os
 import socket
 import sys
 import time
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -26,6 +27,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.events import HostCrashed
 from swarmsim.trace.recorder import Recorded
 from . import processes, real_clocks
+from .pacer import never
 from .processes import ProcessSnapshot
 from .state import ServerState
 from .waits import Wait, read_waits
@@ -111,26 +113,24 @@ class CommandClock:
         on_hang = real_clocks.hang_problems(self._last_blocked) if self.timed_out.is_set() else []
         return list(dict.fromkeys(self._problems + on_hang))
 
-    async def run_programs_until(self, until: Micros) -> None:
-        """Advance to `until` as fast as the command's programs allow. Return early if there are none, or one spins."""
-        pids = set(self.scan_processes())
-        # The server may be waiting to start a program again.
+    async def step(self, duration: Micros, condition: Callable[[], bool] = never) -> None:
+        """Simulate `duration` as fast as the command's programs allow. If one of them spins, go on without it."""
+        pids, until = set(self.scan_processes()), self.simulation.now + duration
+        # With a waiter, the server may be about to start a program again.
         if not pids or (pids == {os.getpid()} and not self.pacer.waiters):
-            return
+            return await self.pacer.step(duration, condition)
         ended, before = asyncio.get_running_loop().create_future(), -1
         self._steps[ended] = until
         self._wake()
-        try:
-            while not (ended.done() or self.is_stopped) and self.simulation.now > before:
-                before = self.simulation.now
-                await asyncio.wait([ended], timeout=STEP_WORK_SECONDS)
-        finally:
-            self._steps.pop(ended, None)
-        if not (ended.done() or self.is_stopped):
+        while not ended.done() and self.simulation.now > before:
+            before = self.simulation.now
+            await asyncio.wait([ended], timeout=STEP_WORK_SECONDS)
+        if self._steps.pop(ended, None):
             self._problems.append("A program in the background never waited, so a step went on without it.")
         if self._is_test_process(self.root_pid):
             for problem in self.problems():
                 self.server.warn(problem)
+        await self.pacer.step(until - self.simulation.now, condition)
 
     # -- requests from the command --
     def next_request_delay(self, writes: bool) -> Micros:
@@ -145,7 +145,7 @@ class CommandClock:
     def start_epoch(self) -> None:
         """Make timestamps follow simulated time from now on, if they still follow the wall clock."""
         if self.pacer.epoch is None:
-            self.pacer.epoch = self.pacer.current_timestamp() - self.simulation.now * 1000
+            self.pacer.epoch = (self.pacer.current_timestamp() // 1000 + 1 - self.simulation.now) * 1000
             self._write_time_file()
 
     def _wake(self) -> None:
@@ -215,7 +215,7 @@ class CommandClock:
             self._write_time_file()
             self.pacer.after_advance.append(self._write_time_file)
             self.simulation.trace.listeners.append(self._on_event)
-            self.server.run_programs_until = self.run_programs_until
+            self.server.step_with_programs = self.step
             ready.set()
             await self._run_loop()
         finally:
@@ -290,22 +290,26 @@ class CommandClock:
         self._last_blocked, self._waits = first_scan, waits
         if self.paced and self.pacer.speed == 1 and not (self._steps or self.pacer.paused):
             return first_scan
-        for pid, kinds in waits.items():
-            problem = real_clocks.REAL_TIMER.format(first_scan[pid].name)
-            if "timer" in kinds and problem not in self._problems:
-                self._problems.append(problem)
+        self._report_waits("timer")
         return None if self._awaits_other_server(cli_count) else first_scan
+
+    def _report_waits(self, kind: Wait) -> None:
+        for pid, waits in self._waits.items():
+            problem = real_clocks.REAL_TIMER.format(self._last_blocked[pid].name)
+            if kind in waits and problem not in self._problems:
+                self._problems.append(problem)
 
     def _awaits_other_server(self, cli_count: int) -> bool:
         """Return whether more threads wait on sockets than our own requests explain, and an answer may still come."""
         own_requests = self.open_requests - cli_count + self.server.control_requests
-        others = sum(waits.count("socket") for waits in self._waits.values()) - own_requests
+        others = sum(wait.endswith("socket") for waits in self._waits.values() for wait in waits) - own_requests
         if others <= self._silent_sockets:
             self._asked_at = None
             return False
         self._asked_at = self._asked_at or time.monotonic()
         if time.monotonic() - self._asked_at > ANSWER_SECONDS:
             self._silent_sockets = others
+            self._report_waits("timed socket")
         return True
 
     def _may_be_working(self) -> bool:

@@ -132,15 +132,8 @@ class Control:
             raise SwarmsimError(f"step: {error}") from None
         if self.simulation.now + length >= TEN_YEARS:
             raise SwarmsimError("step: a simulation lasts at most ten years")
-        await self.pacer.step(await self._run_programs(length))
+        await (self.server.step_with_programs or self.pacer.step)(length)
         return await self.status()
-
-    async def _run_programs(self, duration: Micros) -> Micros:
-        """Let the programs in the background run for `duration`, if there are any. Return the time that is left."""
-        until = self.simulation.now + duration
-        if self.server.run_programs_until:
-            await self.server.run_programs_until(until)
-        return until - self.simulation.now
 
     async def status(self) -> str:
         pacer = self.pacer
@@ -165,7 +158,7 @@ class Control:
         """Let time pass until every check is decided, and return the result."""
         step, waited = 5_000_000, 0
         while (result := await self.result()).state == "UNKNOWN" and waited < SETTLE_TIMEOUT:
-            await self.pacer.step(await self._run_programs(step), lambda: bool(self.simulation.stopped))
+            await (self.server.step_with_programs or self.pacer.step)(step, lambda: bool(self.simulation.stopped))
             step, waited = step * 2, waited + step
         return result
 

@@ -50,8 +50,8 @@ class ServerState:
     hosts: dict[str, LocalState] = field(default_factory=dict)
     write_log: WriteLog | None = None  # set while a user's command runs
     control_requests = 0  # the open requests on the control socket
-    #: Set by a command's clock: advances toward a time, and lets the command's programs run on the way.
-    run_programs_until: Callable[[int], Awaitable[None]] | None = None
+    #: Set by a command's clock: replaces `Pacer.step`, and lets the command's programs run too.
+    step_with_programs: Callable[..., Awaitable[None]] | None = None
     #: Removes the random location of a command's working copy from the body of a write request.
     with_real_paths: Callable[[bytes], bytes] = bytes
 

@@ -10,7 +10,7 @@ from .processes import ProcessSnapshot, read_file
 from .real_clocks import INTERPRETERS, program_of
 
 #: A timer on the real clock; data on a socket; another thread or a signal; or anything else, such as a pipe or a child.
-Wait = Literal["timer", "socket", "idle", "other"]
+Wait = Literal["timer", "socket", "timed socket", "idle", "other"]
 
 #: The numbers of each family of system calls on x86-64 and on ARM64, and the position of the timeout in its arguments.
 _CALLS = [
@@ -57,8 +57,8 @@ def _wait_of(process: ProcessSnapshot, thread: str, program: str) -> Wait:
         return "socket"
     if call != "sleep" and (not position or words[position] in _NO_TIMEOUT):
         return "idle" if call in ("futex", "signal", "pause") else "other"
-    if call == "poll" and is_python and words[2] == "0x1":  # a socket with a timeout
-        return "socket"
+    if call == "poll" and is_python and words[2] == "0x1":
+        return "timed socket"
     # A runtime such as Go's has periodic work of its own, even in a program that only waits for a child or for its
     # input. It waits for the program's timers in epoll.
     has_runtime = len(process.threads) > 1 and not is_python

@@ -114,6 +114,14 @@ def test_a_failure_with_a_real_timer_is_unknown(script: str) -> None:
     assert "To run in real time" in "".join(done.notes)
 
 
+def test_a_long_timeout_on_a_silent_socket_is_a_real_timer(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(command_clock, "ANSWER_SECONDS", 0.1)
+
+    done = failing("python3 -c 'import socket; a, b = socket.socketpair(); a.settimeout(99); a.recv(1)' & sleep 0.1")
+
+    assert done.verdict.state == "UNKNOWN"
+
+
 def test_a_program_that_waits_for_nothing_hangs() -> None:
     done = failing("python3 -c 'import threading; threading.Event().wait()'")
 

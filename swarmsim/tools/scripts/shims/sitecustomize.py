@@ -5,8 +5,13 @@ It covers `time`, `datetime.now`, `asyncio`, `select.select`, `subprocess` and t
 
 from __future__ import annotations
 
+import _socket
 import os
+import select
 import sys
+import threading
+import time
+from contextlib import closing, suppress
 
 TYPE_CHECKING = False  # avoids importing `typing` at every startup
 if TYPE_CHECKING:
@@ -14,8 +19,6 @@ if TYPE_CHECKING:
 
 
 def _patch_time(clock: Any) -> None:
-    import time
-
     real = {name: getattr(time, name) for name in ("sleep", "gmtime", "localtime", "ctime", "strftime")}
 
     class Function:
@@ -50,7 +53,6 @@ def _patch_time(clock: Any) -> None:
 
 def _patch_datetime() -> None:
     import datetime as module
-    import time
 
     real = module.datetime
 
@@ -110,19 +112,84 @@ def _patch_waits(clock: Any) -> None:
 
 
 def _patch_select(clock: Any) -> None:
-    import select as module
-    from contextlib import closing
+    real = select.select
 
-    real = module.select
-
-    def select(readers: Any, writers: Any, errors: Any, timeout: float | None = None) -> Any:
+    def simulated(readers: Any, writers: Any, errors: Any, timeout: float | None = None) -> Any:
         if timeout is None or timeout <= 0:
             return real(readers, writers, errors, timeout)
         with closing(clock.ask("sleep", timeout)[0]) as timer:
             readers, writers, errors = real([*readers, timer], writers, errors)
         return [reader for reader in readers if reader is not timer], writers, errors
 
-    module.select = select
+    select.select = simulated
+
+
+def _patch_locks(clock: Any) -> None:
+    """Put timeouts on simulated time in locks, and so in events, conditions, semaphores, timers, queues and futures.
+
+    A thread that waits with a timeout reads from a timer of the clock, and `release` ends that timer early. The
+    timeouts of `RLock`, of `SimpleQueue` and of the locks in `multiprocessing` stay real.
+    """
+    real: Any = threading.Lock
+
+    class Lock:
+        def __init__(self) -> None:
+            self._lock = real()
+            self._timers: list[_socket.socket] = []
+            self.locked, self._at_fork_reinit = self._lock.locked, self._lock._at_fork_reinit
+
+        def acquire(self, blocking: bool = True, timeout: float = -1) -> Any:
+            if not (blocking and timeout > 0):
+                return self._lock.acquire(blocking, timeout)
+            while not self._lock.acquire(False):
+                if timeout <= 0:
+                    return False
+                try:
+                    timeout -= self._await_release(timeout)
+                except ConnectionError:
+                    return self._lock.acquire(True, timeout)
+            return True
+
+        def _await_release(self, timeout: float) -> Any:
+            """Wait until the lock is released or the timeout ends, and return the seconds that have passed."""
+            timer, started_at = clock.ask("sleep", timeout)
+            self._timers.append(timer)
+            try:
+                if self.locked():  # a release before the line above did not see the timer
+                    os.read(timer.fileno(), 1)
+            finally:
+                self._timers.remove(timer)
+                timer.close()
+            return (clock.now() - started_at) / 1e9
+
+        def release(self, *_: object) -> None:
+            self._lock.release()
+            for timer in self._timers.copy():
+                with suppress(OSError):  # its thread has just closed it
+                    timer.shutdown(_socket.SHUT_RDWR)
+
+        __enter__, __exit__ = acquire, release
+
+    vars(threading).update(Lock=Lock, _allocate_lock=Lock, _time=time.monotonic)
+
+
+def _patch_join(thread: Any) -> None:
+    real_run, real_join = thread._bootstrap_inner, thread.join
+
+    def run(self: Any) -> None:
+        self._swarmsim_running = threading.Lock()
+        with self._swarmsim_running:
+            real_run(self)
+
+    def join(self: Any, timeout: float | None = None) -> None:
+        running = getattr(self, "_swarmsim_running", None)
+        if not (timeout and running and self.is_alive()) or self is threading.current_thread():
+            real_join(self, timeout)
+        elif running.acquire(timeout=max(timeout, 0)):
+            running.release()
+            real_join(self)
+
+    thread._bootstrap_inner, thread.join = run, join
 
 
 def _run_shadowed_module() -> None:
@@ -146,8 +213,8 @@ def _start() -> None:
         _patch_datetime()
         _patch_waits(clock)
         _patch_select(clock)
-        __import__("swarmsim_threads").patch_locks(clock)
-        __import__("swarmsim_threads").patch_join()
+        _patch_locks(clock)
+        _patch_join(threading.Thread)
     _run_shadowed_module()
 
 

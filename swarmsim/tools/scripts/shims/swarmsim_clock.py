@@ -9,6 +9,9 @@ import time
 #: The longest wait in seconds, which is also used for `sleep infinity`.
 MAX_SECONDS = 1e9
 SOCKET = os.path.join(os.environ.get("SWARMSIM_SOCKET_DIR", ""), ".clock")
+#: The file is read this often at one simulated time. A new process asks first, because it may be `date` in a busy loop.
+_MAX_FILE_READS = 30
+_last_time, _read_count = b"", _MAX_FILE_READS
 _real_now = time.time_ns
 
 
@@ -28,9 +31,17 @@ def ask(kind: str, seconds: float = 0, text: str = "") -> tuple[_socket.socket, 
 
 
 def now() -> int:
+    """Return the time from the server's file. In a busy loop, ask the server instead, so that it lets time pass."""
+    global _last_time, _read_count  # noqa: PLW0603
     try:
+        with open(os.path.join(os.path.dirname(SOCKET), ".now"), "rb", buffering=0) as file:
+            line = file.read(64)
+        _read_count = _read_count + 1 if _last_time in (b"", line) else 0
+        _last_time = line
+        if line and _read_count < _MAX_FILE_READS:
+            return int(line) * 1000
         connection, nanos = ask("now")
-    except ConnectionError:
+    except OSError:
         return _real_now()
     connection.close()
     return nanos
