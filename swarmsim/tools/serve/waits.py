@@ -50,14 +50,14 @@ def read_waits(process: ProcessSnapshot) -> list[Wait]:
 
 
 def _wait_of(process: ProcessSnapshot, thread: str, program: str) -> Wait:
-    words = read_file(f"/proc/{process.pid}/task/{thread}/syscall").split()
-    call, position = _CALLS_BY_NUMBER.get(words[0], ("", 0))
+    fields = read_file(f"/proc/{process.pid}/task/{thread}/syscall").split()
+    call, position = _CALLS_BY_NUMBER.get(fields[0], ("", 0))
     is_python = program.startswith("python")
     if call == "receive" or (call in ("poll", "select") and process.name in _NETWORK_CLIENTS and not process.children):
         return "socket"
-    if call != "sleep" and (not position or words[position] in _NO_TIMEOUT):
+    if call != "sleep" and (not position or fields[position] in _NO_TIMEOUT):
         return "idle" if call in ("futex", "signal", "pause") else "other"
-    if call == "poll" and is_python and words[2] == "0x1":
+    if call == "poll" and is_python and fields[2] == "0x1":
         return "timed socket"
     # A runtime such as Go's has periodic work of its own, even in a program that only waits for a child or for its
     # input. It waits for the program's timers in epoll.
