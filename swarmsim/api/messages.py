@@ -308,6 +308,13 @@ class UpdateNode(NamedTuple):
     spec: NodeSpec | None
 
 
+class Touch(NamedTuple):
+    """Give an object a new version and change nothing else. It stands for another client, and is not in SwarmKit."""
+
+    kind: str
+    reference: str
+
+
 class RemoveNode(NamedTuple):
     node_id: str
     force: bool = False

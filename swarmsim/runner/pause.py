@@ -21,6 +21,7 @@ from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.errors import ApiError
 from swarmsim.trace.events import ClientStarted, ClusterChanged, NodeChanged, ObjectChanged, ServiceChanged
+from swarmsim.world.node.leader_components import custom_orchestrators
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -55,6 +56,20 @@ class Pause:
         for client in clients:
             trace.amend(client.seq, client.event._replace(until=client.event.until + self.until - self.since))
         self._over.succeed()
+
+    def run_between(self, since: Micros, until: Micros) -> Generator[simpy.Event, Any, None]:
+        """Pause while the user's program recovers from its interruption."""
+        yield self.env.timeout(since - self.env.now)
+        yield from self.run((), until - since)
+
+    def keep_orchestrators_away(self, until: simpy.Event) -> Generator[simpy.Event, Any, None]:
+        """Let no leader start the user's orchestrators before that event."""
+        withheld = self.cluster.withheld_orchestrators
+        withheld.update(custom_orchestrators(self.cluster.spec.differences))
+        yield until
+        withheld.clear()
+        for node in self.cluster.nodes.values():
+            node.manager.start_withheld_orchestrators()
 
     def _has_started(self) -> bool:
         return self.since is not None

@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     from swarmsim.analysis.history import History
     from swarmsim.analysis.history.outage_records import OutageRecord
     from swarmsim.analysis.invariants.observer import InvariantObserver
+    from swarmsim.analysis.judging.end_state import EndState, Program
     from swarmsim.analysis.judging.same_end import Undisturbed
     from swarmsim.analysis.web import Page
     from swarmsim.analysis.web.recording import Recording
@@ -73,6 +74,7 @@ class Result:
     counts_similar_runs: bool = True
     desired_only: bool = False  # if set, `history` is the one that `History.as_desired` describes
     known_undisturbed: Undisturbed | None = None  # saves the run that `undisturbed` would need
+    program: Program | None = None  # set in the runs of a program's crash points
     assumes_hit: bool = False  # a fault counts as a hit only because it might have affected gossip, which was skipped
     #: Gives more verdicts on a run whose other verdicts pass. It must not read `verdicts`.
     further_judge: Callable[[Result], list[Verdict]] | None = None
@@ -91,7 +93,7 @@ class Result:
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         warnings = [*unused_settings(self.scenario, self.cluster), *self.unused_in_run]
         warnings += [*unused_names(self.scenario, self.history), *unread(self.scenario.unread_files)]
-        if {e.nothing_happens for e in self.scenario.expect} == {True} or self.scenario.crash_point is not None:
+        if {e.nothing_happens for e in self.scenario.expect} == {True} or self.has_crash_point:
             warnings = [w for w in warnings if w.kind != COMPONENT]  # the scenario may show that it stays idle
         by_subject = {
             w.subject: w for w in warnings if w.kind != FAULT or not has_removed_a_route(w.subject, self.history)
@@ -127,7 +129,7 @@ class Result:
         scenario = self.scenario
         verdicts = self.standard_verdicts
         # Otherwise nothing would change, so save the time of importing the invariants.
-        if scenario.by_invariants or scenario.components or scenario.crash_point or self.is_strict or self.excused:
+        if scenario.by_invariants or scenario.components or self.has_crash_point or self.is_strict or self.excused:
             from swarmsim.analysis.judging.verdicts import final_verdicts
 
             verdicts = final_verdicts(self, self.is_strict)
@@ -167,13 +169,24 @@ class Result:
             if self.verdicts_at_stop:
                 earlier = group_pairs((verdict.name, verdict) for verdict in self.verdicts_at_stop)
                 checked = [earlier[new.name].pop(0) if earlier.get(new.name) else new for new in checked]
-            if self.scenario.crash_point is not None and not self.early_violations:
+            if self.has_crash_point and not self.early_violations:
                 from swarmsim.analysis.judging.same_end import same_end_verdict
 
                 checked.append(same_end_verdict(self))
             if self.is_in_doubt:
                 checked = list(map(self._with_doubt, checked))
             return [*checked, *observed, *self._command_verdicts()]
+
+    @property
+    def has_crash_point(self) -> bool:
+        """Whether the leader or the user's program was interrupted, so that the run is compared with `undisturbed`."""
+        return self.scenario.crash_point is not None or self.known_undisturbed is not None
+
+    @cached_property
+    def end_state(self) -> EndState:
+        from swarmsim.analysis.judging.end_state import EndState
+
+        return EndState(self.cluster, self.program)
 
     @cached_property
     def undisturbed(self) -> Undisturbed:

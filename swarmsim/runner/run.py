@@ -13,6 +13,8 @@ from dataclasses import replace
 from swarmsim._compat import accepts_old_names
 from swarmsim.components.loader import attribute_errors_to
 from swarmsim.scenario.faults.base import LinkRule
+from swarmsim.scenario.language.resolved import TimelineEntry
+from swarmsim.scenario.language.time_refs import TimeRef
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import load
 from swarmsim.trace.recorder import Recorded
@@ -40,6 +42,8 @@ def run(
         scenario = scenario.using(components)
     with infrequent_gc(), attribute_errors_to(scenario.components):
         gossip = gossip or needs_gossip(scenario)
+        if scenario.crash_point is not None and scenario.crash_point_settings.after_write:
+            scenario = _with_point_at_its_write(scenario, scenario.crash_point, seed)
         if scenario.is_session:
             from .replay import replay
 
@@ -50,6 +54,18 @@ def run(
             scenario = result.scenario
         simulation = Simulation(scenario, seed, live=False, verbose=verbose, on_event=on_event, gossip=gossip)
         return _run_to_end(simulation, until)
+
+
+def _with_point_at_its_write(scenario: Scenario, point: TimelineEntry, seed: int | None) -> Scenario:
+    """Move a saved crash point to the time at which its write now happens, if it still does."""
+    from swarmsim.analysis.judging.commits import commits_of
+
+    others = [entry for entry in scenario.timeline if entry is not point]
+    for commit in commits_of(run(scenario.copy_with(timeline=others, compares=False), seed, gossip=False)):
+        if commit.name == scenario.crash_point_settings.after_write:
+            moved = replace(point, at=TimeRef(None, low=commit.at + 1, high=commit.at + 1))
+            return scenario.copy_with(timeline=[moved if entry is point else entry for entry in scenario.timeline])
+    return scenario
 
 
 def _run_to_end(simulation: Simulation, until: Callable[[Recorded], bool] | None = None) -> Result:

@@ -81,6 +81,11 @@ class EntryState:
         return self.fired_at is not None and self.ended_at is None
 
     @property
+    def happened(self) -> simpy.Event:
+        """The event of a command's answer, or of the start of an entry that lasts."""
+        return self.fired if self.entry.is_fault or self.entry.verb == "request" else self.ended
+
+    @property
     def is_finished(self) -> bool:
         """True if the entry has ended, did not fire, or is a fault that lasts until the end of the run."""
         if self.reason or self.ended_at is not None:
@@ -144,7 +149,7 @@ class TimelineRunner:
         self.repairs_due: Micros = 0  # when the last drawn failure would end, if `duration` did not end it
         self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
         self._pause: Pause | None = None
-        if scenario.crash_point is not None:
+        if scenario.crash_point_settings is not None:
             from .pause import Pause
 
             self._pause = Pause(cluster)
@@ -162,6 +167,8 @@ class TimelineRunner:
         self.env.process(self._create())
         for entry in self.scenario.timeline:
             self.env.process(self._run_entry(entry))
+        if self._pause is not None and (period := getattr(self.scenario.crash_point_settings, "timeline_waits", None)):
+            self.env.process(self._pause.run_between(*period))
 
     def adopt(self, scenario: Scenario) -> None:
         """Add entries to an empty timeline at `steady`, from a scenario that is otherwise the same."""
@@ -195,7 +202,9 @@ class TimelineRunner:
             yield from state.hold()
         yield from self._create_external()
         for step, name in self._first_steps():
-            yield from step.execute(self.cluster, StepContext("", (name,), sent_specs=self.sent_specs))
+            context = StepContext("", (name,), sent_specs=self.sent_specs)
+            context.send = self._pause.send if self._pause else None
+            yield from step.execute(self.cluster, context)
         if state is not None:
             self.is_restored = yield from state.restore()
         self.created = True
@@ -254,7 +263,8 @@ class TimelineRunner:
             self._mark_not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
             return
         yield self.event_at(start_time, BEGIN_PRIORITY + entry.order)
-        yield from self._make_up_for_pause(anchor_time, BEGIN_PRIORITY + entry.order)
+        if not (entry.live and self.scenario.command):  # a program's requests did not wait
+            yield from self._make_up_for_pause(anchor_time, BEGIN_PRIORITY + entry.order)
         if state.reason:
             return
         if entry.rate is not None:
@@ -450,6 +460,8 @@ class TimelineRunner:
         began, priority = self.env.now, END_PRIORITY + state.entry.order
         if self._pause is not None and state.entry.is_crash_point:
             ImmediateProcess(self.env, self._pause.run(self.targets[state.entry.label], duration), "pause").start()
+            if label := self.scenario.crash_point_settings.away_until:
+                self.env.process(self._pause.keep_orchestrators_away(self.states[label].happened))
         yield self.event_at(began + duration, priority)
         if self._pause is not None and not state.entry.is_crash_point:
             yield from self._make_up_for_pause(began, priority)

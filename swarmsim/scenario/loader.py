@@ -252,7 +252,7 @@ class Scenario:
             cross_checks.check_verbs(self.cluster, self.timeline, problems)
             if self.cluster.only:
                 cross_checks.check_raft_only(self.data, self.cluster, self.expect, problems)
-        cross_checks.check_crash_point(self.timeline, problems)
+        cross_checks.check_crash_point(self.timeline, self.command, problems)
         planned_entries = [entry for entry in self.timeline if not entry.live]
         cross_checks.check_disk_faults(planned_entries, self.known, problems)
         cross_checks.check_volume_plugins(planned_entries, self.hosts, problems)
@@ -488,6 +488,13 @@ class Scenario:
     def crash_point(self) -> TimelineEntry | None:
         """The entry with `crash_point: true`, if there is one."""
         return next((entry for entry in self.timeline if entry.is_crash_point), None)
+
+    @property
+    def crash_point_settings(self) -> Any:
+        """That entry's fault, or else `command.crash_point`, or None. Both have `after_write` and `away_until`."""
+        if self.crash_point is not None:
+            return self.crash_point.action
+        return self.command.crash_point if self.command else None
 
     @property
     def deferred_services(self) -> list[str]:

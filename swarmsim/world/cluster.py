@@ -179,6 +179,7 @@ class Cluster:
         self.names = [host_spec.name for host_spec in spec.hosts]
         self.store_recorder = StoreRecorder(custom_orchestrators(spec.differences))
         self.load_readers: set[str] = set()  # the orchestrators that have called `self.load`
+        self.withheld_orchestrators: set[str] = set()  # a new leader does not start these yet
         self._node_stops: dict[str, simpy.Event] = {}  # host -> an event that fires when its node has stopped
         self.gossip_state = SharedGossipState()
         self.keyrings = Keyrings(self.network)
@@ -194,6 +195,7 @@ class Cluster:
             exact_probes=spec.probes == "exact",
             gossip_config=gossip_config,
             load_readers=self.load_readers,
+            withheld_orchestrators=self.withheld_orchestrators,
             requires_spec_versions=spec.requires_spec_versions,
         )
         self.hosts = {name: Host(self.env, self.trace, self.network, name, seed, spec.fsync) for name in self.names}

@@ -29,6 +29,7 @@ class FinishedRun(RunResult, Protocol):
     cluster: Cluster
     excused: tuple[str, ...]  # the checks that need not pass, because the user's command has reported its failure
     counts_similar_runs: bool
+    program: Any  # see `judging.end_state.Program`
     unused_in_run: tuple[Unused, ...]
 
     @property
@@ -39,6 +40,12 @@ class FinishedRun(RunResult, Protocol):
 
     @property
     def undisturbed(self) -> Any: ...  # for a run with a crash point: see `judging.same_end.Undisturbed`
+
+    @property
+    def end_state(self) -> Any: ...  # see `judging.end_state.EndState`
+
+    @property
+    def has_crash_point(self) -> bool: ...
 
     def compared(self) -> Sequence[Violation]: ...  # where the run is worse than unmodified SwarmKit
 

@@ -8,8 +8,9 @@ Every run takes the same three steps. Read the files in this order:
 
 `attribution.py` is the part of the second step that blames a user's component, with the counts of `evidence.py`
 and the wording of `decisions.py`.
-For a run with a crash point, `same_end.py` compares its `end_state.py` with that of the undisturbed run, and
-`crash_point.py` explains the differences that are not the user's.
+For a run with a crash point, `same_end.py` compares its `end_state.py` and `effects.py` with those of the undisturbed
+run, apart from `generated_text.py`. `commits.py` names the points, and `crash_point.py` explains the differences that
+are not the user's.
 `catalog.py` lists the kinds of verdict and the invariants.
 
 `runner.result.Result.verdicts` is the finished list, and every command gets its `Result` from `tools/judged_run.py`.

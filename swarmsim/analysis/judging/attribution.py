@@ -65,7 +65,7 @@ def attribute_findings(findings: Sequence[Finding], result: FinishedRun, evidenc
     attributed = []
     for finding in findings:
         # The same run without the crash point is better evidence than similar runs, which would miss the point.
-        if finding.outcome is Outcome.VIOLATION and result.scenario.crash_point is None:
+        if finding.outcome is Outcome.VIOLATION and not result.has_crash_point:
             is_counted = result.counts_similar_runs and finding.name not in (EXPECTED, WORSE, DIFFERS)
             finding = finding._replace(problem=_blame(finding, result, evidence if is_counted else None))
         elif finding.outcome is Outcome.LIMITATION:

@@ -20,12 +20,23 @@ from ..checks import PASS, UNKNOWN, Applications, Convergence, TimelineCheck, Ve
 from ..checks.expectations.evaluation import EXPECTATION
 from ..checks.outcome import Finding, Outcome
 from ..checks.verdict import SAME_END
+from ..checks.violation import Violation
 from ..history.step_function import FOREVER
 from ..invariants.limitations import LIMITATIONS
 from ..invariants.result import FinishedRun
 from ..invariants.scope import swarm_components
+from .effects import DRAINED, STOPPED_TASK
 from .end_state import EXISTS, UPDATE, EndState, Write
-from .same_end import ANY_NODE, DIFFERENT_END, UNSETTLED, by_components, entry_results, written_by_components
+from .same_end import (
+    ANY_NODE,
+    DIFFERENT_END,
+    UNSETTLED,
+    by_components,
+    entry_results,
+    interrupted_after,
+    placement_of,
+    written_by_components,
+)
 
 #: What unmodified SwarmKit does differently after an interruption: the name, the reason, and SwarmKit's source.
 BY_DESIGN = {
@@ -83,7 +94,7 @@ def explain_differences(findings: Sequence[Finding], run: FinishedRun) -> list[F
             explained.append(Finding(problem, parting.outcome, parting.name, parting.reason))
         elif of_service and problem.signature == f"{DIFFERENT_END}/update":
             explained.append(of_service[0]._replace(problem=problem))
-        elif problem.kind == EXPECTATION and _is_about_swarmkits_placement(problem.facts["wanted"], run):
+        elif _is_about_swarmkits_placement(problem, run) or _may_depend_on_placement(problem, run):
             explained.append(Finding(problem, Outcome.LIMITATION, *_by_design("tasks-placed-elsewhere")))
         else:
             explained.append(finding)
@@ -95,9 +106,26 @@ def _by_design(name: str) -> tuple[str, str]:
     return name, reason
 
 
-def _is_about_swarmkits_placement(text: str, run: FinishedRun) -> bool:
+def _may_depend_on_placement(problem: Violation, run: FinishedRun) -> bool:
+    """Return whether the logic may have moved fewer tasks because the new leader has placed some elsewhere.
+
+    That does not apply if the interruption follows its own change of a service, which may have ended its work.
+    """
+    if run.program or problem.signature != f"{DIFFERENT_END}/effect":
+        return False
+    if problem.facts["fact"].path[1] not in (STOPPED_TASK, DRAINED):
+        return False
+    at = interrupted_after(run)
+    if any(write.at == at and write.fact.subject == "service" for write in by_components(run.end_state.writes, run)):
+        return False
+    return bool(placement_of(run) - run.undisturbed.placement)
+
+
+def _is_about_swarmkits_placement(problem: Violation, run: FinishedRun) -> bool:
     """Return whether the expectation says where tasks run or how many of them wait, and only SwarmKit decides that."""
-    e = next(e for e in run.scenario.expect if e.text == text)
+    if problem.kind != EXPECTATION:
+        return False
+    e = next(e for e in run.scenario.expect if e.text == problem.facts["wanted"])
     is_about_places = e.nodes or e.per or (e.subject, e.aspect) in (("node", "running"), ("service", "pending"))
     if not is_about_places or run.scenario.without:
         return False
@@ -108,7 +136,7 @@ def _is_about_swarmkits_placement(text: str, run: FinishedRun) -> bool:
 
 def _first_parting(run: FinishedRun, findings: Sequence[Finding]) -> Parting | None:
     """Return the earliest reason that does not follow from a component's missing or extra write."""
-    ours, theirs = EndState(run.cluster), run.undisturbed.state
+    ours, theirs = run.end_state, run.undisturbed.state
     extra, lost = ours.own_writes(theirs), theirs.own_writes(ours)
     differing = {finding.problem.facts["fact"] for finding in findings if finding.problem.kind == DIFFERENT_END}
     partings = [*_other_entries(run)]

@@ -1,7 +1,9 @@
 """Describes the state that a run must reach whether or not its leader is interrupted, and the writes that led to it.
 
-The state is a set of *facts*: that a service or node exists, each field of its spec, the result of a service's last
-update, and how often a job has run. Tasks are left out, because *convergence* checks them and their nodes may differ.
+The state is a set of *facts*: that an object exists, each field of its spec, the result of a service's last update,
+and how often a job has run. Tasks are left out, because *convergence* checks them and their nodes may differ.
+
+The user's *logic* is her orchestrators, and any program that acted on the swarm.
 """
 
 from __future__ import annotations
@@ -14,19 +16,24 @@ from typing import Any, NamedTuple
 
 from swarmsim.api.states import Availability, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import NodeChanged, ServiceChanged
+from swarmsim.trace.events import NodeChanged, ObjectChanged, ServiceChanged
+from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
+from .generated_text import Normalizer, Patterns
 
 EXISTS, UPDATE, REPLICAS = ("exists",), ("update",), ("mode", "replicas")
 AVAILABILITY, ROLE, RUNS = ("availability",), ("desired_role",), ("runs",)
 IMAGE, FORCED = ("task", "container", "image"), ("task", "force_update")
+PROGRAM = "the program"
+#: The lists of a spec whose order depends only on the order of the updates that added to them.
+_UNORDERED = ("env", "secrets", "configs", "constraints")
 _AVAILABILITY_VERBS = {Availability.ACTIVE: "activated", Availability.PAUSE: "paused", Availability.DRAIN: "drained"}
 
 
 class Fact(NamedTuple):
-    """A field of a service or a node, such as the replicas of web. Its value is None while it is absent."""
+    """A field of an object, such as the replicas of web. Its value is None while it is absent."""
 
-    subject: str  # `service` or `node`
+    subject: str  # `service`, `node`, `secret`, `config`, `network` or `volume`
     name: str
     path: tuple[str, ...]
 
@@ -35,16 +42,23 @@ class Fact(NamedTuple):
         return self.path[0] == "labels"
 
     @property
+    def is_telling(self) -> bool:
+        """False for the fields that a write may change in passing, such as defaults that a client fills in."""
+        return self.kind not in ("spec", "update") or self.path in (IMAGE, FORCED, ROLE) or self.path[-1] in _UNORDERED
+
+    @property
     def kind(self) -> str:
         """The word under which failures are grouped and waived."""
         if self.path in (EXISTS, UPDATE, REPLICAS, AVAILABILITY, RUNS):
             return self.path[-1]
-        return "labels" if self.is_label else "spec"
+        return self.path[0] if self.path[0] in ("labels", "effect") else "spec"
 
     @property
     def noun(self) -> str:
         if self.is_label:
             return f"the label `{self.path[1]}` of {self.name}"
+        if self.kind == "effect":
+            return f"how often the logic has {self.path[1].format(self.name)}"
         known = {
             IMAGE: "the image",
             FORCED: "the number of forced updates",
@@ -64,19 +78,32 @@ class Write(NamedTuple):
     value: Any
 
 
+class Program(NamedTuple):
+    """What only the server knows about the user's program in one run."""
+
+    requests: frozenset[int] = frozenset()  # the `seq` of the `StepSent` of each write
+    patterns: Patterns = {}  # noqa: RUF012
+    secrets: Mapping[bytes, bytes] = {}  # the contents for which the simulation has placeholders
+    interrupted_after: Micros | None = None  # the time of the crash point's commit in the undisturbed run
+
+
 class EndState:
     """The facts at the end of a run, and all writes that changed one."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, program: Program | None = None) -> None:
+        recorder, program = cluster.store_recorder, program or Program()
         self.writes: list[Write] = []
+        self.facts: dict[Fact, Any] = {}
+        self.logic = {PROGRAM, *(name for name in recorder.writers.values() if name in recorder.orchestrators)}
+        self._writers, self._requests = recorder.writers, program.requests
         #: Labels and images can contain the values of variables, which are then not shown.
-        self._hides_text = cluster.store_recorder.numbers_specs
+        self._hides_text = recorder.numbers_specs
+        self.normalizer = Normalizer(cluster.trace, program.patterns, program.secrets)
         by_object: dict[tuple[str, str], dict[tuple[str, ...], Any]] = {}
         last_seen: dict[tuple[str, str], tuple[Any, ...]] = {}
-        for recorded in cluster.trace.of(ServiceChanged, NodeChanged):
-            event = recorded.event
-            writer, spec = cluster.store_recorder.written_specs[event]
-            key = ("service", event.service) if isinstance(event, ServiceChanged) else ("node", event.id)
+        for recorded in cluster.trace.of(ServiceChanged, NodeChanged, ObjectChanged):
+            event, key = recorded.event, object_of(recorded.event)
+            _, spec = recorder.written_specs[event]
             # An update that has completed leaves the same state as one that had no task to replace.
             update, iteration = getattr(event, "update", None), getattr(event, "iteration", None)
             status: dict[tuple[str, ...], Any] = {UPDATE: None if update is UpdateState.COMPLETED else update}
@@ -86,17 +113,38 @@ class EndState:
                 continue
             last_seen[key], before = seen, by_object.get(key, {})
             now = by_object[key] = {} if seen[0] else {EXISTS: True, **dict(_leaves(spec)), **status}
-            changed = (path for path in before | now if before.get(path) != now.get(path))
-            self.writes += [Write(recorded.at, writer, Fact(key[0], key[1], path), now.get(path)) for path in changed]
-        self.facts = {
-            Fact(key[0], key[1], path): value for key, now in by_object.items() for path, value in now.items()
-        }
+            for path in (path for path in before | now if before.get(path) != now.get(path)):
+                fact, value = self._normalized(Fact(key[0], key[1], path), now.get(path))
+                self.writes.append(Write(recorded.at, self.writer_of(recorded), fact, value))
+        self._add_facts(by_object)
+
+    def writer_of(self, commit: Recorded) -> str:
+        return PROGRAM if commit.cause in self._requests else self._writers[commit.event.index]
+
+    def _normalized(self, fact: Fact, value: Any) -> tuple[Fact, Any]:
+        normalize = self.normalizer.normalize
+        path = ("labels", normalize(fact.path[1], "label")) if fact.is_label else fact.path
+        value = normalize(value, (fact.subject, path))
+        if isinstance(value, tuple) and path[-1] in _UNORDERED:
+            value = tuple(sorted(value, key=repr))
+        return Fact(fact.subject, normalize(fact.name, fact.subject), path), value
+
+    def _add_facts(self, by_object: dict[tuple[str, str], dict[tuple[str, ...], Any]]) -> None:
+        """Objects whose names differ only by a time get the same name, so the later ones are numbered."""
+        counts = Counter[tuple[str, str]]()
+        for (subject, name), values in by_object.items():
+            for path, written in values.items():
+                fact, value = self._normalized(Fact(subject, name, path), written)
+                counts[fact[:2]] += path == EXISTS
+                self.facts[fact._replace(name=numbered(fact.name, counts[fact[:2]]))] = value
 
     def differences(self, other: EndState) -> list[Fact]:
         """Return the facts that differ, the most telling first. Of an object that one run lacks, return only that."""
         facts = [fact for fact in other.facts | self.facts if self.facts.get(fact) != other.facts.get(fact)]
+        facts = [fact for fact in facts if fact.path != FORCED]  # see `effects.py`
         missing = {fact[:2] for fact in facts if fact.path == EXISTS}
         kept = [fact for fact in facts if fact.path == EXISTS or fact[:2] not in missing]
+        kept.sort(key=lambda fact: fact.kind == "spec" and not fact.is_telling)
         return sorted(kept, key=lambda fact: (fact.kind == "spec" and fact.path != IMAGE, fact.is_label))
 
     def main_writes(self) -> list[Write]:
@@ -132,7 +180,10 @@ class EndState:
         """Return a phrase such as `scaled blue to 0`."""
         fact, value = write.fact, write.value
         if fact.path == EXISTS:
-            return f"{'created' if value else 'removed'} {fact.name}"
+            noun = fact.name if fact.subject in ("service", "node") else f"the {fact.subject} {fact.name}"
+            return f"{'created' if value else 'removed'} {noun}"
+        if fact.path == FORCED:
+            return f"restarted {fact.name}"
         if fact.path == REPLICAS:
             return f"scaled {fact.name} to {value}"
         if fact.path == AVAILABILITY:
@@ -148,6 +199,19 @@ class EndState:
         if value is None or isinstance(value, int | float):
             return True
         return (fact.is_label or fact.path == IMAGE) and not self._hides_text
+
+
+def object_of(event: Any) -> tuple[str, str]:
+    """Return the kind and the name of the object that a commit has changed. For a task, that is its service."""
+    if isinstance(event, ObjectChanged):
+        return event.kind, event.name
+    if isinstance(event, NodeChanged):
+        return "node", event.id
+    return ("service", event.service) if hasattr(event, "service") else ("swarm", "default")
+
+
+def numbered(name: str, number: int) -> str:
+    return name if number == 1 else f"{name} #{number}"
 
 
 def _leaves(value: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], Any]]:

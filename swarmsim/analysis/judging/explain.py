@@ -76,7 +76,7 @@ def explain(result: FinishedRun) -> Judgement:
         from .evidence import Evidence
 
         findings = attribute_findings(findings, result, Evidence(result, explain_each))
-    if result.scenario.crash_point is not None:
+    if result.has_crash_point:
         from .crash_point import explain_differences
 
         findings = explain_differences(findings, result)

@@ -2,31 +2,41 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from itertools import pairwise
 from typing import NamedTuple
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import FaultStarted, NodeChanged, ServiceChanged, StepSent, TaskChanged
 from swarmsim.trace.recorder import Recorded
-from ..checks import FAIL, PASS, Verdict
+from ..checks import FAIL, PASS, UNKNOWN, Verdict
 from ..checks.outcome import Finding
 from ..checks.verdict import SAME_END, Explanation
 from ..checks.violation import violation
 from ..invariants.result import FinishedRun
 from ..invariants.scope import Scope
+from .commits import CHANGES, TASK, Commit, commits_of
 from .decisions import describe_decision
-from .end_state import UPDATE, EndState, Fact, Write
+from .effects import SideEffect, differing_effects, effects_of
+from .end_state import UPDATE, EndState, Fact, Program, Write, object_of
 
 #: The kind of violation. Its variant is the `Fact.kind`.
 DIFFERENT_END = "different-end"
 UNSETTLED = "still-changing"
+FOLLOWS_NO_WRITE = "follows-no-write"
 MAX_DIFFERENCES = 3
 MAX_SETTLING: Micros = 12 * 3_600_000_000
 ANY_NODE = ""
 _WRITERS = {"controlapi": "the operator's command", "ca": "the CA", "": "the leader"}
+_PROGRAM_INTERRUPTIONS = {
+    "kill": "The program was killed at {time}, just after {commit}, and was started again.",
+    "lose_answer": "At {time}, {commit}, but the answer was lost.",
+    "conflict": "At {time}, the request with which {commit} was refused, because the object's version had changed.",
+}
 
 
 class EntryResult(NamedTuple):
@@ -45,54 +55,118 @@ class Undisturbed(NamedTuple):
     entries: dict[str, EntryResult]
     findings: tuple[Finding, ...]
     written: frozenset[str]  # see `written_by_components`
+    effects: Counter[SideEffect]
+    placement: Counter[tuple[str, str]]
+    commits: dict[str, Commit]  # by name
+    descriptions: dict[str, str]  # of the commits at which a program can be interrupted
 
     @classmethod
     def of(cls, run: FinishedRun) -> Undisturbed:
-        state = EndState(run.cluster)
+        state, effects = run.end_state, effects_of(run)
         since = max(run.ended_at // 2, run.ended_at - MAX_SETTLING)
-        unsettled = frozenset(write.fact for write in state.writes if write.at > since)
-        return cls(state, unsettled, entry_results(run), run.judgement.findings, written_by_components(run))
+        unsettled = {write.fact for write in state.writes if write.at > since}
+        unsettled |= {effect.fact for at, effect in effects if at > since}
+        commits = {commit.name: commit for commit in commits_of(run)}
+        described = [commit for commit in commits.values() if run.program and commit.rank != TASK]
+        writes = group_pairs((write.at, write) for write in state.main_writes())
+        return cls(
+            state,
+            frozenset(unsettled),
+            entry_results(run),
+            run.judgement.findings,
+            written_by_components(run),
+            Counter(effect for _, effect in effects),
+            placement_of(run),
+            commits,
+            {c.name: _describe_commit(run, run.trace[c.seq], writes.get(c.at, [])) for c in described},
+        )
+
+
+def placement_of(run: FinishedRun) -> Counter[tuple[str, str]]:
+    """Count the tasks that each service has had on each node."""
+    events = (recorded.event for recorded in run.trace.of(TaskChanged))
+    return Counter({event.task: (event.service, event.node) for event in events if event.node}.values())
 
 
 def written_by_components(run: FinishedRun) -> frozenset[str]:
-    """Return the services whose spec or tasks the user's orchestrators have written, and `ANY_NODE` for a node."""
-    recorder = run.cluster.store_recorder
-    writes = (recorded.event for recorded in run.trace.of(ServiceChanged, NodeChanged, TaskChanged))
-    own = (event for event in writes if recorder.writers[event.index] in recorder.orchestrators)
+    """Return the services whose spec or tasks the user's logic has written, and `ANY_NODE` for a node."""
+    state, writes = run.end_state, run.trace.of(ServiceChanged, NodeChanged, TaskChanged)
+    own = (recorded.event for recorded in writes if state.writer_of(recorded) in state.logic)
     return frozenset(getattr(event, "service", ANY_NODE) for event in own)
 
 
 def entry_results(run: FinishedRun) -> dict[str, EntryResult]:
-    """Return how each fault and command of the timeline went, by label."""
+    """Return how each fault and command of the timeline went, by label. A program's requests do not count."""
     results = {}
+    requests = {run.trace[seq].event.entry for seq in run.program.requests} if run.program else set()
     for action in run.history.entries.actions:
-        if isinstance(event := action.event, FaultStarted | StepSent) and event.entry:
+        if isinstance(event := action.event, FaultStarted | StepSent) and event.entry and event.entry not in requests:
             target = event.target if isinstance(event, StepSent) else ", ".join(event.tasks or event.nodes)
             results[event.entry] = EntryResult(action.at, target, bool(action.error))
     return results
 
 
 def same_end_verdict(run: FinishedRun) -> Verdict:
-    ours, undisturbed, waived = EndState(run.cluster), run.undisturbed, Scope.of(run.scenario).waived
-    facts = [fact for fact in ours.differences(undisturbed.state) if fact not in undisturbed.unsettled]
-    facts = [fact for fact in facts if waived.isdisjoint((DIFFERENT_END, f"{DIFFERENT_END}/{fact.kind}"))]
-    if not facts:
-        seen = "as without the interruption"
-        if not undisturbed.unsettled:
-            return Verdict(SAME_END, PASS, seen)
-        nouns = join_and(sorted({fact.noun for fact in undisturbed.unsettled}), MAX_DIFFERENCES)
-        caveat = f"the comparison leaves out {nouns}, which the undisturbed run still changes late"
-        return Verdict(SAME_END, PASS, f"{seen}, but {caveat}", caveat=caveat, caveat_kind=UNSETTLED)
-    texts = [ours.describe_difference(fact, undisturbed.state) for fact in facts]
+    point, undisturbed = run.scenario.crash_point_settings, run.undisturbed
+    if point.after_write and not _follows_its_write(run):
+        seen = f"the write of this crash point no longer occurs: `{point.after_write}`; run `test --crash-points` again"
+        return Verdict(SAME_END, UNKNOWN, seen)
+    if point.away_until:
+        return Verdict(SAME_END, PASS, f"not compared, because the logic was away until `{point.away_until}`")
+    texts = _differences(run)
+    if not texts:
+        return _passed(run)
     problems = []
-    for fact, text in zip(facts, texts, strict=True):
-        fields = {fact.subject: fact.name, "at": run.ended_at, "variant": fact.kind}
+    for fact, text in texts.items():
+        place = {fact.subject: fact.name} if fact.subject in ("service", "node") else {}
+        fields = {**place, "at": run.ended_at, "variant": fact.kind}
         problems.append(violation(DIFFERENT_END, "{text}", text=text, fact=fact, **fields))
-    writes = _describe_writes(run, ours, undisturbed.state, facts)
-    sentences = (describe_interruption(run), *writes, f"At the end, {join_and(texts, MAX_DIFFERENCES)}.")
+    first, *others = texts.values()
+    writes = _describe_writes(run, run.end_state, undisturbed.state, list(texts))
+    sentences = (describe_interruption(run), *writes, f"At the end, {join_and([first, *others], MAX_DIFFERENCES)}.")
     explanation = Explanation("the run ends differently than without the interruption", sentences)
-    details, violations = tuple(texts[1:]), tuple(problems)
-    return Verdict(SAME_END, FAIL, texts[0], details=details, violations=violations, explanation=explanation)
+    return Verdict(SAME_END, FAIL, first, details=tuple(others), violations=tuple(problems), explanation=explanation)
+
+
+def _differences(run: FinishedRun) -> dict[Fact, str]:
+    """Describe the facts that differ. If there are none, describe the effects, which a lost write would only repeat."""
+    ours, undisturbed, waived = run.end_state, run.undisturbed, Scope.of(run.scenario).waived
+
+    def counts(fact: Fact) -> bool:
+        return fact not in undisturbed.unsettled and waived.isdisjoint((DIFFERENT_END, f"{DIFFERENT_END}/{fact.kind}"))
+
+    if facts := list(filter(counts, ours.differences(undisturbed.state))):
+        return {fact: ours.describe_difference(fact, undisturbed.state) for fact in facts}
+    effects = differing_effects(Counter(effect for _, effect in effects_of(run)), undisturbed.effects)
+    return {effect.fact: text for effect, text in effects if counts(effect.fact)}
+
+
+def _passed(run: FinishedRun) -> Verdict:
+    seen = "as without the interruption"
+    if run.scenario.stamp is not None and not _follows_its_write(run):
+        kind = FOLLOWS_NO_WRITE
+        caveat = "the time of the crash point no longer follows a write; save it again with `test --crash-points`"
+    elif run.undisturbed.unsettled:
+        nouns = join_and(sorted({fact.noun for fact in run.undisturbed.unsettled}), MAX_DIFFERENCES)
+        kind, caveat = UNSETTLED, f"the comparison leaves out {nouns}, which the undisturbed run still changes late"
+    else:
+        return Verdict(SAME_END, PASS, seen)
+    return Verdict(SAME_END, PASS, f"{seen}, but {caveat}", caveat=caveat, caveat_kind=kind)
+
+
+def _follows_its_write(run: FinishedRun) -> bool:
+    """Return whether the interruption follows the write that it names. Without a name, any write will do."""
+    name, at = run.scenario.crash_point_settings.after_write, interrupted_after(run)
+    return any(commit.at == at and name in ("", commit.name) for commit in run.undisturbed.commits.values())
+
+
+def interrupted_after(run: FinishedRun) -> Micros | None:
+    """Return the last microsecond before the interruption, or None if that did not take place."""
+    if run.scenario.crash_point is None:
+        program: Program = run.program
+        return program.interrupted_after
+    fault = interruption_of(run)
+    return None if fault is None else fault.at - 1
 
 
 def interruption_of(run: FinishedRun) -> Recorded | None:
@@ -101,27 +175,36 @@ def interruption_of(run: FinishedRun) -> Recorded | None:
 
 
 def describe_interruption(run: FinishedRun) -> str:
-    """Say when the node was interrupted, and what the last write before that was."""
-    fault = interruption_of(run)
-    if fault is None:
+    """Say when the node or the program was interrupted, and at which write."""
+    point, at = run.scenario.crash_point_settings, interrupted_after(run)
+    if at is None:
         return "The interruption did not take place."
+    time = f"{(at + 1) / 1e6:.3f} s"
+    away = f" The logic was away until `{point.away_until}` had happened." if point.away_until else ""
+    if run.scenario.crash_point is None:
+        commit = run.undisturbed.descriptions[point.after_write]
+        return _PROGRAM_INTERRUPTIONS[point.effect].format(time=time, commit=commit) + away
+    fault = interruption_of(run)
+    assert fault is not None, "an interruption has a time, but no event"
     nodes = fault.event.nodes
-    who = "The leader" if nodes == (run.history.nodes.leader.at(fault.at - 1),) else join_and(nodes)
+    who = "The leader" if nodes == (run.history.nodes.leader.at(at),) else join_and(nodes)
     how = "crashed" if fault.event.kind == "crash" else "was frozen"
-    return f"{who} {how} at {fault.at / 1e6:.3f} s, just after {_describe_commit(run, fault.seq)}."
+    return f"{who} {how} at {time}, just after {_describe_last_commit(run, fault.seq)}.{away}"
 
 
-def _describe_commit(run: FinishedRun, before: int) -> str:
-    """Describe the last commit before that event which changed a service, a node or a task."""
-    earlier = [r for r in run.trace.of(ServiceChanged, NodeChanged, TaskChanged) if r.seq < before]
+def _describe_last_commit(run: FinishedRun, before: int) -> str:
+    earlier = [r for r in run.trace.of(*CHANGES) if r.seq < before]
     if not earlier:
         return "the start"
     first = next(r for r in earlier if r.event.index == earlier[-1].event.index)
-    state, recorder = EndState(run.cluster), run.cluster.store_recorder
-    phrases = [state.describe_write(write) for write in state.main_writes() if write.at == first.at][:2]
-    phrases = phrases or [_describe_status(first, run)]
-    writer = recorder.writers[first.event.index]
-    subject = writer if writer in recorder.orchestrators else _WRITERS.get(writer, f"the {writer.replace('_', ' ')}")
+    return _describe_commit(run, first, [write for write in run.end_state.main_writes() if write.at == first.at])
+
+
+def _describe_commit(run: FinishedRun, first: Recorded, writes: list[Write]) -> str:
+    state, writer = run.end_state, run.end_state.writer_of(first)
+    telling = [write for write in writes if write.fact.is_telling] or writes
+    phrases = [state.describe_write(write) for write in telling[:2]] or [_describe_status(first, run)]
+    subject = writer if writer in state.logic else _WRITERS.get(writer, f"the {writer.replace('_', ' ')}")
     return f"{subject} {join_and(phrases)}"
 
 
@@ -130,13 +213,16 @@ def _describe_status(write: Recorded, run: FinishedRun) -> str:
     event = write.event
     if isinstance(event, TaskChanged) and event.now is TaskState.ASSIGNED and event.was is not event.now:
         return f"assigned {event.name} to {event.node}"
-    name = event.node if isinstance(event, NodeChanged) else event.service
+    kind, name = object_of(event)
+    if kind not in ("service", "node"):
+        return f"updated the {kind} {name}"
     return describe_decision(write, object, run.trace) or f"wrote {name} without changing its spec"
 
 
 def by_components(writes: list[Write], run: FinishedRun) -> list[Write]:
-    """Return the writes of the user's orchestrators, without the status of an update that they clear in passing."""
-    return [w for w in writes if w.writer in run.cluster.store_recorder.orchestrators and w.fact.path != UPDATE]
+    """Return the writes of the user's logic, without the status of an update that it clears in passing."""
+    logic = run.end_state.logic | run.undisturbed.state.logic
+    return [w for w in writes if w.writer in logic and w.fact.path != UPDATE]
 
 
 def _describe_writes(run: FinishedRun, ours: EndState, theirs: EndState, differing: list[Fact]) -> Iterator[str]:
@@ -144,14 +230,21 @@ def _describe_writes(run: FinishedRun, ours: EndState, theirs: EndState, differi
 
     def most_telling(state: EndState, other: EndState) -> Write | None:
         own = [w for w in by_components(state.own_writes(other), run) if w.fact not in run.undisturbed.unsettled]
-        return min(own, key=lambda write: write.fact not in differing, default=None)
+        return min(own, key=lambda write: (write.fact not in differing, not write.fact.is_telling), default=None)
 
-    fault = interruption_of(run)
-    if fault is not None and (lost := most_telling(theirs, ours)):
+    at = interrupted_after(run)
+    if at is not None and (lost := most_telling(theirs, ours)):
         times = sorted({write.at for write in theirs.writes if write.writer == lost.writer})
-        is_next = (fault.at - 1, lost.at) in pairwise(times)
-        subject = "its next write" if is_next else f"a later write of {lost.writer}"
+        if lost.at == at:
+            subject = "that request"
+        elif (at, lost.at) in pairwise(times):
+            subject = "its next write"
+        else:
+            subject = f"a later write of {lost.writer}"
         yield f"Undisturbed, {subject} {theirs.describe_write(lost)}. That write never came."
+    elif effect := next((effect for effect in run.undisturbed.effects if effect.fact == differing[0]), None):
+        if effect.fact.kind == "effect":
+            yield f"Undisturbed, a later write of {effect.writer} {effect.text}. That write never came."
     if extra := most_telling(ours, theirs):
         is_repeated = any(write[1:] == extra[1:] for write in theirs.writes)
         remark = "once more than it does" if is_repeated else "which it never does"

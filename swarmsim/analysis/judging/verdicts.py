@@ -36,7 +36,7 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
         verdicts = [verdict for verdict in verdicts if verdict.name not in (TimelineCheck.name, Convergence.name)]
     if scenario.by_invariants or scenario.components or strict:
         verdicts += _invariants_verdict(result, verdicts)
-    if scenario.crash_point is not None:
+    if result.has_crash_point:
         from .crash_point import with_caveats
 
         verdicts = with_caveats(verdicts, result)
@@ -55,7 +55,7 @@ def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[t
     if not result.scenario.by_invariants:
         yield from ((problem.text, problem) for problem in _services_left_down(result))
     about_availability = {e.text for e in result.scenario.expect if e.aspect == "restored_within"}
-    judged = result.standard_verdicts if result.scenario.crash_point is None else verdicts
+    judged = verdicts if result.has_crash_point else result.standard_verdicts
     for verdict in (verdict for verdict in judged if verdict.caveat):
         reason = verdict.caveat
         if verdict.caveat_kind == UNREACHABLE and verdict.name in about_availability:

@@ -7,6 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from swarmsim.tools.suite.crash_point_report import CrashPoints
+from swarmsim.tools.suite.crash_point_targets import Leader
 from swarmsim.tools.suite.crash_points import MAX_POINTS, try_points
 from swarmsim.tools.suite.results import FileReport, SuiteRun
 from .output import echo, folder_for_failures, safe_file_name, write_numbered
@@ -46,11 +47,11 @@ def add_crash_points(
 ) -> None:
     """Try the points of a run that has passed. A saved crash point is a test by itself, and gets no second one."""
     scenario = record.spec.load()
-    if scenario.crash_point is not None:
+    if scenario.crash_point_settings is not None:
         return
     points = record.crash_points = CrashPoints(scenario.file, record.seed, record.is_strict)
     try:
-        try_points(points, scenario, record.ended_at, max_points or MAX_POINTS, jobs, progress)
+        try_points(points, Leader(), scenario, record.ended_at, max_points or MAX_POINTS, jobs, progress)
     finally:
         for group in points.groups:
             name = f"{safe_file_name(scenario.name)}-crash-point.yaml"

@@ -1,4 +1,4 @@
-"""Runs one scenario many times in parallel, each time with one more timeline entry that interrupts a node.
+"""Runs one scenario many times in parallel, each time with one interruption of a node or of the user's program.
 
 `explore --matrix` and `test --crash-points` differ only in the entries that they try, and in how they judge a run.
 """
@@ -22,12 +22,22 @@ _loaded: list[Scenario] = []
 
 
 class Interruption(NamedTuple):
-    entry: Keys
+    entry: Keys  # for the timeline; or for `command.crash_point`, if it has an `effect`
     seed: int
+    after_write: str = ""  # only a saved entry needs this, because the search knows the write's time
+
+    @property
+    def verb(self) -> str:
+        if "away_until" in self.entry:
+            return "away"
+        return str(self.entry.get("effect", "crash" if "crash" in self.entry else "freeze"))
 
     def added_to(self, keys: Keys) -> dict[str, Any]:
         """Return the keys of the ordinary scenario that repeats the run."""
-        return {**keys, "timeline": [*(keys.get("timeline") or ()), self.entry], "seed": self.seed}
+        entry = {**self.entry, "after_write": self.after_write} if self.after_write else self.entry
+        if "effect" in entry:
+            return {**keys, "command": {**keys["command"], "crash_point": entry}, "seed": self.seed}
+        return {**keys, "timeline": [*(keys.get("timeline") or ()), entry], "seed": self.seed}
 
 
 def run_interrupted(
@@ -42,6 +52,8 @@ def _run_one(base: RunSpec, judge: Callable[[Scenario, int], T], interruption: I
     collect_finished_run()
     if not _loaded or (_loaded[0].file, _loaded[0].data) != (base.file, base.keys):
         _loaded[:] = [base.load()]
+    if "effect" in interruption.entry:
+        return judge(_loaded[0].but(command=interruption.added_to(_loaded[0].data)["command"]), interruption.seed)
     return judge(_loaded[0].then([interruption.entry]), interruption.seed)
 
 

@@ -17,7 +17,7 @@ from dataclasses import field
 from random import Random
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal, Self
 
-from pydantic import BeforeValidator, ConfigDict, Field, StrictBool, WithJsonSchema, model_validator
+from pydantic import BeforeValidator, ConfigDict, Field, StrictBool, StrictStr, WithJsonSchema, model_validator
 
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_times, parse_duration_range
@@ -69,6 +69,14 @@ CrashPoint = Annotated[
         description="Judge the run as a crash point: the rest of the timeline waits until the swarm has a leader and "
         "its nodes again, and the run must end in the same state as without this entry. It needs `for`."
     ),
+]
+AfterWrite = Annotated[
+    StrictStr,
+    Field(description="The write that a crash point follows, whatever its time, as `test --crash-points` names it."),
+]
+AwayUntil = Annotated[
+    StrictStr,
+    Field(description="After a crash point, your logic stays away until this entry has happened. The end may differ."),
 ]
 
 

@@ -8,7 +8,7 @@ from pydantic import Field, model_validator
 
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.world.sim import rng
-from .base import CrashPoint, HostFault, Injection, RawSelector
+from .base import AfterWrite, AwayUntil, CrashPoint, HostFault, Injection, RawSelector
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -48,6 +48,8 @@ class Crash(HostFault):
         "the next start. The default is random. With `true`, the entry fires only during a write.",
     )
     crash_point: CrashPoint = False
+    after_write: AfterWrite = ""
+    away_until: AwayUntil = ""
 
     @model_validator(mode="after")
     def _check_torn(self) -> Crash:

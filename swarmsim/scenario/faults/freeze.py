@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.trace.disturbs import Disturbs
-from .base import CrashPoint, Fault, Injection, RawSelector, Times
+from .base import AfterWrite, AwayUntil, CrashPoint, Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -33,6 +33,8 @@ class Freeze(Fault):
     freeze: RawSelector = Field(description="The nodes whose engines are suspended.")
     for_: Times | None = Field(None, alias="for", description="How long the fault lasts.")
     crash_point: CrashPoint = False
+    after_write: AfterWrite = ""
+    away_until: AwayUntil = ""
 
     def why_not_applicable(self, cluster: Cluster, injection: Injection) -> str:
         off = [name for name in injection.nodes if not cluster.hosts[name].up]

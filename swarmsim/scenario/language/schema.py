@@ -28,7 +28,7 @@ from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, is_integer, parse_duration
 from swarmsim.text import describe_value, format_names, number_word, quoted_number_error, suggest
-from ..faults.base import Fault, Times
+from ..faults.base import AfterWrite, AwayUntil, Fault, Times
 from ..faults.loss import parse_percentage
 from ..steps.base import Step, Text
 from . import time_refs
@@ -346,9 +346,19 @@ class WriteFault(ScenarioModel):
 
     write: StrictStr = Field(description="The request, such as `update service shop_web`. `*` matches any text.")
     number: Annotated[StrictInt, Field(ge=1)] = Field(default=1, description="Which of the matching requests is hit.")
-    effect: Literal["lose_request", "lose_answer", "fail_rollout"] = Field(
-        description="The connection breaks before or after the request takes effect, or the tasks that it starts fail."
+    effect: Literal["lose_request", "lose_answer", "fail_rollout", "kill", "conflict"] = Field(
+        description="The connection breaks before or after the request takes effect, the tasks that it starts fail, "
+        "the command is killed just after it, or the object's version changes just before it."
     )
+
+
+class ProgramCrashPoint(ScenarioModel):
+    """An interruption of a user's command. The run must end as it does without it (docs/crash-points.md)."""
+
+    after_write: AfterWrite
+    effect: Literal["kill", "lose_answer", "conflict"] = Field(description="What happens there, as in `fault`.")
+    away_until: AwayUntil = ""
+    timeline_waits: Times | None = Field(default=None, description="The period in which the timeline stands still.")
 
 
 class CommandConfig(ScenarioModel):
@@ -384,6 +394,7 @@ class CommandConfig(ScenarioModel):
         "actions.",
     )
     fault: WriteFault | None = Field(default=None, description="A fault that hits one of the command's requests.")
+    crash_point: ProgramCrashPoint | None = Field(default=None, description="Saved by `test --crash-points`.")
     changes: dict[str, StrictInt] | None = Field(
         default=None, description="Ignored. Files of earlier releases have it."
     )

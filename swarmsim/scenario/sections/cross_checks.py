@@ -10,7 +10,7 @@ from ..language import selectors
 from ..language.cluster_schema import CSI, ClusterConfig, HostConfig
 from ..language.problems import ProblemCollector
 from ..language.resolved import Expectation, TimelineEntry
-from ..language.schema import COMPOSE_KEYS
+from ..language.schema import COMPOSE_KEYS, CommandConfig
 from ..language.selectors import KnownNames
 from ..language.vocabulary import VERBS
 from ..steps import RaftStep
@@ -50,11 +50,19 @@ def check_raft_only(
             problems.add(("expect", item.index), text)
 
 
-def check_crash_point(timeline: list[TimelineEntry], problems: ProblemCollector) -> None:
-    """Reject a second crash point, and one from which the node does not return."""
+def check_crash_point(timeline: list[TimelineEntry], command: CommandConfig | None, problems: ProblemCollector) -> None:
+    """Reject a second crash point, one from which the node does not return, and settings that cannot apply."""
+    of_program = command.crash_point if command else None
+    labels = {"", *(entry.label for entry in timeline)}
+    for place, point in [(("command", "crash_point"), of_program), *((entry.path, entry.action) for entry in timeline)]:
+        away_until = getattr(point, "away_until", "")
+        if away_until not in labels:
+            problems.add((*place, "away_until"), f"the timeline has no entry `{away_until}`")
+        if (away_until or getattr(point, "after_write", "")) and not getattr(point, "crash_point", True):
+            problems.add(place, "`after_write` and `away_until` need `crash_point: true`")
     for number, entry in enumerate(entry for entry in timeline if entry.is_crash_point):
         path = (*entry.path, "crash_point")
-        if number:
+        if number or of_program:
             problems.add(path, "a run can have only one crash point; remove this one, or any repetition")
         elif not entry.has_end or entry.live:
             problems.add(path, "`crash_point` needs a planned entry from which the node returns; write for: 10s")

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self
 
 from pydantic import Field, StrictBool, StrictInt, StrictStr, WithJsonSchema, model_validator
 
+from swarmsim.api.messages import Touch
 from swarmsim.errors import NO_DAEMON, ApiError, ClientError
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import StepSent
@@ -47,6 +48,9 @@ class ApiRequest(Step):
         default_factory=dict, description="What each ID, token or key in the request stands for, such as `service web`."
     )
     not_sent: StrictBool = Field(False, description="Answer with the text of `refused`, without reaching the swarm.")
+    conflicts_on: Annotated[StrictStr, Field(pattern=r"^$|^(service|node|secret|config|cluster) \S+$")] = Field(
+        "", description="An object, such as `service web`, that gets a new version just before the request."
+    )
 
     @model_validator(mode="after")
     def _is_well_formed(self) -> Self:
@@ -90,4 +94,7 @@ class ApiRequest(Step):
         via = self.client_node(cluster, context)
         if not via:
             raise ClientError(NO_DAEMON)
-        return (yield from self.write().run(Daemon(cluster, via, context.cause)))
+        daemon = Daemon(cluster, via, context.cause)
+        if self.conflicts_on:
+            yield from daemon.send(Touch(*self.conflicts_on.split()))
+        return (yield from self.write().run(daemon))

@@ -54,7 +54,7 @@ class StoreRecorder:
         self.index = 0  # the last recorded Raft index
         self.writers: dict[int, str] = {}  # Raft index -> the machine that wrote it; the trace has only its kind
         self.raft_hosts: dict[int, str] = {}  # Raft ID -> its host, for the events of members that do not know it
-        # The writer and the whole spec for each `ServiceChanged` and `NodeChanged`.
+        # The writer and the whole spec for each change of an object other than a task.
         self.written_specs: dict[Any, tuple[str, Any]] = {}
         # Managers that were left out of a forced new cluster. Their writes are not recorded.
         self.former_managers: dict[str, None] = {}
@@ -97,7 +97,7 @@ class StoreRecorder:
                 if command or changes_something(change):
                     self.active_orchestrators.add(writer)
             event = self._event(index, change, component)
-            if type(new) in (Service, Node):
+            if type(new) is not Task:
                 self.written_specs[event] = writer, new.spec
             seq = out.emit(event)
             recorded.append(Change(kind, old, new, seq))

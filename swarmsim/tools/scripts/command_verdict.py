@@ -23,13 +23,14 @@ from dataclasses import dataclass, field
 
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.checks.violation import Violation, violation
+from swarmsim.analysis.judging.generated_text import Patterns, generalize
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.schema import CommandConfig
 from ..serve.write_log import SentWrite
 from .deployments import Problem
 from .records import FinishedCommand
-from .swarm_state import Fact, Patterns, State, differences, generalize
+from .swarm_state import Fact, State, differences
 
 HANG_VIOLATION = "command-hangs"
 #: If faults delay a deployment, a command may report failure after waiting this long.

@@ -16,6 +16,7 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from typing import Any, NamedTuple
 
+from swarmsim.analysis.judging.generated_text import Patterns, generalize, patterns_between
 from swarmsim.api import docker_json as dj
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.api.states import Availability
@@ -56,15 +57,6 @@ def stopped_objects(server: ServerState) -> set[tuple[str, str]]:
     store = server.simulation.cluster.store()
     nodes = {("node", node.hostname) for node in store.nodes.values() if node.spec.availability is Availability.DRAIN}
     return nodes | {("service", item.name) for item in store.services.values() if item.spec.mode == Replicated(0)}
-
-
-class Pattern(NamedTuple):
-    constant: set[str]  # the texts that are the same in all runs
-    shapes: list[tuple[str, str]]  # what comes before and after the time or ID in the others, longest first
-
-
-#: The patterns by the kind of object and the key, which is "" for its name.
-Patterns = dict[tuple[str, str], Pattern]
 
 
 def read_facts(server: ServerState, only: tuple[str, str] | None = None) -> frozenset[Fact]:
@@ -135,39 +127,8 @@ def _texts(facts: Iterable[Fact]) -> dict[tuple[str, str], set[str]]:
 
 
 def find_patterns(first: Collection[Fact], second: Collection[Fact]) -> Patterns:
-    """Compare two runs without faults. A text that only the first has gets a shape that also fits the second's."""
-    own, other = _texts(first), _texts(second)
-    patterns: Patterns = {}
-    for place, texts in own.items():
-        if partners := sorted(other[place] - texts):
-            shapes = {min((_shape(text, item) for item in partners), key=_by_length) for text in texts - other[place]}
-            patterns[place] = Pattern(texts & other[place], sorted(shapes, key=_by_length))
-    return patterns
-
-
-def _common_start(first: str, second: str) -> str:
-    differences = (index for index, (a, b) in enumerate(zip(first, second, strict=False)) if a != b)
-    return first[: next(differences, len(second))]
-
-
-def _shape(first: str, second: str) -> tuple[str, str]:
-    """Return the whole words with which both texts begin, and those with which they end."""
-    prefix = re.sub(r"\A[^\W_]*", "", _common_start(first, second)[::-1])[::-1]
-    suffix = _common_start(first[len(prefix) :][::-1], second[len(prefix) :][::-1])[::-1]
-    # Digits that follow in the same line, such as the seconds of a time, can be equal by chance.
-    return prefix, re.sub(r"\A[^\W_]*(?:[^\w\n]|[\d_])*", "", suffix)
-
-
-def _by_length(shape: tuple[str, str]) -> tuple[int, tuple[str, str]]:
-    return -sum(map(len, shape)), shape
-
-
-def generalize(text: str, pattern: Pattern | None) -> str:
-    """Return the text with `*` in place of its time or ID, if it has one."""
-    for prefix, suffix in pattern.shapes if pattern and text not in pattern.constant else ():
-        if len(text) > len(prefix) + len(suffix) and text.startswith(prefix) and text.endswith(suffix):
-            return f"{prefix}*{suffix}"
-    return text
+    """Return the patterns of two runs without faults, by the kind of object and the key, which is "" for its name."""
+    return patterns_between(_texts(first), _texts(second))
 
 
 def _comparable(state: State, patterns: Patterns) -> Counter[Fact]:

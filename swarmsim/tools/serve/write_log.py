@@ -9,6 +9,7 @@ With `fail_rollout`, the request's new tasks fail to start until the command upd
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from typing import Any
@@ -25,6 +26,8 @@ _FAULT_TEXTS = {
     "lose_request": "the {}request to {} is lost",
     "lose_answer": "the {}request to {} takes effect, but its answer is lost",
     "fail_rollout": "the {}request to {} takes effect, but its new tasks fail to start",
+    "kill": "the command is killed just after its {}request to {}",
+    "conflict": "the {}request to {} meets a newer version",
 }
 _ORDINALS = {1: "", 2: "second ", 3: "third ", 4: "fourth ", 5: "fifth "}
 
@@ -46,6 +49,13 @@ class SentWrite:
         return f"{self.action} {self.kind} {self.name}".rstrip()
 
     @property
+    def conflicts_on(self) -> str:
+        """The object whose version the fault changes before this request, or ""."""
+        if self.fault != "conflict":
+            return ""
+        return "cluster default" if self.kind == "swarm" else f"{self.kind} {self.name}"
+
+    @property
     def fault_text(self) -> str:
         return _FAULT_TEXTS[self.fault].format(_ORDINALS.get(self.number, f"#{self.number} "), self)
 
@@ -57,6 +67,7 @@ class WriteLog:
         self.simulation, self.fault = simulation, fault
         self.writes: list[SentWrite] = []
         self.hit: SentWrite | None = None  # the write that `fault` was applied to
+        self.kill_command: Callable[[], None] = lambda: None
         self._matches = 0
 
     @property

@@ -12,7 +12,7 @@ from swarmsim.runner.batch.interruptions import Interruption
 from swarmsim.runner.batch.record import EXIT_CODES
 from swarmsim.scenario.files.writer import as_file, relocate_paths
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.run_spec import RunSpec, script_suffix
 from swarmsim.text import count_of, join_and, shell_path
 
 #: The first word of `Effect.summary`, and its form for several points.
@@ -40,7 +40,7 @@ class PointGroup:
     effect: Effect  # this and `keys` are those of the first point
     file: str
     keys: dict[str, Any]
-    points: dict[Micros, list[str]] = field(default_factory=dict)  # the commit's time -> `crash`, `freeze`
+    points: dict[Micros, list[str]] = field(default_factory=dict)  # the commit's time -> each `Interruption.verb`
     saved_as: str = ""
 
     @property
@@ -50,7 +50,13 @@ class PointGroup:
 
     @property
     def again(self) -> str:
-        return self.saved_as and f"swarmsim run {shell_path(self.saved_as)}"
+        if not self.saved_as:
+            return ""
+        if command := (self.keys.get("command") or {}).get(
+            "run"
+        ):  # `test` uses a copy of the folder, as the search did
+            return f"swarmsim test {shell_path(self.saved_as)}{script_suffix(command)}"
+        return f"swarmsim run {shell_path(self.saved_as)}"
 
     def as_file(self, path: str) -> str:
         """Return the text of that scenario, for a file at this path."""
@@ -77,7 +83,7 @@ class PointGroup:
 
 
 class CrashPoints:
-    """The result of interrupting the leader at the crash points of one run."""
+    """The result of interrupting the leader or a program at the crash points of one run."""
 
     total: int
     not_judged: list[str]
@@ -87,7 +93,7 @@ class CrashPoints:
         self.keys: dict[str, Any] = {}  # of the scenario to which each interruption is added
         self.total = 0
         self.not_judged = []
-        self.untried: list[str] = []  # notes on the writes of orchestrators that are not among the points
+        self.untried: list[str] = []  # notes on the writes of the user's logic that are not among the points
         self.runs = 0
         self.is_complete = False  # False until all points within the limit have been tried
         self._tried: set[Micros] = set()
@@ -109,12 +115,11 @@ class CrashPoints:
             keys = interruption.added_to(self.keys) | ({"strict": True} if needs_strict else {})
             state = "FAIL" if needs_strict and self.strict else effect.state
             self._groups[effect.key] = PointGroup(state, effect, self.file, keys)
-        verb = "crash" if "crash" in interruption.entry else "freeze"
-        self._groups[effect.key].points.setdefault(at, []).append(verb)
+        self._groups[effect.key].points.setdefault(at, []).append(interruption.verb)
 
     @property
     def tried(self) -> int:
-        """The number of points that were tried, each with a crash and with a freeze."""
+        """The number of points that were tried, each in several ways."""
         return len(self._tried)
 
     @property

@@ -1,22 +1,21 @@
-"""Implements `test --crash-points`: interrupts the leader after each commit of a run (docs/crash-points.md).
+"""Implements `test --crash-points`: interrupts the leader or a program at each commit (docs/crash-points.md).
 
-Each point becomes an ordinary scenario: the user's, with one entry that has `crash_point: true`, with more time, and
-without the expectations that the interruption itself would break. `analysis/judging/crash_point.py` judges its run.
+Each point becomes an ordinary scenario: the user's, with a `crash_point` in one entry or in `command`, with more time,
+and without the expectations that the interruption itself would break. `analysis/judging/same_end.py` judges its run.
 """
 
 from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
 from functools import partial
-from typing import Any
 
 from swarmsim.analysis.checks import UNKNOWN, Convergence
 from swarmsim.analysis.checks.explanations import explain_all
 from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.checks.verdict import SAME_END, Verdict
-from swarmsim.analysis.invariants.scope import machine_of
+from swarmsim.analysis.judging.commits import OWN, Commit
+from swarmsim.analysis.judging.end_state import PROGRAM
 from swarmsim.analysis.judging.same_end import MAX_SETTLING, Undisturbed, describe_interruption
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.bugs import describe_bug
@@ -28,22 +27,13 @@ from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec, load
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
-from swarmsim.text import capitalize_first, count_of
-from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
+from swarmsim.text import capitalize_first, count_of, join_and
 from ..judged_run import run
 from .crash_point_report import CrashPoints, Effect
+from .crash_point_targets import Leader, Target
 
-#: The ways to interrupt the leader. A crashed node is back before it is marked DOWN. A frozen one stays away for long
-#: enough that another manager takes over.
-INTERRUPTIONS: tuple[dict[str, Any], ...] = (
-    {"crash": "leader", "for": "10s", "torn": False},  # a torn write could keep the next commit, and hide its loss
-    {"freeze": "leader", "for": "30s"},
-)
 MAX_POINTS = 200
 MAX_DETAILS = 3  # sentences on a failed check
-#: A run lasts twice as long as the user's, so that the next leader can do all the work again, plus this time for the
-#: pause of the timeline and for convergence. Doubling adds at most a day.
-EXTRA_TIME: Micros = 360_000_000
 _UNFINISHED = ("new", "pending", "assigned", "accepted", "preparing", "ready", "starting", "running")
 
 
@@ -68,7 +58,7 @@ def crash_points(
     if result.scenario.crash_point is not None:
         raise SwarmsimError("the scenario has a crash point already; use swarmsim.run for it")
     if result.passed:
-        try_points(report, result.scenario, result.ended_at, max_points, jobs)
+        try_points(report, Leader(), result.scenario, result.ended_at, max_points, jobs)
     else:
         report.give_up(result.state, f"the undisturbed run does not pass: {_main_failure(result)}")
     return report
@@ -81,6 +71,7 @@ def _main_failure(result: Result) -> str:
 
 def try_points(
     report: CrashPoints,
+    target: Target,
     scenario: Scenario,
     ended_at: Micros,
     max_points: int,
@@ -88,31 +79,60 @@ def try_points(
     progress: Callable[[int, int], None] = lambda done, total: None,
 ) -> None:
     """Try the points of a run that has passed and ended at that time. Each result is added to the report at once."""
-    reference = _longer_run(report, scenario, ended_at)
-    points = find_points(reference, ended_at)
+    reference = _longer_run(report, target, scenario, ended_at)
+    undisturbed = Undisturbed.of(reference)
+    commits = list(undisturbed.commits.values())
+    points = {c.at: c for c in find_points(commits, reference, ended_at) if target.interruptions(c)}
     if not points:
-        has_steady = reference.history.entries.steady_at is not None
-        why = "no service, node or task changes from `steady` on" if has_steady else "`steady` is never reached"
-        report.give_up("UNKNOWN", f"there is no crash point, because {why}")
+        report.give_up("UNKNOWN", f"there is no crash point, because {target.why_no_point(reference)}")
         return
     # A component that never rests leaves convergence undecided at any end. The points then have a caveat.
     if any(not v.passed and (v.name, v.state) != (Convergence.name, UNKNOWN) for v in reference.verdicts):
         report.give_up("UNKNOWN", f"the undisturbed run does not pass if it lasts longer: {_main_failure(reference)}")
         return
-    report.total, report.untried = len(points), list(_untried_writes(reference, ended_at))
-    times = choose_points(points, max_points)
-    entries = [{"at": format_duration(at + 1), **how, "crash_point": True} for at in times for how in INTERRUPTIONS]
-    interruptions = [Interruption(entry, report.seed) for entry in entries]
-    base, judge = RunSpec(scenario.file, keys=report.keys), partial(_judge, Undisturbed.of(reference))
+    logic = _names_of_logic(reference)
+    report.total, report.untried = len(points), list(_untried_writes(logic, commits, ended_at))
+    chosen = [points[at] for at in choose_points({at: point.rank for at, point in points.items()}, max_points)]
+    cases = [(point, how) for point in chosen for how in target.interruptions(point)]
+    for point, label in _entries_to_miss(chosen, reference, undisturbed) if logic else ():
+        cases.append((point, {**target.interruptions(point)[0], "away_until": label}))
+    interruptions = [Interruption(how, report.seed, point.name) for point, how in cases]
+    base, judge = RunSpec(scenario.file, keys=report.keys), partial(_judge, target, undisturbed)
     for done, effect in enumerate(run_interrupted(base, interruptions, judge, jobs)):
-        report.add(times[done // len(INTERRUPTIONS)], interruptions[done], effect)
+        report.add(cases[done][0].at, interruptions[done], effect)
         progress(done + 1, len(interruptions))
     report.is_complete = True
+    if report.passed and logic and not any(point.writer in logic for point in chosen):
+        report.give_up("UNKNOWN", f"no write of {join_and(logic)} was tried")
+    elif report.passed and report.strict and (report.untried or report.tried < report.total):
+        report.give_up("FAIL", "a strict run must try every crash point")
 
 
-def _longer_run(report: CrashPoints, scenario: Scenario, ended_at: Micros) -> Result:
-    """Run the scenario to which each interruption is added, and put its keys into the report."""
-    duration = min(ended_at + min(ended_at, 2 * MAX_SETTLING) + EXTRA_TIME, TEN_YEARS)
+def _names_of_logic(reference: Result) -> list[str]:
+    if reference.program:
+        return [PROGRAM]
+    return [kind.__name__ for kind in reference.scenario.components if issubclass(kind, Orchestrator)]
+
+
+def _entries_to_miss(points: list[Commit], reference: Result, undisturbed: Undisturbed) -> Iterator[tuple[Commit, str]]:
+    """Yield points with the entry that follows. Of those between which the logic does nothing, the first is enough."""
+    steady_at = reference.history.entries.steady_at
+    # An entry with a condition may wait for the logic itself, and so may `steady`.
+    labels = {entry.label for entry in reference.scenario.timeline if entry.when is None and not entry.is_drawn}
+    previous = ""
+    for point in sorted(point for point in points if steady_at is not None and point.at > steady_at):
+        label = next((label for label, entry in undisturbed.entries.items() if entry.at > point.at), "")
+        if label in labels and (point.rank == OWN or label != previous):
+            yield point, label
+        previous = label
+
+
+def _longer_run(report: CrashPoints, target: Target, scenario: Scenario, ended_at: Micros) -> Result:
+    """Run the scenario to which each interruption is added, and put its keys into the report.
+
+    It lasts twice as long as the user's, so that all the work can be done again. Doubling adds at most a day.
+    """
+    duration = min(ended_at + min(ended_at, 2 * MAX_SETTLING) + target.extra_time, TEN_YEARS)
     keys = {key: value for key, value in scenario.data.items() if key not in ("stop_at", "strict", "expect")}
     keys["duration"] = format_duration(duration - duration % 1_000_000)
     if scenario.compares:
@@ -121,9 +141,7 @@ def _longer_run(report: CrashPoints, scenario: Scenario, ended_at: Micros) -> Re
     while True:
         report.keys = {**keys, "expect": [scenario.data["expect"][e.index] for e in kept]}
         report.not_judged = [e.text for e in scenario.expect if e not in kept]
-        result = replace(
-            run(RunSpec(scenario.file, keys=report.keys).load(), report.seed, gossip=False), counts_similar_runs=False
-        )
+        result = target.run_undisturbed(RunSpec(scenario.file, keys=report.keys).load(), report.seed)
         # An expectation may describe a state that lasts only until the end of the user's run.
         failed = {verdict.name for verdict in result.verdicts if not verdict.passed}
         if failed.isdisjoint(e.text for e in kept):
@@ -141,28 +159,19 @@ def _is_about_the_end(e: Expectation) -> bool:
     return not is_timed and (e.subject != "leader" or isinstance(e.target, str))
 
 
-def find_points(result: Result, until: Micros) -> dict[Micros, int]:
-    """Return the times of the commits, each with a rank: 0 for a component's, 1 for a service or node, 2 for tasks."""
-    steady_at, writers = result.history.entries.steady_at, result.cluster.store_recorder.writers
-    own = set(filter(None, map(machine_of, result.scenario.components)))
-    points: dict[Micros, int] = {}
-    for recorded in result.trace.of(ServiceChanged, NodeChanged, TaskChanged):
-        if steady_at is not None and steady_at < recorded.at <= until:
-            rank = 0 if writers[recorded.event.index] in own else 1 + isinstance(recorded.event, TaskChanged)
-            points[recorded.at] = min(rank, points.get(recorded.at, rank))
-    return points
+def find_points(commits: list[Commit], result: Result, until: Micros) -> list[Commit]:
+    """Return the commits up to that time: all of the user's own, and the others from `steady` on."""
+    steady_at = result.history.entries.steady_at
+    since = until if steady_at is None else steady_at
+    return [commit for commit in commits if commit.at <= until and (commit.rank == OWN or commit.at > since)]
 
 
-def _untried_writes(result: Result, until: Micros) -> Iterator[str]:
-    """Name the orchestrators that write nothing, and count their commits before `steady` and after `until`."""
-    recorder, steady_at = result.cluster.store_recorder, result.history.entries.steady_at or 0
-    commits = {r.at: recorder.writers[r.event.index] for r in result.trace.of(ServiceChanged, NodeChanged, TaskChanged)}
-    for name in (kind.__name__ for kind in result.scenario.components if issubclass(kind, Orchestrator)):
-        times = [at for at, writer in commits.items() if writer == name]
+def _untried_writes(logic: list[str], commits: list[Commit], until: Micros) -> Iterator[str]:
+    """Name the logic that writes nothing, and count its commits after `until`."""
+    for name in logic:
+        times = [commit.at for commit in commits if commit.writer == name]
         if not times:
             yield f"{name} wrote nothing, so no crash point tests it"
-        if early := sum(at <= steady_at for at in times):
-            yield f"not tried: {count_of(early, 'write')} of {name} before `steady`; start its work with a later entry"
         if late := sum(at > until for at in times):
             yield f"not tried: {count_of(late, 'write')} of {name} after the end of your run; set a longer `duration`"
 
@@ -177,13 +186,14 @@ def choose_points(points: dict[Micros, int], limit: int) -> list[Micros]:
     return chosen
 
 
-def _judge(undisturbed: Undisturbed, scenario: Scenario, seed: int) -> Effect:
+def _judge(target: Target, undisturbed: Undisturbed, scenario: Scenario, seed: int) -> Effect:
     """Run one point. An exception in a component is a failure of that point, because the undisturbed run has none."""
     try:
-        return _effect(replace(run(scenario, seed, gossip=False), known_undisturbed=undisturbed))
+        result, notes = target.run_point(scenario, seed, undisturbed)
+        effect = _effect(result)
+        return effect if result.passed else effect._replace(sentences=(*effect.sentences, *notes))
     except Exception as error:
-        entry = scenario.timeline[-1]
-        how = f"The leader {'crashed' if entry.verb == 'crash' else 'was frozen'} at {entry.at.low / 1e6:.3f} s."
+        how = target.describe(scenario)
         if isinstance(error, SwarmsimError):
             place = (error.problem.file, str(error.problem.line)) if isinstance(error, ComponentError) else ()
             return Effect("FAIL", ("error", *place), "ends with an error", (how, f"Then it stopped at {error}"))
@@ -214,7 +224,8 @@ def _effect(result: Result) -> Effect:
 def _effect_of_failure(result: Result, failed: list[Verdict]) -> Effect:
     key = tuple(sorted(part for verdict in failed for part in _signature(verdict)))
     explained = {verdict.name: explanation for verdict, explanation in explain_all(failed, result.history)}
-    if same_end := explained.pop(SAME_END, None):
+    if any(verdict.name == SAME_END and verdict.violations for verdict in failed):
+        same_end = explained.pop(SAME_END)
         # An expectation on the end only repeats the difference.
         checks = [name for name in explained if all(e.text != name for e in result.scenario.expect)]
         also = [f"Another check fails too: {explained[name].headline}." for name in checks[:1]]

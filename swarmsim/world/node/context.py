@@ -23,4 +23,5 @@ class ClusterContext(NamedTuple):
     exact_probes: bool  # send every gossip probe, even if it cannot fail
     gossip_config: GossipConfig
     load_readers: set[str]  # the orchestrators that have called `self.load`
+    withheld_orchestrators: set[str]  # those that a crash point keeps away
     requires_spec_versions: bool = False  # see `ComponentApi`

@@ -60,6 +60,8 @@ def create_component(
     }
     if kind in factories:
         return factories[kind]()
+    if kind in context.withheld_orchestrators:
+        return None
     if kind in custom and kind not in ORCHESTRATORS:
         component = without(custom[kind], differences)(node, store)
         control_api = ControlApi(node, store, raft.group.node_ids, raft.can_remove)

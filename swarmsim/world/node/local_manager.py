@@ -74,6 +74,15 @@ class LocalManager:
         if "api" not in self.host.drivers:
             self.host.spawn("api", Proxy(self.host.name, NoRaftNode()), {}, cause)
 
+    def start_withheld_orchestrators(self) -> None:
+        """If this manager leads, start those of the user's orchestrators that do not run."""
+        if self.machine is None or "dispatcher" not in self.host.drivers:
+            return
+        for name in self.machine.extra_components:
+            if name not in self.machine.running and (component := self.machine.factory(name)):
+                self.machine.running[name] = None
+                self.host.spawn(name, component, {}, 0)
+
     def start(self, identity: Identity, members: Members, spec: ClusterSpec, cause: int) -> None:
         """Start all machines of the manager. Raise `LogRefused` if its log is unusable."""
         host, formed, differences = self.host, self.preformed, self.context.differences

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.analysis.judging.end_state import EXISTS, FORCED, IMAGE, REPLICAS, ROLE, RUNS, UPDATE, Fact, Write
+from swarmsim.analysis.judging.end_state import EXISTS, IMAGE, REPLICAS, ROLE, RUNS, UPDATE, Fact, Write
 from swarmsim.api.states import Availability, NodeRole, UpdateState
 from tests.analysis.checks.story import us
 from tests.analysis.judging.story import Commits, at
@@ -96,7 +96,7 @@ def test_writes_are_compared_by_their_number_and_not_by_their_time() -> None:
         (STEP, "42", False, True),
         (STEP, "42", True, False),
         (IMAGE, "42", True, False),
-        (FORCED, 42, True, True),
+        (RUNS, 42, True, True),
         (("task", "container", "user"), "42", False, False),
     ],
 )

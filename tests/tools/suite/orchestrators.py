@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from swarmsim.components import Invariant, Orchestrator, Service, Swarm, UpdateState
+from swarmsim.components import Invariant, Orchestrator, Service, Swarm, TaskState, UpdateState
 
 Work = Iterator[Any]
 
@@ -133,3 +133,39 @@ class OneLeader(Invariant):
 
     def check(self, swarm: Swarm) -> str | None:
         return f"{swarm.leader} leads" if swarm.leader not in (None, "m1") else None
+
+
+class Reloads(Forgets):
+    """Restarts blue once green has a replica, and records that in a label."""
+
+    how, records_first = "move", True
+
+    def handle(self, changes: Any, out: Any) -> Work:
+        green = self.store.by_name(Service, "green")
+        if green and green.spec.mode.replicas and not green.spec.labels:
+            for step in (self._record, self._restart) if self.records_first else (self._restart, self._record):
+                yield from step(out)
+
+    def _record(self, out: Any) -> Work:
+        green = self.store.by_name(Service, "green")
+        yield from self.api.update(green, green.spec.evolve(labels={"blue": "restarted"}), out)
+
+    def _restart(self, out: Any) -> Work:
+        blue = self.store.by_name(Service, "blue")
+        if self.how == "move":
+            tasks = (task for task in self.store.tasks.values() if task.service_id == blue.id)
+            yield from self.move(next(task for task in tasks if task.desired_state is TaskState.RUNNING), out)
+        elif self.how == "force":
+            task = blue.spec.task.evolve(force_update=blue.spec.task.force_update + 1)
+            yield from self.api.update(blue, blue.spec.evolve(task=task), out)
+        else:
+            for replicas in (0, 2):
+                yield from self.api.scale(self.store.by_name(Service, "blue"), replicas, out)
+
+
+class RefersToGreen(Forgets):
+    def handle(self, changes: Any, out: Any) -> Work:
+        blue, green = (self.store.by_name(Service, name) for name in ("blue", "green"))
+        if blue and green and not blue.spec.labels:
+            labels = {"next": green.id, f"uses-{green.id[:12]}": "yes"}
+            yield from self.api.update(blue, blue.spec.evolve(labels=labels), out)

@@ -10,6 +10,7 @@ import swarmsim
 from swarmsim.analysis.checks import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
 from swarmsim.analysis.checks.violation import Violation
+from swarmsim.analysis.judging.commits import commits_of
 from swarmsim.analysis.judging.same_end import same_end_verdict
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.batch.interruptions import Interruption
@@ -27,15 +28,32 @@ UNDECIDED = Effect("UNKNOWN", ("open",), "is undecided", ("Undecided.",))
 
 
 # ---- points ----
+def ranks_of(story: Commits) -> dict[int, int]:
+    result = story.result()
+    return {point.at: point.rank for point in find_points(commits_of(result), result, us(9))}
+
+
 def test_a_point_is_a_commit_after_steady_and_has_the_rank_of_its_most_important_write() -> None:
-    story = at(5).service().add(SteadyReached()).at(6).task().at(7).node("w1").task().at(8).task(by="Switch").task()
+    story = (
+        at(5)
+        .service(by="controlapi")
+        .add(SteadyReached())
+        .at(6)
+        .task()
+        .at(7)
+        .node("w1")
+        .task()
+        .at(8)
+        .task(by="Switch")
+        .task()
+    )
     story.at(9).task().service(by="controlapi").at(9.000001).service()
 
-    assert find_points(story.result(), us(9)) == {us(6): 2, us(7): 1, us(8): 0, us(9): 1}
+    assert ranks_of(story) == {us(6): 2, us(7): 1, us(8): 0, us(9): 1}
 
 
-def test_a_run_that_is_never_steady_has_no_points() -> None:
-    assert find_points(at(5).service().result(), us(9)) == {}
+def test_before_steady_only_the_users_own_writes_are_points() -> None:
+    assert ranks_of(at(4).task().at(5).service()) == {us(5): 0}
 
 
 @pytest.mark.parametrize(
@@ -47,7 +65,7 @@ def test_points_are_chosen_by_rank_and_spread_over_the_run(limit: int, chosen: l
 
 @pytest.mark.parametrize(
     ("times", "note"),
-    [((), "wrote nothing"), ((4, 5, 6), "2 writes of Switch before"), ((9, 10), "1 write of Switch after")],
+    [((), "wrote nothing"), ((9, 10), "1 write of Switch after")],
 )
 def test_writes_outside_the_period_of_the_points_are_counted(times: tuple[int, ...], note: str) -> None:
     story = Commits()
@@ -56,7 +74,7 @@ def test_writes_outside_the_period_of_the_points_are_counted(times: tuple[int, .
         if second == 5:
             story.add(SteadyReached())
 
-    [text] = _untried_writes(story.result(), us(9))
+    [text] = _untried_writes(["Switch"], commits_of(story.result()), us(9))
 
     assert note in text
 

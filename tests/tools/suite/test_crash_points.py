@@ -142,13 +142,79 @@ def test_a_field_that_never_settles_is_left_out_with_a_warning() -> None:
     assert "leaves out the label `seen` of w1" in sentences(report)
 
 
-def test_writes_that_are_no_points_are_named() -> None:
-    services = {**SWITCH["services"], "green": {"image": "web:2"}}
+def test_writes_before_steady_are_points() -> None:
+    services = {**SWITCH["services"], "green": {"image": "web:2"}, "last": {"image": "web:3"}}
 
-    early = try_switch(Forgets, services=services, timeline=[{"at": "10s", "drain": "w1"}], max_points=1)
+    assert "blue has 2 replicas instead of 0" in sentences(try_switch(Forgets, services=services, timeline=[]))
+    assert not try_switch(Resumes, services=services, timeline=[]).groups
 
-    assert "not tried: 2 writes of Forgets before `steady`" in str(early)
+
+def test_writes_after_the_end_are_named() -> None:
     assert "not tried: 1 write of ResumesLate after the end" in str(try_switch(ResumesLate, max_points=1))
+
+
+def test_logic_that_writes_nothing_is_unknown() -> None:
+    assert try_switch(Forgets, timeline=[{"at": "10s", "scale": "blue", "replicas": 1}]).state == "UNKNOWN"
+
+
+@pytest.mark.parametrize(("max_points", "state"), [(2, "FAIL"), (200, "PASS")])
+def test_points_that_were_left_out_fail_a_strict_run(max_points: int, state: str) -> None:
+    assert try_switch(Resumes, max_points=max_points, strict=True).state == state
+
+
+@pytest.mark.parametrize("how", ["move", "force", "bounce"])
+def test_a_lost_restart_is_a_difference_and_a_repeated_one_is_not(how: str) -> None:
+    early, late = (type("Reload", (orchestrators.Reloads,), {"how": how, "records_first": b}) for b in (True, False))
+
+    assert "Reload has never" in sentences(try_switch(early, max_points=1))
+    assert not try_switch(late, max_points=3).groups
+
+
+def test_a_missed_state_is_judged_only_by_the_expectations() -> None:
+    timeline = [*SWITCH["timeline"], {"at": "5m", "scale": "green", "replicas": 0}]
+
+    failing = try_switch(Resumes, timeline=timeline, expect=[{"service": "blue", "running": 0}], max_points=1)
+
+    assert list(failing.groups[0].points.values()) == [["away"]]
+    assert not swarmsim.run(failing.groups[0].scenario)
+    assert try_switch(Resumes, timeline=timeline, max_points=1)
+
+
+def test_the_logic_returns_after_the_entry_that_it_missed() -> None:
+    timeline = [*SWITCH["timeline"], {"at": "1m", "scale": "green", "replicas": 3}]
+
+    report = try_switch(Resumes, timeline=timeline, expect=[{"service": "blue", "running": 0}], max_points=1)
+
+    assert report.passed and report.runs == 3
+
+
+def test_an_id_is_compared_by_what_it_names() -> None:
+    timeline = [{"at": "8s", "label": "w1", "labels": {"zone": "a"}}, {"at": "11s", "create": "green"}]
+
+    assert try_switch(orchestrators.RefersToGreen, timeline=timeline, max_points=200, strict=True)
+
+
+@pytest.mark.parametrize(("delay", "replicas", "state"), [("17s", 1, "FAIL"), ("3s", 1, "FAIL"), ("10s", 3, "UNKNOWN")])
+def test_a_saved_point_follows_its_write(delay: str, replicas: int, state: str) -> None:
+    saved = try_switch(Forgets, max_points=1).groups[0].scenario
+
+    changed = saved.but(timeline=[{"at": delay, "scale": "green", "replicas": replicas}, saved.data["timeline"][-1]])
+
+    assert swarmsim.run(changed).state == state
+
+
+@pytest.mark.parametrize(("delay", "has_caveat"), [("10s", False), ("17s", True)])
+def test_a_point_saved_with_only_a_time_warns_if_that_follows_no_write(
+    project: Path, delay: str, has_caveat: bool
+) -> None:
+    keys = try_switch(Forgets, max_points=1).groups[0].keys
+    point = {key: value for key, value in keys["timeline"][-1].items() if key != "after_write"}
+    timeline = [{**SWITCH["timeline"][0], "at": delay}, point]
+    file = project / "tests" / "saved.yaml"
+    file.write_text(as_file(keys | {"timeline": timeline, "components": ["switching:Resumes"]}, ()))
+
+    assert swarmsim.run(file)
+    assert swarmsim.run(file, strict=True).passed != has_caveat
 
 
 def test_a_run_without_points_is_unknown() -> None:
@@ -184,9 +250,9 @@ def test_commands_wait_for_a_leader_and_keep_their_order(managers: int) -> None:
         {"when": {"service": "green", "running": 3}, "wait": "5s", "activate": "w1"},
     ]
 
-    report = try_switch(cluster={"managers": managers, "workers": 1}, timeline=timeline, max_points=4, strict=True)
+    report = try_switch(cluster={"managers": managers, "workers": 1}, timeline=timeline, max_points=4)
 
-    assert report
+    assert report.passed and not report.groups
 
 
 @pytest.mark.parametrize("via", ["m1", "m2"])
@@ -251,8 +317,9 @@ LATE_FAILURE = {
 def test_a_forgotten_failure_of_an_update_fails_only_a_strict_run(components: tuple[type, ...]) -> None:
     report = try_switch(*components, **LATE_FAILURE, max_points=8)
 
-    assert report.passed
-    assert "SwarmKit limitation `update-sees-other-failures`" in str(report)
+    assert {group.state for group in report.groups} == {"PASS"}
+    assert report.state == ("UNKNOWN" if components else "PASS")  # undisturbed, that component writes nothing
+    assert "SwarmKit limitation `update-sees-other-failures`" in sentences(report)
     assert not swarmsim.run(report.groups[0].scenario)
     assert swarmsim.run(report.groups[0].scenario.but(strict=False))
 

@@ -12,7 +12,7 @@ from swarmsim.swarm.store.memory_store import MemoryStore
 from swarmsim.trace.events import RequestRefused
 from .clusters import ClustersApi
 from .listing import ListingApi
-from .lookup import RequestHandlers
+from .lookup import KINDS, PendingResponse, RequestHandlers, find, refetch
 from .networks import NetworksApi
 from .nodes import NodesApi, Reachability
 from .secrets_and_configs import SecretsAndConfigsApi
@@ -44,7 +44,7 @@ class ControlApi(Machine):
             VolumesApi(store),
             ListingApi(store),
         )
-        self._handlers: RequestHandlers = {}
+        self._handlers: RequestHandlers = {m.Touch: self._touch}
         for api in apis:
             self._handlers |= api.serve
 
@@ -60,6 +60,11 @@ class ControlApi(Machine):
         assert isinstance(result, Generator), f"{request!r} is not a write"
         update: Update = next(result)
         return update.change
+
+    def _touch(self, request: m.Touch, out: Outbox) -> PendingResponse:
+        kind: type[Any] = KINDS[request.kind]
+        id = find(self.store, kind, request.reference).id
+        yield out.update(lambda tx: tx.update(refetch(tx, kind, id, request.reference)))
 
     def on_call(self, call: Call, out: Outbox) -> Handler:
         out.start(self._answer(call, out))

@@ -148,5 +148,6 @@ def _settings(verb: Verb) -> Mapping[str, Mapping[str, Any]]:
     """Return the schema of each setting's type. In the verb's schema, a field's description hides that of its type."""
     verb.model_rebuild()
     fields = dict(verb.model_fields)
-    fields.pop("crash_point", None)  # it changes how a run is judged, and is no property of the fault
+    for name in ("crash_point", "after_write", "away_until"):  # they are about judging, and not about the fault
+        fields.pop(name, None)
     return {info.alias or name: TypeAdapter(info.rebuild_annotation()).json_schema() for name, info in fields.items()}

@@ -74,11 +74,14 @@ async def _perform_logged_write(
     try:
         if write.fault == "lose_request":
             raise EngineError("the request was lost")
-        outcome = await _perform_write(call, route, call.id, query, body, log.images_for(write, call.server.images))
+        images = log.images_for(write, call.server.images)
+        outcome = await _perform_write(call, route, call.id, query, body, images, write.conflicts_on)
     except ApiError as error:
         write.error = error.text
         raise
     finally:
+        if write.fault == "kill":
+            log.kill_command()
         if write.fault in ("lose_request", "lose_answer"):
             await call.pacer.sleep(RESPONSE_DELAY)
             call.connection.transport.abort()
@@ -93,7 +96,13 @@ async def perform_write(call: DaemonRequest, route: str, id: str = "", query: Qu
 
 
 async def _perform_write(
-    call: DaemonRequest, route: str, id: str, full_query: Query, body: Any, images: dict[str, Any] | None = None
+    call: DaemonRequest,
+    route: str,
+    id: str,
+    full_query: Query,
+    body: Any,
+    images: dict[str, Any] | None = None,
+    conflicts_on: str = "",
 ) -> tuple[writes.Write, Any]:
     kind, server = _WRITES[route], call.server
     query = {key: full_query[key] for key in kind.parameters if full_query.get(key)}
@@ -105,6 +114,8 @@ async def _perform_write(
     entry = {"api": line, "via": call.daemon.name, **_step_settings(call, step)}
     if names := names_in(call.daemon, line, body):
         entry["names"] = names
+    if conflicts_on:
+        entry["conflicts_on"] = conflicts_on
     state = server.simulation.act(entry)
     await call.pacer.wait_until(lambda: state.ended_at is not None)
     result, state.answer = state.answer, None  # an error's traceback would keep this request's body alive

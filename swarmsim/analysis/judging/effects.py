@@ -1,0 +1,83 @@
+"""Finds the effects of the user's logic that need not show in the end state, such as a restart.
+
+An effect that comes less often than in the undisturbed run is a difference. Coming twice is not, because no logic can
+both cause an effect and record it in one step.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from swarmsim.api.states import Availability, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.text import count_of
+from swarmsim.trace.events import ClusterChanged, StepSent, TaskChanged
+from ..invariants.result import FinishedRun
+from .end_state import AVAILABILITY, EXISTS, FORCED, PROGRAM, REPLICAS, EndState, Fact
+from .generated_text import WILDCARD
+
+RESTARTED, STOPPED_TASK, DRAINED = "restarted {}", "stopped a task of {}", "drained {}"
+_BY_CHANGE = {
+    (EXISTS, True): "created {}",
+    (REPLICAS, 0): "scaled {} to 0",
+    (AVAILABILITY, Availability.DRAIN): DRAINED,
+}
+
+
+class SideEffect(NamedTuple):
+    writer: str
+    subject: str
+    name: str
+    template: str
+
+    @property
+    def text(self) -> str:
+        return self.template.format(self.name)
+
+    @property
+    def fact(self) -> Fact:
+        return Fact(self.subject, self.name, FORCED if self.template == RESTARTED else ("effect", self.template))
+
+
+def effects_of(run: FinishedRun) -> list[tuple[Micros, SideEffect]]:
+    effects = [*_on_specs(run.end_state), *_on_tasks(run)]
+    for commit in run.trace.of(ClusterChanged):
+        effects.append((commit.at, SideEffect(run.end_state.writer_of(commit), "swarm", "the swarm", "updated {}")))
+    return [(at, effect) for at, effect in effects if effect.writer in run.end_state.logic]
+
+
+def _on_specs(state: EndState) -> Iterator[tuple[Micros, SideEffect]]:
+    for at, writer, fact, value in state.main_writes():
+        # Writing the time into a variable or a container's label is another way to restart tasks.
+        is_stamp = fact.path[0] == "task" and WILDCARD in repr(value)
+        if fact.path == FORCED or is_stamp:
+            yield at, SideEffect(writer, fact.subject, fact.name, RESTARTED)
+        elif isinstance(value, int) and (fact.path, value) in _BY_CHANGE:
+            yield at, SideEffect(writer, fact.subject, fact.name, _BY_CHANGE[fact.path, value])
+
+
+def _on_tasks(run: FinishedRun) -> Iterator[tuple[Micros, SideEffect]]:
+    """Yield the tasks that were shut down in the store, and those whose container a program has stopped."""
+    stopped = set()
+    for recorded in run.trace.of(TaskChanged, StepSent):
+        event = recorded.event
+        if isinstance(event, StepSent):
+            if run.program and recorded.seq in run.program.requests and event.verb == "api" and event.stops:
+                service = event.target.split()[-1].partition(".")[0]  # the target ends with the container's name
+                yield recorded.at, SideEffect(PROGRAM, "service", service, STOPPED_TASK)
+        elif (event.desired > TaskState.RUNNING or event.action == "REMOVE") and event.task not in stopped:
+            stopped.add(event.task)
+            yield recorded.at, SideEffect(run.end_state.writer_of(recorded), "service", event.service, STOPPED_TASK)
+
+
+def differing_effects(ours: Counter[SideEffect], theirs: Counter[SideEffect]) -> Iterator[tuple[SideEffect, str]]:
+    """Describe the effects that are missing, and the restarts that a single repetition does not explain."""
+    for effect in theirs | ours:
+        is_excessive = effect.template == RESTARTED and ours[effect] > 2 * theirs[effect]
+        if not ours[effect]:
+            yield effect, f"{effect.writer} has never {effect.text}"
+        elif ours[effect] < theirs[effect] or is_excessive:
+            count = count_of(ours[effect], "time")
+            yield effect, f"{effect.writer} has {effect.text} {count} instead of {theirs[effect]}"
