@@ -22,7 +22,7 @@ class Commit(NamedTuple):
     writer: str
     rank: int
     name: str  # such as `own update of service web (labels.done) #2`
-    target: tuple[str, str]  # the kind and the name of the object
+    target: str  # the name of the object
     seq: int  # of its first event
 
 
@@ -48,7 +48,7 @@ def commits_of(run: FinishedRun) -> list[Commit]:
         if details := _details(first.event, writes.get(at, [])):
             name += f" ({', '.join(details)})"
         counts[name] += 1
-        commits.append(Commit(at, writer, rank, numbered(name, counts[name]), (kind, target), first.seq))
+        commits.append(Commit(at, writer, rank, numbered(name, counts[name]), target, first.seq))
     return commits
 
 

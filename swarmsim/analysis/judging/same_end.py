@@ -19,7 +19,7 @@ from ..checks.verdict import SAME_END, Explanation
 from ..checks.violation import violation
 from ..invariants.result import FinishedRun
 from ..invariants.scope import Scope
-from .commits import CHANGES, TASK, Commit, commits_of
+from .commits import CHANGES, OWN, TASK, Commit, commits_of
 from .decisions import describe_decision
 from .effects import SideEffect, differing_effects, effects_of
 from .end_state import UPDATE, EndState, Fact, Program, Write, object_of
@@ -33,7 +33,7 @@ MAX_SETTLING: Micros = 12 * 3_600_000_000
 ANY_NODE = ""
 _WRITERS = {"controlapi": "the operator's command", "ca": "the CA", "": "the leader"}
 _PROGRAM_INTERRUPTIONS = {
-    "kill": "The program was killed at {time}, just after {commit}, and was started again.",
+    "kill": "The program was killed at {time}, just after {commit}.",
     "lose_answer": "At {time}, {commit}, but the answer was lost.",
     "conflict": "At {time}, the request with which {commit} was refused, because the object's version had changed.",
 }
@@ -123,7 +123,8 @@ def same_end_verdict(run: FinishedRun) -> Verdict:
         problems.append(violation(DIFFERENT_END, "{text}", text=text, fact=fact, **fields))
     first, *others = texts.values()
     writes = _describe_writes(run, run.end_state, undisturbed.state, list(texts))
-    sentences = (describe_interruption(run), *writes, f"At the end, {join_and([first, *others], MAX_DIFFERENCES)}.")
+    telling = [text for fact, text in texts.items() if fact.is_telling] or [first, *others]
+    sentences = (describe_interruption(run), *writes, f"At the end, {join_and(telling, MAX_DIFFERENCES)}.")
     explanation = Explanation("the run ends differently than without the interruption", sentences)
     return Verdict(SAME_END, FAIL, first, details=tuple(others), violations=tuple(problems), explanation=explanation)
 
@@ -183,6 +184,8 @@ def describe_interruption(run: FinishedRun) -> str:
     away = f" The logic was away until `{point.away_until}` had happened." if point.away_until else ""
     if run.scenario.crash_point is None:
         commit = run.undisturbed.descriptions[point.after_write]
+        if point.effect == "kill" and run.undisturbed.commits[point.after_write].rank != OWN:
+            return f"The program was killed at {time}, and did not see that {commit}.{away}"
         return _PROGRAM_INTERRUPTIONS[point.effect].format(time=time, commit=commit) + away
     fault = interruption_of(run)
     assert fault is not None, "an interruption has a time, but no event"

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from swarmsim.tools.suite.crash_point_report import CrashPoints
-from swarmsim.tools.suite.crash_point_targets import Leader
+from swarmsim.tools.suite.crash_point_targets import Leader, Target
 from swarmsim.tools.suite.crash_points import MAX_POINTS, try_points
 from swarmsim.tools.suite.results import FileReport, SuiteRun
 from .output import echo, folder_for_failures, safe_file_name, write_numbered
@@ -24,10 +24,19 @@ def with_crash_points(
     """Yield each report once its points are tried. After Ctrl-C, print the failures that no report has shown yet."""
     started: list[SuiteRun] = []
     try:
-        for report in list(reports):  # the processes of the plain runs end before those of the points start
+        finished = list(reports)  # the processes of the plain runs end before those of the points start
+        may_run = not any(record.ends_search for report in finished for record in report.runs)
+        for report in finished:
             for record in report.runs if report.state == "PASS" else ():
-                started.append(record)
-                add_crash_points(record, max_points, out, jobs, progress)
+                if may_run:
+                    started.append(record)
+                    add_crash_points(record, max_points, out, jobs, progress)
+                    may_run = not record.ends_search
+                else:
+                    record.state, record.reasons = (
+                        "UNKNOWN",
+                        ["no crash point was tried, because of another run's failure"],
+                    )
             yield report
     except (KeyboardInterrupt, Terminated):
         with suppress(OSError):  # the terminal may be gone
@@ -50,11 +59,27 @@ def add_crash_points(
     if scenario.crash_point_settings is not None:
         return
     points = record.crash_points = CrashPoints(scenario.file, record.seed, record.is_strict)
+    if record.spec.script:
+        scenario = scenario.but(command={"run": list(record.spec.script)})
     try:
-        try_points(points, Leader(), scenario, record.ended_at, max_points or MAX_POINTS, jobs, progress)
+        with _target_of(record) as target:
+            try_points(points, target, scenario, record.ended_at, max_points or MAX_POINTS, jobs, progress)
     finally:
         for group in points.groups:
             name = f"{safe_file_name(scenario.name)}-crash-point.yaml"
             path = str(Path(folder_for_failures() if out is None else out) / name)
             group.saved_as = write_numbered(path, group.as_file(path))
     record.take_crash_points()
+
+
+@contextmanager
+def _target_of(record: SuiteRun) -> Iterator[Target]:
+    if not record.spec.script:
+        yield Leader()
+        return
+    from swarmsim.tools.scripts.crash_points import ProgramPoints
+    from swarmsim.tools.scripts.runs import CommandRunner, stop_file
+
+    with stop_file() as stop:
+        yield ProgramPoints(CommandRunner(record.spec.script, stop=stop).run_for_crash_point)
+        record.ends_search = stop.exists()

@@ -57,8 +57,8 @@ def test(
         bool,
         typer.Option(
             "--crash-points",
-            help="Also interrupt the leader after each change of a service, node or task, and fail if the run then "
-            "ends differently.",
+            help="Also interrupt the leader, or the command after --, at each write, and fail if the run then ends "
+            "differently.",
         ),
     ] = False,
     max_points: Annotated[
@@ -104,7 +104,7 @@ def test(
     script = script_of(ctx)
     overrides = with_script_options(overrides, script, x_sim, allow_daemon, no_copy, controller)
     if script:
-        reject_options({"--mutate": mutate, "--dask": dask, "--crash-points": crash_points}, "a command")
+        reject_options({"--mutate": mutate, "--dask": dask}, "a command")
     if not crash_points and (max_points is not None or out is not None):
         raise SwarmsimError(f"{'--max-points' if max_points else '--out'} needs --crash-points")
     if out is not None:

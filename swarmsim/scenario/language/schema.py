@@ -358,7 +358,8 @@ class ProgramCrashPoint(ScenarioModel):
     after_write: AfterWrite
     effect: Literal["kill", "lose_answer", "conflict"] = Field(description="What happens there, as in `fault`.")
     away_until: AwayUntil = ""
-    timeline_waits: Times | None = Field(default=None, description="The period in which the timeline stands still.")
+    kill_at: DurationField | None = Field(default=None, description="Set by swarmsim: when the command is killed.")
+    timeline_waits: Times | None = Field(default=None, description="Set by swarmsim: when the timeline stands still.")
 
 
 class CommandConfig(ScenarioModel):

@@ -19,6 +19,7 @@ from typing import IO, Any
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
+from swarmsim.runner.timeline import EntryState
 from swarmsim.scenario.language.schema import TEN_YEARS, CommandConfig
 from swarmsim.scenario.survival.failure_cases import time_of_jobs
 from ..serve.command_clock import EPOCH, REQUEST_LATENCY, CommandClock
@@ -49,7 +50,9 @@ class CommandSession:
         self.server, self.clock, self.environment = server, clock, CommandEnvironment(server, folder)
         self.simulation = server.simulation
         self._kill: Callable[[], None] | None = None  # set while the command has a process
+        self.script_reruns = 0  # how often a script that fails is run again
         self._killed_how = ""
+        self._away_until: EntryState | None = None  # the command does not start again before this entry
         self._is_over = False  # the command must not start again
         self._in_background = False  # the clock follows a test, of which the command is only one process
         self._has_started = asyncio.Event()
@@ -115,11 +118,13 @@ class CommandSession:
         self.clock.start_epoch()
         self._is_over = False
         self.server.middleware.before_request, self.server.write_log = finished.before_request, finished.log
+        finished.log.kill_command = self._interrupt
         ending = asyncio.create_task(self._stop_at_end(finished))
+        interrupting = asyncio.create_task(self._interrupt_on_time())
         try:
             while True:
                 code = await self._run_once(finished, output, interactive, copy)
-                if not self._should_restart(finished):
+                if not self._should_restart(finished, code):
                     break
                 await self._await_restart(finished)
                 if self._is_over:
@@ -127,6 +132,7 @@ class CommandSession:
                 finished.restarts += 1
         finally:
             ending.cancel()
+            interrupting.cancel()
             self.clock.is_stopped = False
             self.server.middleware.before_request, self.server.write_log = lambda: None, None
         finished.has_waited = self.clock.slept_at > finished.written_at
@@ -137,16 +143,19 @@ class CommandSession:
             await controller.settle(finished)
         return finished
 
-    def _should_restart(self, finished: FinishedCommand) -> bool:
+    def _should_restart(self, finished: FinishedCommand, code: int) -> bool:
         if self._is_over or self.simulation.stopped or finished.escapes or finished.given_up or finished.hung_after:
             return False
-        return finished.is_controller
+        return finished.is_controller or (code != 0 and finished.restarts < self.script_reruns)
 
     async def _await_restart(self, finished: FinishedCommand) -> None:
         if self._in_background:
             return await self.server.pacer.sleep(RESTART_DELAY, drives=False)
         delay = min(RESTART_DELAY, self._time_left(finished))
         await self.server.pacer.step(delay, lambda: bool(self.simulation.stopped))
+        if (entry := self._away_until) is not None:
+            time_left = (self.simulation.scenario.duration or TIME_LIMIT) - self.simulation.now
+            await self.server.pacer.step(time_left, lambda: entry.happened.triggered or bool(self.simulation.stopped))
         self._is_over |= self._time_left(finished) <= 0
 
     def _time_left(self, finished: FinishedCommand) -> Micros:
@@ -169,6 +178,17 @@ class CommandSession:
             await pacer.wait_until(lambda: host.up, MOVE_DELAY, drives=False)
             if not host.up:
                 return self.kill(f"was stopped because {name} was down")
+
+    async def _interrupt_on_time(self) -> None:
+        point = (self.simulation.scenario.command or CommandConfig()).crash_point
+        if point is not None and point.kill_at is not None:
+            await self.server.pacer.sleep(point.kill_at - self.simulation.now, drives=False)
+            self._interrupt()
+
+    def _interrupt(self) -> None:
+        if point := self.simulation.scenario.crash_point_settings:
+            self._away_until = self.simulation.timeline.states.get(point.away_until)
+        self.kill()
 
     def kill(self, how: str = "was killed") -> None:
         """Send SIGKILL to the processes of the command's current start. The report says that it `how`."""

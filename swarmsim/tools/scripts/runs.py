@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from swarmsim.errors import ScenarioError
+from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.description import may_lose_routes, needs_gossip
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.api_request import ApiRequest
@@ -24,12 +24,15 @@ from ..serve.initial_scenario import prepare_for_serving
 from ..serve.server import Server
 from .command import open_session, use_command_clock
 from .command_verdict import Goal, Judge
+from .crash_points import ProgramPoints
 from .records import CommandRun, FinishedCommand, read_output
 from .report import command_run_of
 from .swarm_state import find_patterns
 
 #: 2026-02-04T01:01:01Z. It differs from `EPOCH` in everything but the weekday, on which a script may decide.
 OTHER_EPOCH = EPOCH + (57 * 7 * 86_400 + 3661) * 10**9
+#: At a crash point, a script that was killed or exits with an error is run again up to this many times.
+SCRIPT_RERUNS = 3
 NOT_REPEATED = "the command is not run again, because it may act on a real swarm"
 
 
@@ -55,9 +58,12 @@ class CommandRunner:
     command: tuple[str, ...]
     goal: Goal | None = None  # from the first run without faults
     has_patterns: bool = False  # a second run without faults has completed the goal
+    stop: Path | None = None  # the `stop_file` of a search for crash points
 
     def run(self, scenario: Scenario, seed: int, capture: bool = True, in_copy: bool = True) -> CommandRun:
         """Run and judge the command. Without `capture`, its output goes to standard error. Raises `SearchEnded`."""
+        if scenario.command and scenario.command.crash_point:
+            return ProgramPoints(self.run_for_crash_point).run_saved(scenario, seed)
         if scenario.has_controller:
             done, output, notes = self._execute(scenario, seed, EPOCH, True, in_copy)
             if not (capture or done.given_up):
@@ -73,6 +79,22 @@ class CommandRunner:
             # The command may act on what it finds, such as the node on which a task runs with this seed.
             goal = replace(self._run_without_faults(scenario, seed), patterns=goal.patterns)
         return self._judged(scenario, goal, done, output, notes)
+
+    def run_for_crash_point(
+        self, scenario: Scenario, seed: int, other_date: bool
+    ) -> tuple[FinishedCommand, CommandRun]:
+        """Run in a copy until the scenario's `duration`. A script that fails is run again."""
+        if self.stop is not None and self.stop.exists():
+            raise SwarmsimError(f"the guard: {NOT_REPEATED}")
+        epoch = OTHER_EPOCH if other_date else EPOCH
+        done, output, notes = self._execute(scenario, seed, epoch, capture=True, in_copy=True, for_crash_point=True)
+        try:
+            return done, self._judged(scenario, None, done, output, notes)
+        except SearchEnded as ended:
+            if self.stop is None:
+                raise
+            self.stop.touch()
+            raise SwarmsimError(f"the guard: {ended}; {NOT_REPEATED}") from None
 
     def find_goal(self, scenario: Scenario, seed: int) -> Goal:
         """Run the command twice without faults. The second run shows which texts contain a time or an ID."""
@@ -96,7 +118,7 @@ class CommandRunner:
         return Goal.of(done)
 
     def _execute(
-        self, scenario: Scenario, seed: int, epoch: int, capture: bool, in_copy: bool
+        self, scenario: Scenario, seed: int, epoch: int, capture: bool, in_copy: bool, for_crash_point: bool = False
     ) -> tuple[FinishedCommand, str, list[str]]:
         """Return the finished command, its output and the server's warnings."""
         notes: list[str] = []
@@ -108,7 +130,12 @@ class CommandRunner:
             async with open_session(server, paced=False) as session:
                 await session.await_services()
                 destination = output if capture else sys.__stderr__
-                return await session.run(self.command, destination, in_copy=in_copy)  # type: ignore[arg-type]
+                session.script_reruns = SCRIPT_RERUNS if for_crash_point else 0
+                done = await session.run(self.command, destination, in_copy=in_copy)  # type: ignore[arg-type]
+                time_left = (scenario.duration or 0) - server.simulation.now
+                if for_crash_point and time_left > 0 and not done.is_controller:
+                    await server.pacer.step(time_left, lambda: bool(server.simulation.stopped))
+                return done
 
         with tempfile.TemporaryFile() as output:
             return asyncio.run(server.run(work)), read_output(output), notes

@@ -10,7 +10,7 @@ With `fail_rollout`, the request's new tasks fail to start until the command upd
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase
 from typing import Any
 
@@ -112,6 +112,13 @@ class WriteLog:
             return images
         # Later patterns win. `?*` matches every image too, but does not replace the user's own `*`.
         return {**images, "?*": {"fail": "start"}} if write is hit else {"?*": {"fail": "none"}, **images}
+
+
+def select_write(writes: list[SentWrite], index: int, name: str) -> dict[str, Any]:
+    """Return the keys of a `WriteFault` that hits one of these writes in another run. `name` may contain `*`."""
+    pattern = str(replace(writes[index], name=name))
+    number = sum(fnmatchcase(str(earlier), pattern) for earlier in writes[: index + 1])
+    return {"write": pattern, "number": number} if number > 1 else {"write": pattern}
 
 
 def starts_tasks(before: Service | None, after: Service | None) -> bool:

@@ -49,6 +49,7 @@ class SuiteRun(RunRecord):
     ended_at: int = 0  # in microseconds
     causes: frozenset[tuple[str, ...]] = frozenset()  # of the verdicts that did not pass; see `causes.py`
     chosen_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)  # by the label of each timeline entry
+    ends_search: bool = False  # the user's command may have used another daemon, so it must not run again
     crash_points: CrashPoints | None = None  # set by `--crash-points` if the run itself passed
 
     def take_crash_points(self) -> None:
@@ -76,8 +77,11 @@ class SuiteRun(RunRecord):
     def command(self) -> str:
         strict = ["--strict"] if self.strict else []
         if self.crash_points is not None and not self.crash_points.passed:
-            saved = next((group.again for group in self.crash_points.groups), "")
-            return saved or self.spec.command(None, *strict, f"--seeds {self.seed} --crash-points", name="test")
+            saved = next((group.again for group in self.crash_points.groups if group.state != "PASS"), "")
+            options = [*strict, f"--seeds {self.seed} --crash-points"]
+            if 0 < self.crash_points.tried < self.crash_points.total:
+                options.append(f"--max-points {self.crash_points.tried}")
+            return saved or self.spec.command(None, *options, name="test")
         if not (self.mutated_seeds or self.twice):
             return super().command
         seeds = f"--seeds {self.mutated_seeds} --mutate" if self.mutated_seeds else f"--seeds {self.seed} --twice"

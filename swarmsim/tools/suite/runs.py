@@ -90,6 +90,7 @@ def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool,
     except SearchEnded as ended:
         stop.touch()
         record = _make_record(spec, judged(ended.run.result, strict), use_mutants=False)
+        record.ends_search = True
         record.seed, record.reasons = seed, [*record.reasons, *ended.run.last_lines, NOT_REPEATED]
     return record
 

@@ -143,6 +143,7 @@ class Reloads(Forgets):
     def handle(self, changes: Any, out: Any) -> Work:
         green = self.store.by_name(Service, "green")
         if green and green.spec.mode.replicas and not green.spec.labels:
+            yield out.sleep("20s")  # a new leader has resumed any update by then
             for step in (self._record, self._restart) if self.records_first else (self._restart, self._record):
                 yield from step(out)
 

@@ -8,8 +8,7 @@ Each seed adds one to three faults of 3 to 40 s. The timeline and the expectatio
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
-from fnmatch import fnmatchcase
+from dataclasses import dataclass
 from random import Random
 from typing import Any, NamedTuple
 
@@ -17,6 +16,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.scripts.command_verdict import Goal
 from swarmsim.tools.scripts.records import CommandRun
+from swarmsim.tools.serve.write_log import select_write
 from swarmsim.world.sim import rng
 from ..budget import Budget, YamlDict
 
@@ -99,13 +99,12 @@ class RandomFaults:
 
 def write_faults(goal: Goal) -> Iterator[YamlDict]:
     """Yield each fault for each write of the run without faults, as a value for `command.fault`."""
-    for position, write in enumerate(goal.writes, 1):
-        pattern = str(replace(write, name=goal.general_name(write.kind, write.name)))
-        number = sum(fnmatchcase(str(earlier), pattern) for earlier in goal.writes[:position])
+    for index, write in enumerate(goal.writes):
+        selection = select_write(goal.writes, index, goal.general_name(write.kind, write.name))
         # Losing the answer to a refused write would be the same as losing the request.
         effects = {"lose_request": True, "lose_answer": not write.error, "fail_rollout": write.starts_tasks}
         for effect in filter(effects.get, effects):
-            yield {"write": pattern, **({"number": number} if number > 1 else {}), "effect": effect}
+            yield {**selection, "effect": effect}
 
 
 def observe(base: Scenario, first_run: CommandRun) -> RandomFaults:

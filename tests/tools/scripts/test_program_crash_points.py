@@ -1,0 +1,110 @@
+"""`test --crash-points` interrupts scripts and controllers, finds their bugs, and passes their correct twins."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("docker"), reason="needs the docker CLI")]
+
+SWARM = {
+    "cluster": {"managers": 1, "workers": 1},
+    "services": {"web": {"image": "web:1"}, "side": {"image": "side:1", "deploy": {"replicas": 0}}},
+    "duration": "40s",
+}
+HELPERS = """
+count() { docker service inspect --format '{{.Spec.Mode.Replicated.Replicas}}' "$1"; }
+is_marked() { docker service inspect --format '{{.Spec.Labels}}' web | grep -q mark; }
+mark() { docker service update -d --label-add "mark=$1" web; }
+start() { docker service scale -d side=1 && sleep 5; }
+"""
+PEAK = [{"at": "10s", "scale": "web", "replicas": 2}, {"at": "26s", "scale": "web", "replicas": 1}]
+AT_THE_PEAK = 'while sleep 20; do [ "$(count web)" = 2 ] && start; done'
+
+
+def try_program(cli: Any, program: str, options: str = "", **keys: Any) -> dict[str, Any]:
+    Path("swarm.yaml").write_text(json.dumps(SWARM | keys))
+    Path("program.sh").write_text(HELPERS + program)
+    cli(f"test swarm.yaml --crash-points -j 1 --json report.json --force {options} -- sh program.sh")
+    return json.loads(Path("report.json").read_text())["runs"][0]["crash_points"]
+
+
+def failing_ways(report: dict[str, Any]) -> set[str]:
+    groups = (group for group in report["groups"] if group["state"] == "FAIL")
+    return {way for group in groups for point in group["points"] for way in point["interruptions"]}
+
+
+@pytest.mark.parametrize(
+    ("script", "ways"),
+    [
+        ("is_marked && exit 0; until mark; do sleep 1; done; start", {"kill"}),
+        ("mark; exit 0", {"conflict"}),
+        ("mark && start; exit 0", {"lose_answer", "conflict"}),
+        ("set -e; mark; start", set()),
+    ],
+    ids=["stops halfway", "ignores a refusal", "hides any error", "exits honestly"],
+)
+def test_a_script_is_interrupted_in_three_ways_and_run_again(cli: Any, script: str, ways: set[str]) -> None:
+    report = try_program(cli, script, "--max-points 1")
+
+    assert (failing_ways(report), report["state"]) == (ways, "FAIL" if ways else "PASS")
+
+
+@pytest.mark.parametrize("checks", ["standard", "invariants"])
+def test_times_and_repeated_restarts_are_no_differences(cli: Any, checks: str) -> None:
+    script = 'docker service update -d --force --env-add "AT=$(date +%s)" --label-add "at=$(date)" side'
+
+    assert try_program(cli, script, "--strict", checks=checks)["state"] == "PASS"
+
+
+def test_a_second_secret_with_a_time_in_its_name_is_left_over_and_its_value_is_not_shown(cli: Any) -> None:
+    report = try_program(cli, 'echo hunter2 | docker secret create "key-$(date +%s)" -')
+
+    assert "the secret key-* #2 is left over" in " ".join(report["groups"][0]["sentences"])
+    assert "hunter2" not in json.dumps(report) + Path(report["groups"][0]["scenario"]).read_text()
+
+
+def test_a_lost_restart_is_found_and_its_saved_point_follows_the_write(cli: Any) -> None:
+    restart = "docker service update -d --force side"
+    report = try_program(cli, f"is_marked && exit 0; mark && {restart}", "--max-points 1")
+    again = report["groups"][0]["again"].removeprefix("swarmsim ")
+
+    for script, state in [
+        (f"sleep 7; docker service scale -d web=2; is_marked && exit 0; mark && {restart}", "FAIL"),
+        (f"is_marked && exit 0; {restart} && mark", "PASS"),
+        (restart, "UNKNOWN"),
+    ]:
+        Path("program.sh").write_text(HELPERS + script)
+        assert cli(again)[1].splitlines()[-1].startswith(state)
+
+
+@pytest.mark.parametrize(("expect", "ways"), [([], set()), ([{"service": "side", "running": 1}], {"away"})])
+def test_only_expectations_judge_a_controller_that_misses_a_state(cli: Any, expect: Any, ways: set[str]) -> None:
+    report = try_program(cli, AT_THE_PEAK, "--controller --max-points 2", timeline=PEAK, expect=expect)
+
+    assert (failing_ways(report), report["state"]) == (ways, "FAIL" if ways else "PASS")
+
+
+def test_a_controller_that_only_reads_events_misses_one_while_it_restarts(cli: Any) -> None:
+    program = "docker events --filter service=web | while read -r _; do until start; do sleep 1; done; done"
+
+    report = try_program(cli, program, "--controller", timeline=PEAK[:1])
+
+    assert failing_ways(report) == {"kill"}
+    assert "did not see that the operator's command scaled web to 2" in report["groups"][0]["sentences"][0]
+
+
+def test_a_controller_that_writes_nothing_is_unknown(cli: Any) -> None:
+    assert try_program(cli, "count web; sleep 999", "--controller", timeline=PEAK[:1])["state"] == "UNKNOWN"
+
+
+def test_no_run_starts_after_the_guard_has_refused_another_daemon(cli: Any, tmp_path_factory: Any) -> None:
+    folder = tmp_path_factory.mktemp("outside")
+    script = f"is_marked && echo >>{folder}/tries && docker -H unix://{folder}/none.sock ps; mark && start"
+
+    assert try_program(cli, script)["state"] == "FAIL"
+    assert (folder / "tries").read_text() == "\n"
