@@ -19,7 +19,7 @@ COMMAND = re.compile(r"^(?:\$ )?(swarmsim [a-z].*)$|`(swarmsim [a-z][^`\n]* [^`\
 NAMED_FILE = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 #: The exit code of each command of a page, in order. A command that finds a failure exits with 1.
 EXIT_CODES = {
-    "README.md": [0, 0, 1, 0, 0, 0, 0, 0, 1, 0],
+    "README.md": [0, 0, 1, 0, 0, 0, 0, 1, 1, 0],
     "docs/first-stack.md": [0, 0, 0, 0],
     "docs/first-election.md": [0, 0, 1, 0],
     "docs/first-scheduler.md": [1, 0, 0, 1],
@@ -36,7 +36,8 @@ def installed(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     (wheel,) = folder.glob("*.whl")
     with zipfile.ZipFile(wheel) as archive:
         archive.extractall(folder / "site")
-    return os.environ | {"PYTHONPATH": str(folder / "site")}
+    path = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])  # as in an activated environment
+    return os.environ | {"PYTHONPATH": str(folder / "site"), "PATH": path}
 
 
 def python(arguments: list[str], folder: Path, env: dict[str, str]) -> subprocess.CompletedProcess[str]:

@@ -30,6 +30,8 @@ def page() -> Iterator[str]:
     )
     yield "\n".join(f"- `{name}`: {reason} ({source})." for name, (reason, source) in BY_DESIGN.items())
     yield (
-        "The last one explains only an expectation with `pending`, `nodes`, `per` or a node's `running`, and only if "
-        "no rule is disabled, and the only components are orchestrators that write neither the service nor any node."
+        "The last one explains an expectation with `pending`, `nodes`, `per` or a node's `running`, and only if "
+        "no rule is disabled, and the only components are orchestrators that write neither the service nor any node. "
+        "It also explains why an orchestrator has moved fewer tasks or drained fewer nodes, if tasks were placed "
+        "differently and the interruption did not follow its own change of a service."
     )

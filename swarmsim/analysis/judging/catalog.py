@@ -25,11 +25,16 @@ _OTHER_VERDICTS = {
     "behind `reachable_within`, a replica that a command took away or whose node was away behind either, a link fault "
     "that requests ignore behind `lost`, or a leader that cannot commit behind `leader: any` or `convergence`. "
     "See docs/checks.md#strict-runs.",
-    "same end": "A run with a crash point ends with the same services, specs, results of updates and nodes as the run "
-    "without it.\n\nA job must have run equally often. An update that has completed counts as the same as none. "
-    "Fields that the undisturbed run still changes in its second half, and in its last 12 hours, are left out with a "
+    "same end": "A run with a crash point ends with the same objects, specs and results of updates as the run "
+    "without it.\n\nTasks may be on other nodes. An ID counts as what it names. In the texts of a program, whatever "
+    "differs between two undisturbed runs on different dates is ignored. A job must have run equally often. An update "
+    "that has completed counts as the same as none.\n\nYour logic must also have had each of these effects at least as "
+    "often: restarting a service, stopping a task, draining a node, scaling to 0, creating an object and updating the "
+    "swarm. It may restart a service at most twice as often.\n\n"
+    "Whatever the undisturbed run still changes in its second half, and in its last 12 hours, is left out with a "
     "caveat. A component can waive `different-end`, or one of its variants: `exists`, `replicas`, `labels`, "
-    "`availability`, `update`, `runs` and `spec`, as in `different-end/labels`. See docs/crash-points.md.",
+    "`availability`, `update`, `runs`, `effect` and `spec`. If a label holds a time, write "
+    '`waives = ["different-end/labels"]`. See docs/crash-points.md.',
     "EXPECTATION": "An entry of the scenario's `expect` holds.\n\nEach has a verdict that is named after its text. "
     "See docs/scenarios.md#expectations.",
     "CLASS": "An `Invariant` of your own holds.\n\nThe verdict has the name of your class. It is UNKNOWN if the class "

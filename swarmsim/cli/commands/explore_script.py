@@ -108,6 +108,8 @@ def explore_script(
                     break
     if not quiet:
         _report_notes(results, known=run.notes)
+        if search.write_faults:
+            echo("not tried: killing the command between its writes; `swarmsim test --crash-points` does that")
     _report_failures(search, results, out)
     return ScriptSummary(results, len(search.write_faults))
 

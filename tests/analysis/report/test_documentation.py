@@ -6,6 +6,7 @@ omitted lines.
 
 from __future__ import annotations
 
+import os
 import re
 import shlex
 import shutil
@@ -45,6 +46,7 @@ def clone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A folder with the scenarios, where commands may write."""
     (tmp_path / "scenarios").symlink_to(ROOT / "scenarios")
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)
     return tmp_path
 
 
@@ -77,7 +79,12 @@ def test_the_page_on_scenarios_contains_scenarios() -> None:
     assert {block.values[0] for block in SCENARIOS} >= {"docs/scenarios.md"}
 
 
-@pytest.mark.parametrize(("page", "text"), blocks("python"))
+def is_client(page: str, text: str) -> bool:
+    """Return whether the page runs this code as a command. Run here, it would look for a real Docker daemon."""
+    return any(content == text and f" -- python {name}" in PAGES[page] for name, content in WRITTEN[page].items())
+
+
+@pytest.mark.parametrize(("page", "text"), [block for block in blocks("python") if not is_client(*block.values)])
 def test_code_that_a_page_shows_runs(page: str, text: str, clone: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for name, content in WRITTEN[page].items():
         (clone / name).write_text(content, encoding="utf-8")

@@ -58,7 +58,9 @@ def test_a_script_is_interrupted_in_three_ways_and_run_again(cli: Any, script: s
 def test_times_and_repeated_restarts_are_no_differences(cli: Any, checks: str) -> None:
     script = 'docker service update -d --force --env-add "AT=$(date +%s)" --label-add "at=$(date)" side'
 
-    assert try_program(cli, script, "--strict", checks=checks)["state"] == "PASS"
+    report = try_program(cli, script, checks=checks)
+
+    assert (report["state"], report["groups"]) == ("PASS", [])
 
 
 def test_a_second_secret_with_a_time_in_its_name_is_left_over_and_its_value_is_not_shown(cli: Any) -> None:

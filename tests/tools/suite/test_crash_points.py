@@ -161,7 +161,10 @@ def test_logic_that_writes_nothing_is_unknown() -> None:
 
 @pytest.mark.parametrize(("max_points", "state"), [(2, "FAIL"), (200, "PASS")])
 def test_points_that_were_left_out_fail_a_strict_run(max_points: int, state: str) -> None:
-    assert try_switch(timeline=[{"at": "10s", "scale": "blue", "replicas": 0}], max_points=max_points, strict=True).state == state
+    assert (
+        try_switch(timeline=[{"at": "10s", "scale": "blue", "replicas": 0}], max_points=max_points, strict=True).state
+        == state
+    )
 
 
 @pytest.mark.parametrize("how", ["move", "force", "bounce"])

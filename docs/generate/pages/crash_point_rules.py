@@ -1,0 +1,74 @@
+"""The rules of `test --crash-points`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.tools.scripts.runs import SCRIPT_RERUNS
+from swarmsim.tools.suite.crash_points import MAX_POINTS
+
+
+def page() -> Iterator[str]:
+    yield f"""# Rules of crash points
+
+[The tutorial](../crash-points.md) introduces `test --crash-points`. Your *logic* is the program after `--`, or else
+your orchestrator classes.
+
+## The points
+
+| What is tested | Points | Interruptions |
+|---|---|---|
+| classes, or SwarmKit alone | your writes, and from `steady` on each change of a service, node or task | \
+`crash` the leader for 10 s; `freeze` it for 30 s |
+| a script or a controller | its writes | `kill`; `lose_answer`; for an update, `conflict` |
+| a controller | from `steady` on, other changes of a service or node | `kill`, so that it misses the event |
+
+A killed program starts again after 5 s, with its files. A script that exits with an error is run again up to
+{SCRIPT_RERUNS} times, and gets a warning if it still fails. A `conflict` changes only the object's version.
+
+With `away`, your logic does not return until the next entry of the timeline has happened, so it misses a state. This is
+not tried before `steady`, or if that entry has `when` or `mtbf`.
+
+At most {MAX_POINTS} points are tried, your own writes first; `--max-points` changes that. Points that were left out
+fail a strict run. If there is no point, or no write of your logic was tried, the result is UNKNOWN.
+
+## Time
+
+An interrupted run lasts twice as long as yours (at most a day longer), plus six minutes, or one minute for a program.
+
+After an interruption of the leader, the timeline stands still until the swarm has a leader and its nodes again, so
+commands wait and faults last longer. For a program, the timeline goes on. If that run fails, it is repeated with a
+timeline that waits for the program, and the point fails only if both runs do.
+
+## The verdict
+
+Each run must:
+
+- pass the [checks](../checks.md) and your invariants, and converge;
+- meet the expectations about the end state, except those that have a time, count events or name the leader;
+- have the [same end](checks.md#verdicts) as the undisturbed run, unless your logic was `away`.
+
+Some failures are only warnings, unless you pass `--strict`: a known limitation, a
+[difference by SwarmKit's design](limitations.md#differences-at-crash-points), and the effects of a timeline entry that
+went differently than in the undisturbed run. The last two excuse nothing if your logic had already lost or added a
+write by then.
+
+A PASS does not cover:
+
+- two interruptions in one run, or one just before a write that a timer triggers;
+- damage that a later command repairs, or an object that is needlessly removed and created again;
+- a retry that overwrites the other client's change;
+- a program's own files, and what it sends to other servers;
+- interruptions at `docker run`, `exec`, `kill` and other requests that change only one node.
+
+## Saved points
+
+Each group of points with the same effect gets a scenario in `out/`. Its `after_write` names the write by its object and
+fields, so the point follows it to any time. If that write no longer occurs, the run is UNKNOWN.
+
+A point that 0.6.0 saved has only a time. It gets a warning if no write happens at that time any more.
+
+## From pytest
+
+For classes, pass `--swarmsim-crash-points`, or write `assert swarmsim.crash_points("switch.yaml", components=[Mine])`.\
+"""
