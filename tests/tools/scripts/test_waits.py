@@ -81,6 +81,8 @@ def test_timed_waits_of_python_end_at_their_timeout_or_when_they_are_woken() -> 
         measure(lock.acquire, lock.release)
         measure(semaphore.acquire, semaphore.release)
         measure(items.get, lambda: items.put(1))
+        items = queue.SimpleQueue()
+        measure(items.get, lambda: items.put(1))
         measure(future.result, lambda: future.set_result(1))
         thread = Timer(999, print)
         thread.start()
@@ -93,7 +95,7 @@ def test_timed_waits_of_python_end_at_their_timeout_or_when_they_are_woken() -> 
 
     done = sh(script, shell="python")
 
-    assert (done.output.split(), done.notes) == (["20.0", "30.0"] * 8, [])
+    assert (done.output.split(), done.notes) == (["20.0", "30.0"] * 9, [])
 
 
 @pytest.mark.parametrize(
@@ -157,6 +159,18 @@ def test_the_answer_of_another_server_takes_no_time(slow_server: str, client: st
     done = sh(f"sleep 60 & no_proxy=127.0.0.1 {client.replace('URL', slow_server)}")
 
     assert (done.returncode, done.ended_at, done.notes) == (0, done.started_at, [])
+
+
+def test_a_timeout_of_asyncio_does_not_overtake_the_answer_of_another_server(slow_server: str) -> None:
+    script = f"""if True:
+        import asyncio
+        async def ask():
+            reader, writer = await asyncio.open_connection("127.0.0.1", {slow_server.rpartition(":")[2]})
+            writer.write(b"GET / HTTP/1.0\\r\\n\\r\\n")
+            print(await asyncio.wait_for(reader.readline(), 5))
+        asyncio.run(ask())"""
+
+    assert "200 OK" in sh(script, shell="python").output
 
 
 @pytest.mark.parametrize("paused", [False, True])

@@ -74,6 +74,21 @@ def _patch_datetime() -> None:
     module.datetime = datetime  # type: ignore[misc]
 
 
+def _has_just_sent(descriptor: int) -> bool:
+    """Return whether this is a TCP connection on which another server's answer may be about to arrive."""
+    copy = os.dup(descriptor)
+    try:
+        connection = _socket.socket(fileno=copy)
+    except OSError:
+        os.close(copy)
+        return False
+    with closing(connection), suppress(OSError, AttributeError):
+        info = connection.getsockopt(_socket.IPPROTO_TCP, _socket.TCP_INFO, 48)  # Linux's `struct tcp_info`
+        is_established, milliseconds_since_sending = info[0] == 1, int.from_bytes(info[44:48], sys.byteorder)
+        return is_established and milliseconds_since_sending < 500
+    return False
+
+
 def _patch_waits(clock: Any) -> None:
     """Put the timeouts of `asyncio` and `subprocess` on simulated time."""
     import selectors
@@ -83,6 +98,9 @@ def _patch_waits(clock: Any) -> None:
         def select(self: Any, timeout: float | None = None) -> Any:
             if timeout is None or timeout <= 0:
                 return real(self, timeout)
+            while any(map(_has_just_sent, self.get_map())):  # as long as we work, simulated time stands still
+                if ready := real(self, 0):
+                    return ready
             timer, _ = clock.ask("sleep", timeout)
             self.register(timer, selectors.EVENT_READ)
             try:
@@ -128,7 +146,7 @@ def _patch_locks(clock: Any) -> None:
     """Put timeouts on simulated time in locks, and so in events, conditions, semaphores, timers, queues and futures.
 
     A thread that waits with a timeout reads from a timer of the clock, and `release` ends that timer early. The
-    timeouts of `RLock`, of `SimpleQueue` and of the locks in `multiprocessing` stay real.
+    timeouts of `RLock` and of the locks in `multiprocessing` stay real.
     """
     real: Any = threading.Lock
 
@@ -171,6 +189,8 @@ def _patch_locks(clock: Any) -> None:
         __enter__, __exit__ = acquire, release
 
     vars(threading).update(Lock=Lock, _allocate_lock=Lock, _time=time.monotonic)
+    queue = vars(__import__("queue"))
+    queue.update(SimpleQueue=queue["_PySimpleQueue"], time=time.monotonic)
 
 
 def _patch_join(thread: Any) -> None:
