@@ -60,7 +60,7 @@ MEMBERS = {
     "NodeInfo": "memory_bytes nano_cpus active active_by_service tasks node",
     "RestartSupervisor": "delay_of refusal",
     "Orchestrator": "begin handle move api load",
-    "ComponentApi": "scale update rollback set_availability set_labels",
+    "ComponentApi": "create remove scale update rollback set_availability set_labels",
     "ServiceSpec": "with_container",
     "Updater": "order delay_after",
     "Dispatcher": "grace",

@@ -252,6 +252,7 @@ class AssignmentsMessage(NamedTuple):
     removed_configs: tuple[str, ...] = ()
     volumes: tuple[VolumeAssignment, ...] = ()
     removed_volumes: tuple[VolumeAssignment, ...] = ()
+    session_id: str = ""  # stands for the gRPC stream, which ends with its session
 
 
 class ToAgent(NamedTuple):

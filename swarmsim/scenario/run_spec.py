@@ -96,7 +96,7 @@ class RunSpec:
                 "use `swarmsim survive` to try several, or write a scenario to combine them"
             )
         try:
-            scenario = self._read(options)
+            scenario = self._read_for_components(options)
         except ScenarioError as error:
             self._reject_docker_output()
             raise ScenarioError(self._blame_options(error.problems)) from error.__cause__
@@ -121,6 +121,17 @@ class RunSpec:
         except ValueError as error:
             raise SwarmsimError(f"--with-component: {error}") from None
         return scenario.copy_with(origin=self._origin)
+
+    def _read_for_components(self, options: Overrides) -> Scenario:
+        """Read the scenario. Its expectations may name services that an orchestrator of the options creates."""
+        try:
+            return self._read(options)
+        except ScenarioError:
+            if options.with_component:
+                with suppress(SwarmsimError, ValueError):  # a `command` allows any name until the classes are added
+                    lenient = self._read(options.adding(set={"command.run": []}))
+                    return lenient.using(options.with_component).but(command=None)
+            raise
 
     def _reject_docker_output(self) -> None:
         """Explain a file that has a dump or one of Docker's tables instead of a scenario or a stack."""

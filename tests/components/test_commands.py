@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -408,3 +409,10 @@ def test_a_name_is_free_only_after_its_service_is_removed() -> None:
 def test_a_misnamed_handle_is_an_error(methods: dict[str, Any]) -> None:
     with pytest.raises(ComponentError, match="is never called; write def handle"):
         validate_component(type("Mine", (acting(scale),), methods))
+
+
+def test_expect_can_name_a_service_of_a_component_from_the_command_line(tmp_path: Path) -> None:
+    file = tmp_path / "canary.yaml"
+    file.write_text("cluster: {managers: 1}\nservices: {web: {image: web}}\nexpect: [{service: canary, running: 1}]")
+
+    assert swarmsim.run(swarmsim.load(file, with_component=[acting(create_canary)]).but(duration="1m"))

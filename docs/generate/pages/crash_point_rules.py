@@ -21,7 +21,7 @@ your orchestrator classes.
 | classes, or SwarmKit alone | your writes, and from `steady` on each change of a service, node or task | \
 `crash` the leader for 10 s; `freeze` it for 30 s |
 | a script or a controller | its writes | `kill`; `lose_answer`; for an update, `conflict` |
-| a controller | from `steady` on, other changes of a service or node | `kill`, so that it misses the event |
+| a controller | from `steady` on, other changes of any object but a task | `kill`, so that it misses the event |
 
 A killed program starts again after 5 s, with its files. A script that exits with an error is run again up to
 {SCRIPT_RERUNS} times, and gets a warning if it still fails. A `conflict` changes only the object's version.
@@ -56,7 +56,7 @@ write by then.
 A PASS does not cover:
 
 - two interruptions in one run, or one just before a write that a timer triggers;
-- damage that a later command repairs, or an object that is needlessly removed and created again;
+- damage that a later command repairs, or a needless restart that only repeats an earlier one;
 - a retry that overwrites the other client's change;
 - a program's own files, and what it sends to other servers;
 - interruptions at `docker run`, `exec`, `kill` and other requests that change only one node.
@@ -64,7 +64,7 @@ A PASS does not cover:
 ## Saved points
 
 Each group of points with the same effect gets a scenario in `out/`. Its `after_write` names the write by its object and
-fields, so the point follows it to any time. If that write no longer occurs, the run is UNKNOWN.
+its new values, so the point follows it to any time. If that write no longer occurs, the run is UNKNOWN.
 
 A point that 0.6.0 saved has only a time. It gets a warning if no write happens at that time any more.
 

@@ -19,8 +19,9 @@ from .end_state import AVAILABILITY, EXISTS, FORCED, PROGRAM, REPLICAS, EndState
 from .generated_text import WILDCARD
 
 RESTARTED, STOPPED_TASK, DRAINED = "restarted {}", "stopped a task of {}", "drained {}"
+CREATED, REMOVED = "created {}", "removed {}"
 _BY_CHANGE = {
-    (EXISTS, True): "created {}",
+    (EXISTS, True): CREATED,
     (REPLICAS, 0): "scaled {} to 0",
     (AVAILABILITY, Availability.DRAIN): DRAINED,
 }
@@ -31,6 +32,7 @@ class SideEffect(NamedTuple):
     subject: str
     name: str
     template: str
+    is_new_slot: bool = False  # counts the slots in which tasks were stopped, so that one cannot stand in for another
 
     @property
     def text(self) -> str:
@@ -54,13 +56,15 @@ def _on_specs(state: EndState) -> Iterator[tuple[Micros, SideEffect]]:
         is_stamp = fact.path[0] == "task" and WILDCARD in repr(value)
         if fact.path == FORCED or is_stamp:
             yield at, SideEffect(writer, fact.subject, fact.name, RESTARTED)
+        elif (fact.subject, fact.path, value) == ("service", EXISTS, None):
+            yield at, SideEffect(writer, fact.subject, fact.name, REMOVED)
         elif isinstance(value, int) and (fact.path, value) in _BY_CHANGE:
             yield at, SideEffect(writer, fact.subject, fact.name, _BY_CHANGE[fact.path, value])
 
 
 def _on_tasks(run: FinishedRun) -> Iterator[tuple[Micros, SideEffect]]:
     """Yield the tasks that were shut down in the store, and those whose container a program has stopped."""
-    stopped = set()
+    stopped, slots = set(), set()
     for recorded in run.trace.of(TaskChanged, StepSent):
         event = recorded.event
         if isinstance(event, StepSent):
@@ -69,15 +73,22 @@ def _on_tasks(run: FinishedRun) -> Iterator[tuple[Micros, SideEffect]]:
                 yield recorded.at, SideEffect(PROGRAM, "service", service, STOPPED_TASK)
         elif (event.desired > TaskState.RUNNING or event.action == "REMOVE") and event.task not in stopped:
             stopped.add(event.task)
-            yield recorded.at, SideEffect(run.end_state.writer_of(recorded), "service", event.service, STOPPED_TASK)
+            effect = SideEffect(run.end_state.writer_of(recorded), "service", event.service, STOPPED_TASK)
+            yield recorded.at, effect
+            if (effect, event.name) not in slots:
+                slots.add((effect, event.name))
+                yield recorded.at, effect._replace(is_new_slot=True)
 
 
 def differing_effects(ours: Counter[SideEffect], theirs: Counter[SideEffect]) -> Iterator[tuple[SideEffect, str]]:
-    """Describe the effects that are missing, and the restarts that a single repetition does not explain."""
+    """Describe the effects that are missing, and the restarts and removals that a repetition does not explain."""
     for effect in theirs | ours:
-        is_excessive = effect.template == RESTARTED and ours[effect] > 2 * theirs[effect]
-        if not ours[effect]:
+        count, wanted = ours[effect], theirs[effect]
+        is_excessive = effect.template in (RESTARTED, REMOVED) and count > 2 * wanted
+        if effect.template == REMOVED and effect._replace(template=CREATED) in theirs:
+            is_excessive = False  # to start over, the logic may remove what it has created
+        if not count:
             yield effect, f"{effect.writer} has never {effect.text}"
-        elif ours[effect] < theirs[effect] or is_excessive:
-            count = count_of(ours[effect], "time")
-            yield effect, f"{effect.writer} has {effect.text} {count} instead of {theirs[effect]}"
+        elif count < wanted or is_excessive:
+            how_often = f"in {count_of(count, 'slot')}" if effect.is_new_slot else count_of(count, "time")
+            yield effect, f"{effect.writer} has {effect.text} {how_often} instead of {wanted}"

@@ -194,6 +194,13 @@ class EndState:
             return f"removed {fact.noun}"
         return f"set {fact.noun} to {_format(value)}" if self._may_show(fact, value) else f"changed {fact.noun}"
 
+    def as_assignment(self, write: Write) -> str:
+        """Return a text such as `mode.replicas=2`, without the value if that is a counter or could be a secret."""
+        field = ".".join(write.fact.path[-2:])
+        if write.fact.path == FORCED or not self._may_show(write.fact, write.value):
+            return field
+        return f"{field}={_format(write.value).strip('`')}"
+
     def _may_show(self, fact: Fact, value: Any) -> bool:
         """Return False for a value that could be a secret, such as a container's variables or command."""
         if value is None or isinstance(value, int | float):

@@ -21,7 +21,7 @@ from ..invariants.result import FinishedRun
 from ..invariants.scope import Scope
 from .commits import CHANGES, OWN, TASK, Commit, commits_of
 from .decisions import describe_decision
-from .effects import SideEffect, differing_effects, effects_of
+from .effects import REMOVED, STOPPED_TASK, SideEffect, differing_effects, effects_of
 from .end_state import UPDATE, EndState, Fact, Program, Write, object_of
 
 #: The kind of violation. Its variant is the `Fact.kind`.
@@ -144,7 +144,11 @@ def _differences(run: FinishedRun) -> dict[Fact, str]:
 
 def _passed(run: FinishedRun) -> Verdict:
     seen = "as without the interruption"
-    if run.scenario.stamp is not None and not _follows_its_write(run):
+    removals = [e for _, e in effects_of(run) if e.template == REMOVED and e not in run.undisturbed.effects]
+    if removals:
+        kind = "removed-and-created-again"
+        caveat = f"{removals[0].writer} {removals[0].text} in between, which it never does undisturbed"
+    elif run.scenario.stamp is not None and not _follows_its_write(run):
         kind = FOLLOWS_NO_WRITE
         caveat = "the time of the crash point no longer follows a write; save it again with `test --crash-points`"
     elif run.undisturbed.unsettled:
@@ -239,15 +243,12 @@ def _describe_writes(run: FinishedRun, ours: EndState, theirs: EndState, differi
     if at is not None and (lost := most_telling(theirs, ours)):
         times = sorted({write.at for write in theirs.writes if write.writer == lost.writer})
         if lost.at == at:
-            subject = "that request"
-        elif (at, lost.at) in pairwise(times):
-            subject = "its next write"
+            yield "It did not repeat that request successfully."
         else:
-            subject = f"a later write of {lost.writer}"
-        yield f"Undisturbed, {subject} {theirs.describe_write(lost)}. That write never came."
-    elif effect := next((effect for effect in run.undisturbed.effects if effect.fact == differing[0]), None):
-        if effect.fact.kind == "effect":
-            yield f"Undisturbed, a later write of {effect.writer} {effect.text}. That write never came."
+            subject = "its next write" if (at, lost.at) in pairwise(times) else f"a later write of {lost.writer}"
+            yield f"Undisturbed, {subject} {theirs.describe_write(lost)}. That write never came."
+    elif differing[0].path == ("effect", STOPPED_TASK):
+        yield f"Undisturbed, a later write {STOPPED_TASK.format(differing[0].name)}. That write never came."
     if extra := most_telling(ours, theirs):
         is_repeated = any(write[1:] == extra[1:] for write in theirs.writes)
         remark = "once more than it does" if is_repeated else "which it never does"

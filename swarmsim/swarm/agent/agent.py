@@ -366,7 +366,7 @@ class Agent(Machine):
         # The remaining kinds of message count only if they come from the current session's manager.
         if not self.manager or src.node != self.manager:
             return None
-        if kind is AssignmentsMessage:
+        if kind is AssignmentsMessage and message.session_id in ("", self.session_id):
             self._on_assignments(message, out)
         elif kind is SessionMessage and message.session_id == self.session_id:
             self._on_session_message(message, out)

@@ -214,6 +214,7 @@ class CommandSession:
             process = await _spawn(finished.command, environ, output, interactive, copy, killer)
             if self._in_background:
                 clock.known_pids.add(process.pid)
+                clock.controller_pids = {process.pid}
                 clock.is_stopped = False
             else:
                 clock.track(process.pid, set(), REQUEST_LATENCY, limit)
@@ -241,7 +242,9 @@ class CommandSession:
                 self._kill, clock.is_stopped = None, True
                 finished.real_time.update(clock.real_time)
                 finished.add_clock_problems(clock.problems())
-                await killer.stop(process.pid, exited, () if self._in_background else clock.known_pids)
+                await killer.stop(
+                    process.pid, exited, clock.controller_pids if self._in_background else clock.known_pids
+                )
                 clock.track(*previous_tracking, None)
         finished.escapes = escapes.result()
         code = exited.result()

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Any
 
 from swarmsim.analysis.checks.verdict import PASS, Verdict
-from swarmsim.analysis.judging.commits import SERVICE_OR_NODE, Commit
+from swarmsim.analysis.judging.commits import OBJECT, Commit
 from swarmsim.analysis.judging.end_state import PROGRAM, Program
 from swarmsim.analysis.judging.generated_text import Patterns, generalize, patterns_between
 from swarmsim.analysis.judging.same_end import Undisturbed
@@ -54,7 +54,7 @@ class ProgramPoints:
             if self.writes[position].action in ("update", "rollback"):  # only these requests carry a version
                 effects.append("conflict")
             return [{"effect": effect} for effect in effects]
-        if commit.rank == SERVICE_OR_NODE and self.watches_from is not None and commit.at > self.watches_from:
+        if commit.rank == OBJECT and self.watches_from is not None and commit.at > self.watches_from:
             return [{"effect": "kill"}]
         return []
 
@@ -73,7 +73,7 @@ class ProgramPoints:
 
     def run_point(self, scenario: Scenario, seed: int, undisturbed: Undisturbed) -> tuple[Result, list[str]]:
         run = self._run_point(scenario, seed, undisturbed)
-        return run.result, [f"Its last output: {line.removeprefix('| ')}" for line in run.last_lines[-1:]]
+        return run.result, [f"Its last output: {' '.join(run.last_lines)}"] if run.last_lines else []
 
     def _run_point(self, scenario: Scenario, seed: int, undisturbed: Undisturbed) -> CommandRun:
         """Run a point. If it fails, and the timeline may have overtaken the program, let the timeline wait for it.

@@ -29,7 +29,7 @@ from .command import open_session, use_command_clock
 from .command_verdict import Judge
 from .controller import with_controller
 from .guard import absolute_url
-from .records import CommandRun, FinishedCommand, read_output
+from .records import CommandRun, FinishedCommand, last_lines, read_output
 from .report import command_run_of
 
 T = TypeVar("T")
@@ -127,7 +127,7 @@ class ServedSwarm:
         return self._await(asyncio.run_coroutine_threadsafe(coroutine, self._loop))
 
     def close(self) -> None:
-        """Stop serving. Raise an error if the simulator has failed, or if a controller had to be stopped early."""
+        """Stop serving. Raise an error if the simulator has failed, or if a controller could not be tested."""
         if not self._ended.done():
             self._loop.call_soon_threadsafe(self._stop.set)
         self._thread.join()
@@ -139,7 +139,8 @@ class ServedSwarm:
         if done is not None and (done.escapes or done.given_up):
             raise SwarmsimError(f"the controller {done.given_up or done.escapes[0]}")
         if done is not None and not done.requests:
-            warnings.warn("the controller sent no request to the swarm, so it was not tested", stacklevel=2)
+            text = "the controller sent no request to the swarm, so it was not tested"
+            raise SwarmsimError("\n".join([text, *last_lines(done.last_output)]))
 
     def __enter__(self) -> Self:
         return self

@@ -74,6 +74,7 @@ class CommandClock:
         self.root_pid: int | None = None  # the command's main process
         self.ignored_pids: set[int] = set()  # threads and children of `root_pid` that are not part of the command
         self.known_pids: set[int] = set()  # all of the command's processes, including orphans
+        self.controller_pids: set[int] = set()  # those of a controller that runs beside a test
         self.latency: Micros = 0
         self.open_requests = 0
         self.waited: Micros = 0  # the waiting time that counts toward `limit`
@@ -309,7 +310,10 @@ class CommandClock:
         self._asked_at = self._asked_at or time.monotonic()
         if time.monotonic() - self._asked_at > ANSWER_SECONDS:
             self._silent_sockets = others
-            self._report_waits("timed socket")
+            # The other server may be a thread that waits for us. Our own requests have timeouts too, except for events.
+            event_streams = sum(len(host.events.subscribers) for host in self.server.hosts.values())
+            if sum(waits.count("timed socket") for waits in self._waits.values()) > own_requests - event_streams:
+                self._report_waits("timed socket")
         return True
 
     def _may_be_working(self) -> bool:
@@ -324,6 +328,7 @@ class CommandClock:
             return {}
         tree = processes.read_tree([self.root_pid, *self.known_pids], self.ignored_pids)
         self.known_pids = set(tree)
+        self.controller_pids = set(processes.read_tree(self.controller_pids))
         return tree
 
     def _externally_waiting(self, blocked: dict[int, ProcessSnapshot]) -> list[ProcessSnapshot]:

@@ -137,3 +137,33 @@ def test_no_write_is_named_that_is_not_a_components_or_only_sets_the_status_of_a
     theirs = at(6).service(by="controlapi", replicas=2).service(update=UpdateState.PAUSED).at(90).service(label="late")
 
     assert writes_named(at(5).interrupted(), theirs) == []
+
+
+def stopping(*slots: int) -> Commits:
+    story = at(5)
+    for generation, slot in enumerate(slots, 1):
+        story.task(f"t{generation}", by="Switch", desired=S.SHUTDOWN, name=f"web.{slot}")
+    return story
+
+
+@pytest.mark.parametrize(("slots", "state"), [((1,), FAIL), ((1, 1), FAIL), ((1, 1, 2), PASS), ((2, 3), PASS)])
+def test_stopping_one_replica_twice_does_not_make_up_for_another(slots: tuple[int, ...], state: str) -> None:
+    assert same_end_verdict(stopping(*slots).compared_with(stopping(1, 2))).state is state
+
+
+@pytest.mark.parametrize(("creator", "state"), [("controlapi", FAIL), ("Switch", PASS)])
+def test_the_logic_may_remove_and_create_again_only_its_own_service(creator: str, state: str) -> None:
+    ours, theirs = (at(5).service("db", by=creator) for _ in range(2))
+    ours.at(6).service("db", action="REMOVE").at(7).service("db", action="CREATE")
+
+    verdict = same_end_verdict(ours.compared_with(theirs))
+
+    assert (verdict.state, bool(verdict.caveat)) == (state, state is PASS)
+
+
+def test_the_name_of_a_write_does_not_depend_on_earlier_writes_of_other_values() -> None:
+    stories = at(9).service(label="done"), at(5).service(label="idle").at(6).service(label="done")
+
+    names = {[*Undisturbed.of(story.result()).commits][-1] for story in stories}
+
+    assert names == {"own update of service web (labels.step=done)"}

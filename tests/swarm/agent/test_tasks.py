@@ -495,6 +495,16 @@ def test_a_complete_message_replaces_all_assignments() -> None:
     assert world.manager.saved["agent"] == {"t1": None, "t2": None}
 
 
+def test_assignments_of_an_earlier_session_are_ignored() -> None:
+    """A leader that was frozen sends them when it resumes, and their version can match by chance."""
+    world = World().start()
+    world.push(complete("1"))
+
+    world.push(AssignmentsMessage(False, "1", "2", ((task("t3"), 0),), session_id="earlier"))
+
+    assert list(world.agent.worker.tasks) == ["t1"]
+
+
 def test_an_incremental_message_adds_and_removes() -> None:
     world = World().start()
     world.push(complete("1", "2"))

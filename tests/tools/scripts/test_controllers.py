@@ -160,3 +160,12 @@ def test_the_fixture_restarts_a_controller_and_stops_it_at_close() -> None:
         result = swarm.result()
     assert (result.state, result.restarts) == ("PASS", 1)
     assert is_gone("pids")
+
+
+def test_the_fixture_ends_a_child_with_an_empty_environment_and_fails_an_idle_controller() -> None:
+    child = "import subprocess, time; child = subprocess.Popen(['tail', '-f', 'pids'], env={})"
+    script = f"file = open('pids', 'a'); {child}; print(child.pid, file=file, flush=True); time.sleep(5)"
+    with pytest.raises(SwarmsimError, match="sent no request"), ServedSwarm(managers=1, workers=0) as swarm:
+        swarm.start_controller([sys.executable, "-c", script])
+        swarm.run_for("12s")
+    assert is_gone("pids")

@@ -471,7 +471,7 @@ class Dispatcher(Machine):
 
     def _next_assignments(self, session: AgentSession, complete: bool, out: Outbox) -> Any:
         assert session.assignments is not None, "assignments without a stream"
-        message = session.assignments.message(complete)
+        message = session.assignments.message(complete)._replace(session_id=session.id)
         if message.tasks or message.removed_tasks:
             out.cause = max([out.cause, *(cause for _, cause in message.tasks)])
             out.emit(AssignmentsSent(session.host, complete, len(message.tasks), len(message.removed_tasks)))
