@@ -67,6 +67,7 @@ class Pause:
         withheld = self.cluster.withheld_orchestrators
         withheld.update(custom_orchestrators(self.cluster.spec.differences))
         yield until
+        yield self.env.timeout(POLL_INTERVAL)  # for the writes with which SwarmKit follows a command
         withheld.clear()
         for node in self.cluster.nodes.values():
             node.manager.start_withheld_orchestrators()
