@@ -27,7 +27,8 @@ A killed program starts again after 5 s, with its files. A script that exits wit
 {SCRIPT_RERUNS} times, and gets a warning if it still fails. A `conflict` changes only the object's version.
 
 With `away`, your logic does not return until the next entry of the timeline has happened, so it misses a state. This is
-not tried before `steady`, or if that entry has `when` or `mtbf`.
+not tried before `steady`, or if that entry has `when` or `mtbf`. At the changes of others, a controller is also
+suspended for that time, so that it keeps its memory.
 
 At most {MAX_POINTS} points are tried, your own writes first; `--max-points` changes that. Points that were left out
 fail a strict run. If there is no point, or no write of your logic was tried, the result is UNKNOWN.
@@ -57,6 +58,7 @@ A PASS does not cover:
 
 - two interruptions in one run, or one just before a write that a timer triggers;
 - damage that a later command repairs, or a needless restart that only repeats an earlier one;
+- a read that fails or an event stream that breaks; try those with `stop_engine` on the first manager;
 - a retry that overwrites the other client's change;
 - a program's own files, and what it sends to other servers;
 - interruptions at `docker run`, `exec`, `kill` and other requests that change only one node.

@@ -34,6 +34,7 @@ ANY_NODE = ""
 _WRITERS = {"controlapi": "the operator's command", "ca": "the CA", "": "the leader"}
 _PROGRAM_INTERRUPTIONS = {
     "kill": "The program was killed at {time}, just after {commit}.",
+    "freeze": "The program was suspended at {time}, just before {commit}.",
     "lose_answer": "At {time}, {commit}, but the answer was lost.",
     "conflict": "At {time}, the request with which {commit} was refused, because the object's version had changed.",
 }

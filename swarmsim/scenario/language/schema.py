@@ -356,9 +356,11 @@ class ProgramCrashPoint(ScenarioModel):
     """An interruption of a user's command. The run must end as it does without it (docs/crash-points.md)."""
 
     after_write: AfterWrite
-    effect: Literal["kill", "lose_answer", "conflict"] = Field(description="What happens there, as in `fault`.")
+    effect: Literal["kill", "lose_answer", "conflict", "freeze"] = Field(
+        description="What happens there, as in `fault`. `freeze` suspends the command, which keeps its memory."
+    )
     away_until: AwayUntil = ""
-    kill_at: DurationField | None = Field(default=None, description="Set by swarmsim: when the command is killed.")
+    at: DurationField | None = Field(default=None, description="Set by swarmsim: when the command stops.")
     timeline_waits: Times | None = Field(default=None, description="Set by swarmsim: when the timeline stands still.")
 
 

@@ -12,7 +12,7 @@ import os
 import signal
 import subprocess
 import tempfile
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 from typing import IO, Any
@@ -153,9 +153,7 @@ class CommandSession:
             return await self.server.pacer.sleep(RESTART_DELAY, drives=False)
         delay = min(RESTART_DELAY, self._time_left(finished))
         await self.server.pacer.step(delay, lambda: bool(self.simulation.stopped))
-        if (entry := self._away_until) is not None:
-            time_left = (self.simulation.scenario.duration or TIME_LIMIT) - self.simulation.now
-            await self.server.pacer.step(time_left, lambda: entry.happened.triggered or bool(self.simulation.stopped))
+        await self._await_entry(self._away_until)
         self._is_over |= self._time_left(finished) <= 0
 
     def _time_left(self, finished: FinishedCommand) -> Micros:
@@ -181,9 +179,22 @@ class CommandSession:
 
     async def _interrupt_on_time(self) -> None:
         point = (self.simulation.scenario.command or CommandConfig()).crash_point
-        if point is not None and point.kill_at is not None:
-            await self.server.pacer.sleep(point.kill_at - self.simulation.now, drives=False)
-            self._interrupt()
+        if point is None or point.at is None:
+            return
+        await self.server.pacer.sleep(point.at - self.simulation.now, drives=False)
+        if point.effect != "freeze":
+            return self._interrupt()
+        pids = self.clock.scan_processes()
+        self.clock.is_stopped = True
+        _send_signal(pids, signal.SIGSTOP)
+        await self._await_entry(self.simulation.timeline.states.get(point.away_until))
+        _send_signal(pids, signal.SIGCONT)
+        self.clock.is_stopped = False
+
+    async def _await_entry(self, entry: EntryState | None) -> None:
+        if entry is not None:
+            time_left = (self.simulation.scenario.duration or TIME_LIMIT) - self.simulation.now
+            await self.server.pacer.step(time_left, lambda: entry.happened.triggered or bool(self.simulation.stopped))
 
     def _interrupt(self) -> None:
         if point := self.simulation.scenario.crash_point_settings:
@@ -257,9 +268,14 @@ class CommandSession:
         return code
 
     def terminate(self) -> None:
+        if self.clock.root_pid is not None:
+            _send_signal([self.clock.root_pid], signal.SIGTERM)
+
+
+def _send_signal(pids: Iterable[int], number: int) -> None:
+    for pid in pids:
         with suppress(OSError):
-            if self.clock.root_pid is not None:
-                os.kill(self.clock.root_pid, signal.SIGTERM)
+            os.kill(pid, number)
 
 
 async def _spawn(

@@ -73,7 +73,7 @@ class ProgramPoints:
 
     def run_point(self, scenario: Scenario, seed: int, undisturbed: Undisturbed) -> tuple[Result, list[str]]:
         run = self._run_point(scenario, seed, undisturbed)
-        return run.result, [f"Its last output: {' '.join(run.last_lines)}"] if run.last_lines else []
+        return run.result, [f"Its last output: {' '.join(dict.fromkeys(run.last_lines))}"] if run.last_lines else []
 
     def _run_point(self, scenario: Scenario, seed: int, undisturbed: Undisturbed) -> CommandRun:
         """Run a point. If it fails, and the timeline may have overtaken the program, let the timeline wait for it.
@@ -98,9 +98,9 @@ class ProgramPoints:
         return second if second.passed else run
 
     def _run_interrupted(self, scenario: Scenario, seed: int, commit: Commit, undisturbed: Undisturbed) -> CommandRun:
-        position = self._position_of(commit)
-        if position is None:  # it dies just before the commit, so that it cannot have read the event
-            settings: dict[str, Any] = {"crash_point": {"kill_at": format_duration(commit.at - 1)}}
+        position = None if scenario.crash_point_settings.effect == "freeze" else self._position_of(commit)
+        if position is None:  # it stops just before the commit, so that it cannot have read the event
+            settings: dict[str, Any] = {"crash_point": {"at": format_duration(commit.at - 1)}}
         else:
             write = self.writes[position]
             fault = select_write(self.writes, position, generalize(write.name, self.patterns.get(write.kind)))

@@ -100,6 +100,16 @@ def test_a_controller_that_only_reads_events_misses_one_while_it_restarts(cli: A
     assert "did not see that the operator's command scaled web to 2" in report["groups"][0]["sentences"][0]
 
 
+def test_a_suspended_controller_keeps_its_stale_memory(cli: Any) -> None:
+    program = 'while sleep 15; do if count side; then [ "$done" ] || { start && done=1; }; else done=; fi; done'
+    keys = {"timeline": [{"at": "30s", "remove": "side"}, {"at": "45s", "create": "side"}], "duration": "65s"}
+
+    report = try_program(cli, program, "--controller", **keys, expect=[{"service": "side", "running": 1}])
+
+    assert failing_ways(report) == {"away"}
+    assert "was suspended" in report["groups"][0]["sentences"][0]
+
+
 def test_a_controller_that_writes_nothing_is_unknown(cli: Any) -> None:
     assert try_program(cli, "count web; sleep 999", "--controller", timeline=PEAK[:1])["state"] == "UNKNOWN"
 
