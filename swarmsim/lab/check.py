@@ -51,6 +51,7 @@ class StageJob(NamedTuple):
     seeds: Sequence[int]
     explain: bool  # shrink a failure and record it
     watch: bool = False  # record the first run if all runs pass
+    with_schedules: bool = False  # also play the directed cases that the seeds lack, which count only if they fail
 
 
 class BrokenRule(NamedTuple):
@@ -116,7 +117,8 @@ def check(
 ) -> Iterator[StageResult]:
     """Yield the explained result of each stage, from worker processes."""
     default_seeds = lab_named(lab).default_seeds
-    stage_jobs = [StageJob(lab, file, stage, seeds or default_seeds(stage), True, watch) for stage in stages]
+    is_range = seeds is not None and len(seeds) > 1  # a single seed repeats one run
+    stage_jobs = [StageJob(lab, file, stage, seeds or default_seeds(stage), True, watch, is_range) for stage in stages]
     return iter(ParallelMap(check_stage, stage_jobs, _worker_died, jobs))
 
 
@@ -147,9 +149,10 @@ def check_in_steps(job: StageJob, previews: bool = False) -> Iterator[StageProgr
         return
     stage = _Stage(job, submission)
     tally = _Tally()
-    for seed in job.seeds:
+    added = stage.lab.missing_schedules(job.stage, job.seeds) if job.with_schedules else []
+    for seed in (*job.seeds, *added):
         outcome = stage.run(stage.lab.scenario(job.stage, seed), seed, tally.known_mistakes())
-        tally.add(seed, outcome)
+        tally.add(seed, outcome, counts=seed not in added or outcome.failure is not None)
         failure = outcome.failure
         is_endless = outcome.ending is not None and outcome.ending.rule is ENDLESS
         has_preview = previews and (tally.runs - tally.passed == 1 or is_endless)
@@ -157,6 +160,7 @@ def check_in_steps(job: StageJob, previews: bool = False) -> Iterator[StageProgr
         if is_endless:
             break  # each further run could take as long
     result = stage.report(tally) if tally.passed < tally.runs else _result(job, "PASS", [], passed=tally.passed)
+    result.runs = max(result.runs, tally.runs)
     for failures in tally.failures.values():
         seed = result.seed if result.seed in failures else min(failures)
         result.broken.append(stage.describe(seed, failures[seed]))
@@ -216,9 +220,10 @@ class _Tally:
     def has_finished(self) -> bool:
         return self.endings.total() < self.runs
 
-    def add(self, seed: int, outcome: LabOutcome) -> None:
-        self.runs += 1
-        self.passed += outcome.failure is None
+    def add(self, seed: int, outcome: LabOutcome, counts: bool) -> None:
+        if counts:
+            self.runs += 1
+            self.passed += outcome.failure is None
         if outcome.ending:
             self.endings[outcome.ending.rule] += 1
         for failure in outcome.broken:
@@ -236,13 +241,17 @@ class _Tally:
 
         An endless loop comes first, because it ended the check, and then the most severe rules. A rule that a single
         call breaks is closer to the mistake than a lack of progress. Among equals, choose the one that most runs break.
+        A rule is passed over if it is only broken after work was left undone that the solution never does.
         """
 
         def rank(rule: Rule) -> tuple[bool, Severity, bool, int]:
             failures = self.failures[rule]
             return rule is ENDLESS, rule.priority, any(failure.call for failure in failures.values()), len(failures)
 
-        return max(self.failures, key=rank)
+        def is_consequence(rule: Rule) -> bool:
+            return all(failure.may_follow_from in self.failures for failure in self.failures[rule].values())
+
+        return max((rule for rule in self.failures if not is_consequence(rule)), key=rank)
 
 
 class _Stage:
@@ -315,7 +324,7 @@ class _Stage:
             return result
         result.reasons, result.line = outcome.ending.lines(), outcome.ending.line
         for earlier in outcome.broken:
-            if earlier.rule is not outcome.ending.rule:
+            if earlier.rule is not rule and earlier.may_follow_from is not rule:
                 _, details, *notes = earlier.lines()
                 result.reasons += [f"a possible cause, {details}", *notes[1:]]
         result.reasons += ["smallest scenario:", *(f"  {action}" for action in outcome.actions)]

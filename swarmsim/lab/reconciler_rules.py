@@ -39,6 +39,14 @@ class ReconcileCall(NamedTuple):
     tasks: Sequence[Task]
     nodes: Mapping[str, str]
 
+    def arguments(self) -> tuple[Service, list[Task], dict[str, str]]:
+        """Return copies, which the student's code may change."""
+        return self.service, list(self.tasks), dict(self.nodes)
+
+    def dead(self) -> list[Task]:
+        live = self.live()
+        return [task for task in self.tasks if not task.stopped and task not in live]
+
     def live(self) -> list[Task]:
         active = (task for task in self.tasks if not task.stopped and task.state != "ended")
         return [task for task in active if self.nodes.get(task.node or "") != "down"]
@@ -80,12 +88,15 @@ def violation(view: ReconcileCall, created: Sequence[int], stopped: Collection[s
     return None
 
 
+def rule_for_dead(tasks: Iterable[Task]) -> Rule:
+    return CONVERGENCE if any(task.state == "ended" for task in tasks) else LOST_TASKS
+
+
 def work_left(view: ReconcileCall) -> tuple[Rule, str] | None:
     """Return the rule that asks for more work, and that work. Return None if it is done, or must wait for a task."""
     live, service = view.live(), view.service
-    if dead := [task for task in view.tasks if not task.stopped and task not in live]:
-        rule = CONVERGENCE if any(task.state == "ended" for task in dead) else LOST_TASKS
-        return rule, f"these dead tasks are not stopped: {view.describe(dead)}"
+    if dead := view.dead():
+        return rule_for_dead(dead), f"these dead tasks are not stopped: {view.describe(dead)}"
     if len(live) != service.replicas:
         return CONVERGENCE, f"the service wants {service.replicas} live tasks and has {len(live)}"
     outdated = [task for task in live if task.image != service.image]

@@ -12,8 +12,9 @@ from swarmsim.api.ids import new_id
 from swarmsim.api.objects import Service as StoredService
 from swarmsim.api.objects import Task as StoredTask
 from swarmsim.api.states import NodeState, TaskState
-from swarmsim.api.values import parse_duration
+from swarmsim.api.values import Micros, parse_duration
 from swarmsim.machine import SECOND, Outbox
+from swarmsim.runner.batch.interruptions import INTERRUPTIONS
 from swarmsim.runner.live import Simulation
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
@@ -26,7 +27,9 @@ from swarmsim.world.sim import rng
 from .call_log import CallLog
 from .calls import HandlerCall
 from .reconciler import Service, ServiceReconciler, Task
-from .reconciler_rules import GROUPS, SAFETY_RULES, ReconcileCall, violation, work_left
+from .reconciler_memory import PastCall, decision_of, describe_lost_memory, perform
+from .reconciler_rules import GROUPS, SAFETY_RULES, ReconcileCall, rule_for_dead, violation, work_left
+from .reconciler_schedules import REPLICAS, SCHEDULES
 from .rules import ENDLESS, Rule
 from .submission import LOG_HEADING, Lab, LabFailure, LabOutcome, LabScenario, Submission
 
@@ -36,6 +39,9 @@ MAX_IDLE_TIME, DURATION = 30 * SECOND, 300 * SECOND
 MAX_CREATED = 30
 #: A run goes on after a safety rule is broken, to see whether the work gets done, but only this many times.
 MAX_VIOLATIONS = 100
+#: The default number of runs. Of so many consecutive seeds, one plays each directed case of the stage.
+RUNS = 50
+_CRASH_POINTS = ("before_write", "after_write")
 _WORKERS = ("w1", "w2", "w3")
 _NODE_STATES = {NodeState.READY: "ready", NodeState.DOWN: "down"}
 
@@ -50,6 +56,9 @@ _DURING_UPDATE = ({"scale": 3}, {"scale": 3}, {"scale": 4}, {"scale": 8}, {"kill
 
 
 def scenario(stage: str, seed: int) -> LabScenario:
+    for position, (name, actions) in enumerate(SCHEDULES[stage].items()):
+        if position == -seed % RUNS:
+            return {"cluster": {}, "timeline": actions, "schedule": name}
     random_source = rng.stream(seed, "lab", stage)
     timeline: list[dict[str, Any]] = []
     at = 0
@@ -85,6 +94,7 @@ def _entry(action: dict[str, Any]) -> tuple[dict[str, Any], str]:
     entries: dict[str, tuple[dict[str, Any], str]] = {
         "scale": ({"scale": "web", "replicas": target}, f"scale to {target}"),
         "kill": ({"kill": f"{target} of web"}, f"kill {target} of the containers"),
+        "kill_slot": ({"kill": f"web.{target}"}, f"kill the container of web.{target}"),
         "crash": ({"crash": target}, f"crash {target}"),
         "partition": ({"partition": target}, f"cut {target} off"),
         "depose": ({"crash": "leader"}, "crash the leader"),
@@ -119,25 +129,24 @@ class StudentOrchestrator(ReplicatedOrchestrator):
     def handle(self, changes: tuple[Change, ...], out: Outbox) -> Work:
         run = self.run
         service = next(iter(self.store.services.values()), None)
-        if service is None or run.failure:
+        if service is None or run.failure or run.crash_due:
             return
         view = self._view(service)
-        created: list[int] = []
-        stopped: list[str] = []
-        call = HandlerCall(self.node, out.now, "reconcile", (view.service, list(view.tasks), dict(view.nodes)))
-        self._last_call = call
+        call = self._last_call = HandlerCall(self.node, out.now, "reconcile", view.arguments())
+        past = PastCall(view, is_first=self._reconciler is None)
+        run.remember(past)
         try:
             self._reconciler = self._reconciler or run.submission.create("Reconciler", ServiceReconciler)
-            self._reconciler._created, self._reconciler._stopped = created, stopped
-            self._reconciler._handler_call = call
             if run.log:
                 tasks = sorted(view.tasks, key=lambda task: task.slot)
                 run.log.begin_call(call, self._reconciler, view.service, view.nodes, *tasks)
-            run.submission.perform(call, self._reconciler)
+            created, stopped = perform(run.submission, self._reconciler, call, view)
         except BaseException as error:
             run.failure = run.submission.failure(error, self.node, out.now, call)
             return
-        stopped = [task.id for task in view.tasks if task.id in stopped and not task.stopped]
+        past.decision = decision_of(view, created, stopped)
+        if ignored := [task for task in view.dead() if task.id not in stopped]:
+            run.neglected = rule_for_dead(ignored)
         if broken := violation(view, created, stopped):
             rule, mistake, effect = broken
             run.on_violation(run.submission.violation(rule, f"your reconciler {mistake}", out.now, call, effect))
@@ -148,8 +157,14 @@ class StudentOrchestrator(ReplicatedOrchestrator):
         if created:
             run.note(f"{self.node}: creates {', '.join(f'web.{slot}' for slot in created)}")
         if created or stopped:
+            crash_point = run.crash_point_of_write()
+            if crash_point == "before_write":
+                run.crash_due = "crash the leader before the writes of its last call take effect"
+                return
             yield out.update(lambda tx: self._write(tx, service, created, stopped, out))
-        run.is_writing = False
+            if crash_point == "after_write":
+                run.crash_due = "crash the leader just after the writes of its last call"
+        past.is_committed, run.is_writing = True, False
 
     def on_timer(self, name: Any, out: Outbox) -> None:
         if self._work_left and not self.run.failure:
@@ -184,22 +199,48 @@ class ReconcilerLabRun:
         self.until: Container[str] = SAFETY_RULES  # the safety rules that end the run
         self.violations: list[LabFailure] = []  # of the safety rules
         self.is_writing = False  # the writes that broke a rule are in progress; the animation should show them
+        self.neglected: Rule | None = None  # the rule that asks to stop the dead tasks which a call has left alone
+        self.calls: list[PastCall] = []
+        self.steps: list[tuple[Micros, str]] = []  # the description of each action
+        self.crash_due = ""  # that of the crash point that has just been reached
+        self._crash_point: dict[str, Any] = {}
+        self._writes = 0  # since the time of `_crash_point`
 
-    def swarm(self, managers: int, workers: int, actions: list[dict[str, Any]]) -> Scenario:
+    def swarm(self, managers: int, workers: int, actions: list[dict[str, Any]], is_directed: bool = False) -> Scenario:
+        cluster: dict[str, Any] = {"managers": managers, "workers": workers}
+        if is_directed:
+            self.replicas, self.max_unavailable = REPLICAS, 1
+            cluster["nodes"] = {f"m{number + 1}": {"availability": "drain"} for number in range(managers)}
+        self.steps = [(0, f"create web with {self.replicas} replicas and max_unavailable {self.max_unavailable}")]
+        timeline = []
+        for action in actions:
+            if action.keys().isdisjoint(_CRASH_POINTS):
+                entry, text = _entry(action)
+                timeline.append(entry)
+                self.steps.append((parse_duration(action["at"]), text))
+            else:
+                self._crash_point = action
         web = {"image": "web:1", "deploy": {"replicas": self.replicas}, "x-sim": {"pull": "1s..3s"}}
-        keys = {
-            "cluster": {"managers": managers, "workers": workers},
-            "services": {"web": web},
-            "timeline": [_entry(action)[0] for action in actions],
-            "components": [StudentOrchestrator],
-        }
+        keys = {"cluster": cluster, "services": {"web": web}, "timeline": timeline, "components": [StudentOrchestrator]}
         return Scenario.from_data(keys, "Scenario")
+
+    def crash_point_of_write(self) -> str:
+        """Count a write. Return the one of `_CRASH_POINTS` that applies to it, or ""."""
+        if self.failure or not self._crash_point or self.simulation.now < parse_duration(self._crash_point["at"]):
+            return ""
+        self._writes += 1
+        return next((side for side in _CRASH_POINTS if self._crash_point.get(side) == self._writes), "")
+
+    def remember(self, call: PastCall) -> None:
+        if not self.violations:  # only the first mistake is explained
+            self.calls.append(call)
 
     def note(self, text: str) -> None:
         if self.log is not None:
             self.log.note(text)
 
     def on_violation(self, failure: LabFailure) -> None:
+        failure = failure._replace(may_follow_from=self.neglected)
         self.violations.append(failure)
         if failure.rule in self.until or len(self.violations) == MAX_VIOLATIONS:
             self.failure, self.is_writing = failure, True
@@ -215,6 +256,11 @@ class ReconcilerLabRun:
         env = self.simulation.env
         while env.peek() <= DURATION and not self.failure:
             env.step()
+            if self.crash_due:
+                self.note(self.crash_due)
+                self.steps.append((env.now, self.crash_due))
+                self.simulation.act(INTERRUPTIONS[0])
+                self.crash_due = ""
         while self.failure and self.is_writing and env.peek() <= self.failure.at + SECOND:
             env.step()
 
@@ -222,19 +268,23 @@ class ReconcilerLabRun:
 def run(
     submission: Submission, stage: str, data: LabScenario, seed: int, record: bool, until: Container[str] = ()
 ) -> LabOutcome:
+    is_directed = "schedule" in data
+    seed = 1 if is_directed else seed
     lab_run = StudentOrchestrator.run = ReconcilerLabRun(submission, seed, record)
     lab_run.until = until
-    swarm = lab_run.swarm(3 if "depose" in _VERBS[stage] else 1, len(_WORKERS), data["timeline"])
+    swarm = lab_run.swarm(3 if "depose" in _VERBS[stage] else 1, len(_WORKERS), data["timeline"], is_directed)
     lab_run.simulation = Simulation(swarm, seed, gossip=False)
     recording = Recording(lab_run.simulation.cluster, MAX_REPORT_ROWS) if record else None
     with nullcontext() if lab_run.log is None else lab_run.log.capturing():
         lab_run.execute()
     del StudentOrchestrator.run  # so that the run can be freed
     failure, trace = lab_run.failure, lab_run.simulation.trace
-    steps = [(0, f"create web with {lab_run.replicas} replicas and max_unavailable {lab_run.max_unavailable}")]
-    steps += [(parse_duration(action["at"]), _entry(action)[1]) for action in data["timeline"]]
-    actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in steps]
+    actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in sorted(lab_run.steps, key=lambda step: step[0])]
     broken = lab_run.broken()
+    if broken and broken[0].rule is not ENDLESS:
+        explained = broken[0]._replace(notes=(*describe_lost_memory(submission, lab_run.calls), *broken[0].notes))
+        failure = explained if failure is broken[0] else failure
+        broken[0] = explained
     if recording is None or lab_run.log is None:
         return LabOutcome(failure, actions, broken=broken)
     now, last = lab_run.simulation.now, trace.events[-1]
@@ -249,4 +299,4 @@ def run(
     return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.text(), broken)
 
 
-LAB = Lab(dict.fromkeys(_VERBS, 50), scenario, run, GROUPS)
+LAB = Lab(dict.fromkeys(_VERBS, RUNS), scenario, run, GROUPS)

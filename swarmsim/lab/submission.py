@@ -34,6 +34,7 @@ class LabFailure(NamedTuple):
     call: HandlerCall | None = None  # the call that made the mistake, if a single one did
     notes: tuple[str, ...] = ()  # the call and its stack, as text
     line: int = 0  # the line of the student's file to look at, or 0
+    may_follow_from: Rule | None = None  # the rule that asks for work which the run had left undone before
 
     def lines(self) -> list[str]:
         return [str(self.rule), f"at {self.at / 1e6:.3f} s: {self.details}", *self.notes]
@@ -206,6 +207,14 @@ class Lab(NamedTuple):
     @property
     def all_stages(self) -> dict[str, int]:
         return {**self.stages, **self.optional_stages}
+
+    def missing_schedules(self, stage: str, seeds: Sequence[int]) -> list[int]:
+        """Return a seed for each directed case that these seeds do not play."""
+        if list(seeds) == list(self.default_seeds(stage)):
+            return []
+        missing = {self.scenario(stage, seed).get("schedule"): seed for seed in reversed(self.default_seeds(stage))}
+        played = {self.scenario(stage, seed).get("schedule") for seed in seeds[: self.all_stages[stage]]}
+        return sorted(seed for name, seed in missing.items() if name and name not in played and seed not in seeds)
 
     def default_seeds(self, stage: str) -> range:
         return range(1, self.all_stages[stage] + 1)

@@ -35,7 +35,10 @@ def grade_entries(
 ) -> Generator[Grade]:
     """Yield the grades in the order of the entries. Closing the generator ends its processes."""
     jobs_by_name = {
-        entry.name: [StageJob(lab, entry.file, stage, seeds, explain) for stage, seeds in seeds_by_stage.items()]
+        entry.name: [
+            StageJob(lab, entry.file, stage, seeds, explain, with_schedules=True)
+            for stage, seeds in seeds_by_stage.items()
+        ]
         for entry in entries
     }
     waiting = deque((entry, job) for entry in entries if not entry.problem for job in jobs_by_name[entry.name])

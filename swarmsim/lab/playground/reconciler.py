@@ -10,6 +10,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.play.session import with_heartbeats
 from swarmsim.tools.play.viewer import MAX_ROWS
 from swarmsim.world.cluster import Cluster, ClusterDescription
+from ..reconciler_memory import PastCall
 from ..reconciler_run import ReconcilerLabRun, StudentOrchestrator
 from ..submission import LabFailure
 from .simulation import LabSimulation
@@ -26,6 +27,9 @@ _OFFERED = {
 
 class _LiveRun(ReconcilerLabRun):
     simulation: LabSimulation
+
+    def remember(self, call: PastCall) -> None:
+        """Keep no calls, because a session has no end."""
 
     def note(self, text: str) -> None:
         self.simulation.record_print("", text)

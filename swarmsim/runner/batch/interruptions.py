@@ -17,6 +17,12 @@ from .parallel_map import ParallelMap
 T = TypeVar("T")
 Keys = Mapping[str, Any]
 
+#: The ways to interrupt the leader. A crashed node is back before it is marked DOWN. A frozen one stays away for long
+#: enough that another manager takes over.
+INTERRUPTIONS: tuple[dict[str, Any], ...] = (
+    {"crash": "leader", "for": "10s", "torn": False},  # a torn write could keep the next commit, and hide its loss
+    {"freeze": "leader", "for": "30s"},
+)
 #: Holds the scenario that this worker process has loaded.
 _loaded: list[Scenario] = []
 

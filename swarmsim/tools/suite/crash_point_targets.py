@@ -8,16 +8,10 @@ from typing import Any, Protocol
 from swarmsim.analysis.judging.commits import Commit
 from swarmsim.analysis.judging.same_end import Undisturbed
 from swarmsim.api.values import Micros, format_duration
+from swarmsim.runner.batch.interruptions import INTERRUPTIONS
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from ..judged_run import run
-
-#: The ways to interrupt the leader. A crashed node is back before it is marked DOWN. A frozen one stays away for long
-#: enough that another manager takes over.
-INTERRUPTIONS: tuple[dict[str, Any], ...] = (
-    {"crash": "leader", "for": "10s", "torn": False},  # a torn write could keep the next commit, and hide its loss
-    {"freeze": "leader", "for": "30s"},
-)
 
 
 class Target(Protocol):

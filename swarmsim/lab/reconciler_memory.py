@@ -1,0 +1,83 @@
+"""Finds out whether a reconciler has failed because a new leader lacked what the old one remembered.
+
+One new instance gets the calls of all leaders in order. If it decides otherwise than a later leader did, its variables
+are the cause. A cache that changes no decision is therefore never blamed by itself.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any
+
+from .calls import HandlerCall
+from .reconciler import ServiceReconciler
+from .reconciler_rules import ReconcileCall, violation
+from .submission import Submission
+from .variables import VariableFormatter, join
+
+MAX_VARIABLES = 3
+_DATA_TYPES = (int, float, str, list, tuple, set, frozenset, dict, type(None))
+
+
+@dataclass
+class PastCall:
+    view: ReconcileCall
+    is_first: bool  # of its leader
+    decision: tuple[int, int, bool] | None = None  # see `decision_of`; None if it raised an exception
+    is_committed: bool = False
+
+
+def decision_of(view: ReconcileCall, created: list[int], stopped: list[str]) -> tuple[int, int, bool]:
+    """Return the numbers of writes and whether they are safe. Which tasks they concern may be left to chance."""
+    return len(created), len(stopped), violation(view, created, stopped) is None
+
+
+def perform(
+    submission: Submission, reconciler: Any, call: HandlerCall, view: ReconcileCall
+) -> tuple[list[int], list[str]]:
+    """Call the student's code, and return the slots of the tasks to create and the IDs of those to stop."""
+    created: list[int] = []
+    stopped: list[str] = []
+    reconciler._created, reconciler._stopped, reconciler._handler_call = created, stopped, call
+    submission.perform(call, reconciler)
+    return created, [task.id for task in view.tasks if task.id in stopped and not task.stopped]
+
+
+def describe_lost_memory(submission: Submission, calls: list[PastCall]) -> list[str]:
+    """Return the lines that name the lost variables and the state, or no lines if memory was not the cause."""
+    if submission.debugs or sum(call.is_first for call in calls) < 2:
+        return []
+    with suppress(Exception, SystemExit):  # her code may fail with its memory too
+        reconciler = submission.create("Reconciler", ServiceReconciler)
+        initial, lost = _variables(reconciler), []
+        for past in calls:
+            if past.is_first:
+                lost = [text for text in _variables(reconciler) if text not in initial]
+            if not past.is_committed and past is not calls[-1]:
+                continue
+            call = HandlerCall("", 0, "reconcile", past.view.arguments())
+            decision = decision_of(past.view, *perform(submission, reconciler, call, past.view))
+            if lost and decision != past.decision:
+                return _lines(lost, past.view)
+    return []
+
+
+def _variables(reconciler: Any) -> list[str]:
+    """Return an assignment for each attribute and global variable."""
+    formatter, module = VariableFormatter(), vars(reconciler._submission_module)
+    attributes = formatter.attributes(reconciler, ServiceReconciler.__annotations__)
+    values = {f"self.{name}": pieces for name, pieces in attributes.items()}
+    data = {name: value for name, value in module.items() if isinstance(value, _DATA_TYPES) and name[:2] != "__"}
+    return [f"{name} = {join(pieces, 80)}" for name, pieces in (values | formatter.variables(data)).items()]
+
+
+def _lines(lost: list[str], view: ReconcileCall) -> list[str]:
+    tasks = view.describe(task for task in view.tasks if not task.stopped) or "no task"
+    return [
+        "The cause: the new leader has a new Reconciler, which lacks what the old one remembered:",
+        *(f"  {text}" for text in lost[:MAX_VARIABLES]),
+        "Decide from the state instead, which every call gets:",
+        f"  desired: {view.service.replicas} × {view.service.image}",
+        f"  actual:  {tasks}",
+    ]
