@@ -40,7 +40,7 @@ from .language.written_entries import written_entries
 from .options.overrides import Origin
 from .options.settings import Setting, changed_paths, lines_except, mentioning_settings, merged, with_settings
 from .sections import creations, cross_checks, entries, top_keys
-from .sections.expectations import parse_expectations
+from .sections.expectations import parse_expectations, upgraded_expectations
 from .sections.hosts import link_overrides, missing_entries, resolve_hosts, spare_managers
 from .sections.live_entries import LiveEntryReader
 from .sections.run_size import check_size, heartbeat_warnings
@@ -120,6 +120,8 @@ class Scenario:
         """Build a scenario from the parsed YAML of a file's `text`. Pass the main `stack` if it is already loaded."""
         scenario = cls.__new__(cls)
         scenario._build(data, file, line, text, stack)
+        if scenario.expect and (expect := upgraded_expectations(data["expect"], text)) != data["expect"]:
+            scenario._build({**data, "expect": expect}, file, line, text, stack)
         return scenario
 
     # -- construction --

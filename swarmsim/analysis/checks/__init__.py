@@ -155,8 +155,12 @@ def _verdicts(
 
     verdicts = []
     expected_to_fail = set()
+    waived_for = convergence.expectation.waived_for if convergence.expectation else None
     for e in expectations:
-        if e.subject == "violates":
+        if e.subject == "violates" and e.expected == Applications.name and waived_for:
+            if all(problem.service in waived_for for problem in check_verdicts[Applications.name].violations):
+                expected_to_fail.add(e.expected)
+        elif e.subject == "violates":
             assert e.expected in check_verdicts, f"`{e.text}` names the unknown check {e.expected}"
             verdict = check_verdicts[str(e.expected)]
             verdicts.append(replace(_judge_violates(e, verdict), violates=verdict.name))

@@ -143,6 +143,7 @@ class BoundExpectation:
     error: str = ""  # for `pending`: text that the task's error must contain
     bound: Micros | None = None  # for `convergence`: the scenario's own bound
     waived: bool = False  # for `convergence`: the check is turned off
+    waived_for: tuple[str, ...] | None = None  # the only services that the waiver covers, if it lists them
     missing: str = ""  # the reason why a time or a name could not be resolved
     not_measured: str = ""  # the reason why a PASS would prove nothing in this scenario
     state: str = ""  # for `tasks`: the task state to count

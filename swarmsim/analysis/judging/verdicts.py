@@ -68,12 +68,12 @@ def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[t
 
 
 def _services_left_down(result: FinishedRun) -> Iterator[Violation]:
-    """Yield the services that a fault or command left without any replica, unless the scenario expects that."""
+    """Yield the services that a fault or command left without any replica, unless the scenario allows that."""
     history = result.history
     counts = [e for e in result.scenario.expect if e.subject == "service" and e.aspect in ("running", "serving")]
-    expected = {e.target for e in counts if e.counts == (0, 0) and e.until is None and e.must_last and not e.nodes}
+    allowed = {e.target for e in counts if e.counts in ((0, 0), (0, None)) and e.must_last and not (e.until or e.nodes)}
     for name, downtime in history.downtime.items():
-        if name in expected:
+        if name in allowed:
             continue
         if _has_exited_for_good(history.services.by_name[name]) and downtime.recovered:
             text = f"{name} used to keep running, but all containers of its last version have exited with code 0"

@@ -87,7 +87,7 @@ def _advise_waiver(result: RunResult, verdict: Verdict) -> Iterator[str]:
     expected = {e.target for e in at_end if e.subject == "service"}
     if verdict.name == Convergence.name and all(other.passed for other in result.verdicts if other is not verdict):
         if verdict.violations and all(problem.service in expected for problem in verdict.violations):
-            yield "If that is the state that you expect, add `{convergence: waived}`, which applies to all services."
+            yield "If that is the state that you expect, add `{convergence: waived}`; its key `services` limits it."
 
 
 def failure_lines(failures: list[Failure], everything: bool = False) -> list[str]:

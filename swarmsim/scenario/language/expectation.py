@@ -18,7 +18,8 @@ class Expectation:
     line: int
     text: str  # for reports, such as `web running 12 within 25s after crash`
     subject: str  # service, node, leader, leader_changes, convergence, violates
-    target: Any = None  # a service's full name; a node selector; for `leader` a selector, "any" or "none"
+    #: A service's full name; a node selector; for `leader` a selector, "any" or "none"; the `services` of a waiver.
+    target: Any = None
     aspect: str = ""  # the property to check, a key of `PROPERTIES[subject]`; "" if the subject needs none
     value: Any = None  # the parsed value of the property's key, or of the subject's key if there is no property
     state: str = ""  # for `tasks`: the task state to count

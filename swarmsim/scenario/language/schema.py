@@ -271,6 +271,10 @@ class ConvergenceExpectation(ScenarioModel):
         "service may take after the last entry that affects it. `waived` turns the check off, which the "
         "report mentions."
     )
+    services: list[ServiceField] = Field(
+        default=[],
+        description="With `waived`: the other services must still match their specs at the end. See docs/checks.md.",
+    )
 
 
 class ViolatesExpectation(ScenarioModel):

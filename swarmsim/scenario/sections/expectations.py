@@ -26,6 +26,7 @@ from ..language.selectors import KnownNames
 from ..language.time_refs import STEADY, AnchorResolver, TimeRef
 from ..language.vocabulary import FUTURE_KEYS
 
+_OLD_TEST = re.compile(r"(?:#.*\n)*# Played by hand\.\r?\n((?:#.*\n)*)# Saved by swarmsim 0\.6\.0: scenario\.")
 _RESTORED_HINT = "to check that the replicas are restored, write restored_within: 30s"
 _DEADLINE_HINT = "write reached_within: 30s, after: crash; if it must then last, write within: 30s instead"
 #: Keys that people try, and what to write instead.
@@ -115,6 +116,33 @@ def parse_expectations(
         return []
     parsed = [_parse_expectation(i, item, known, ("expect", i), problems, check_anchors) for i, item in enumerate(data)]
     return [e for e in parsed if e is not None]
+
+
+def allowing_repair(item: dict[str, Any], broken: list[str]) -> dict[str, Any]:
+    """Return an item of `expect` that also holds once the `broken` services are repaired."""
+    if not broken or item.keys().isdisjoint(("service", "restored_within")):
+        return item
+    if item.get("service") in broken and len(item) == 2:  # it has no time, so it is about the end
+        if item.get("update") in ("updating", "paused", "rollback_started", "rollback_paused"):
+            item = {"service": item["service"], "running": 0}  # any state will do
+        for key in item.keys() & {"running", "completed"}:
+            item = item | {key: f"{str(item[key]).partition('..')[0] or 0}.."}
+    # A repair can move the tasks of every service away from a fault, and a fault that misses fails a strict run.
+    return item | {"nothing_happens": True}
+
+
+def upgraded_expectations(expect: list[Any], text: str) -> list[Any]:
+    """Return the valid `expect` of a file with this `text`, as it was meant if it is a test that 0.6.0 saved.
+
+    Such a test has exact counts, and names its broken services only in a comment. It does not say which services needed
+    its waiver, so that covers all those that it names. Later tests are stamped `test`, and are read as written.
+    """
+    if not (header := _OLD_TEST.match(text)):
+        return expect
+    broken = re.findall(r"(\S+) (?:does not recover|never ends)", header[1])
+    broken += [item["service"] for item in expect if item.get("update") in ("paused", "rollback_paused")]
+    named = sorted({*broken, *(item["service"] for item in expect if "service" in item)})
+    return [e | {"services": named} if e == {"convergence": "waived"} else allowing_repair(e, broken) for e in expect]
 
 
 def _parse_expectation(
@@ -336,7 +364,11 @@ def _check_period(model: Any, path: KeyPath, problems: ProblemCollector) -> None
 
 
 def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath, problems: ProblemCollector) -> Any:
-    """Resolve the value of the subject's key into `Expectation.target`."""
+    """Resolve the value of the subject's key, or the `services` of a waiver, into `Expectation.target`."""
+    if "services" in model.model_fields_set:
+        if model.convergence != "waived":
+            problems.add((*path, "services"), "`services` requires convergence: waived")
+        return tuple(problems.check_key((*path, "services"), known.service, name) for name in model.services)
     path, value = (*path, subject), getattr(model, subject)
     if subject == "service":
         return problems.check_key(path, known.service, value)
@@ -362,6 +394,8 @@ def _format_expectation(model: Any, subject: str, aspect: str) -> str:
         parts += [aspect.replace("_", " "), _format_value(model, subject, aspect)]
     if aspect in RECOVERY_KEYS and model.after:
         parts.append(f"after {model.after}")
+    if "services" in model.model_fields_set:
+        parts.append(f"only for {_format_target(model.services)}")
     if aspect == "tasks":
         parts.append(str(model.state))
     if getattr(model, "nodes", None):

@@ -1,6 +1,7 @@
 """Writes what was played as a regression test, which passes for ten seeds on any machine.
 
 The test repeats the user's actions, runs until the swarm has settled, and expects what happened with all those seeds.
+A service that was left broken may also do better.
 
 It either reads the user's stack files, or carries copies of them. Of the versions that were played under one file name,
 only the last can be on the disk, so the earlier ones are always copies.
@@ -20,7 +21,7 @@ from swarmsim.analysis.history.downtime import Downtime
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.step_function import StepFunction
-from swarmsim.api.states import UpdateState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.result import Result
@@ -28,12 +29,14 @@ from swarmsim.runner.run import run
 from swarmsim.scenario.compose.reader import STANDARD_INPUT, parse_yaml
 from swarmsim.scenario.deployment.deploys import has_contents, stack_owners
 from swarmsim.scenario.files import shipped
+from swarmsim.scenario.files.stamp import Stamp
 from swarmsim.scenario.files.writer import ScenarioData, as_file
 from swarmsim.scenario.language.properties import CHECK_NAMES
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.language.schema import as_list
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.portable import latest_contents, with_contents, with_stack_items, without_secrets
+from swarmsim.scenario.sections.expectations import allowing_repair
 from swarmsim.text import count_of, join_and
 from swarmsim.trace.events import ContainerExited, StepSent
 from .own_stack import side_files
@@ -51,6 +54,7 @@ MAX_DELAYS = 6
 _AFTER_AN_EXIT = (
     Reason.EXITED, Reason.NOT_RESTARTED, Reason.SCHEDULING, Reason.RESTART_DELAY, Reason.PULLING, Reason.STARTING,
 )  # fmt: skip
+_UNFINISHED = (*UPDATE_IN_PROGRESS, *UPDATE_PAUSED)
 
 
 class SavedTest(NamedTuple):
@@ -106,7 +110,8 @@ def make_test(played: Result, question: str, reads: list[str]) -> Generator[int,
         data["timeline"] = [entry | refusals.get(index, {}) for index, entry in enumerate(data["timeline"])]
         results = yield from runner.run(data, rounds_left=1)
     own = played.scenario.data.get("expect") or ()
-    data["expect"] = [*own, *_expectations(results, has_refusals=bool(refusals))]
+    broken = sorted({result.scenario.stack.short_name(name) for result in results for name in _broken_services(result)})
+    data["expect"] = [*own, *(allowing_repair(item, broken) for item in _expectations(results, bool(refusals), broken))]
     results = yield from runner.run(data, rounds_left=0)
     remarks = list(_left_broken(results))
     if any("nothing_happens" in expectation for expectation in data["expect"]):
@@ -128,8 +133,8 @@ def make_test(played: Result, question: str, reads: list[str]) -> Generator[int,
         remarks.append(f"Its time limits are {MARGIN} times the longest of ten runs.")
     else:
         remarks.append("It adds no time limit for a recovery.")
-    text = as_file(data, [f"Question: {question}", "Played by hand.", *remarks])
     command = f"swarmsim test {TEST_NAME} --seeds {SEEDS[0]}..{SEEDS[-1]}"
+    text = as_file(data, [f"Question: {question}", "Played by hand.", *remarks, f"Run: {command}"], Stamp("test"))
     return SavedTest(text, command, " ".join([_verdict(results), *remarks]), reads)
 
 
@@ -194,6 +199,15 @@ def _lasting_harm(result: Result) -> Iterator[str]:
                 yield f"{short_name} is restarted whenever it has finished"
         elif service.update.now is UpdateState.UPDATING:
             yield f"the update of {short_name} never ends"
+
+
+def _broken_services(result: Result) -> Iterator[str]:
+    """Yield the services that fail a check, lack replicas or completions at the end, or are stuck in an update."""
+    for name, service in result.history.services.by_name.items():
+        problems = (p for v in result.standard_verdicts for p in v.violations + (v.tolerated if service.is_job else ()))
+        lacks_replicas = not result.history.downtime[name].recovered and not _has_done_its_work(result.history, name)
+        if lacks_replicas or service.update.now in _UNFINISHED or any(p.service == name for p in problems):
+            yield name
 
 
 def _has_done_its_work(history: History, name: str) -> bool:
@@ -265,7 +279,7 @@ def _common_text(errors: Sequence[str]) -> str:
     return max((text for text in runs if all(text in error for error in errors)), key=len, default=errors[0])
 
 
-def _expectations(results: Sequence[Result], has_refusals: bool) -> Iterator[dict[str, Any]]:
+def _expectations(results: Sequence[Result], has_refusals: bool, broken: list[str]) -> Iterator[dict[str, Any]]:
     first = results[0]
     yield from _first_counts(results)
     for name, service in first.history.services.by_name.items():
@@ -280,10 +294,10 @@ def _expectations(results: Sequence[Result], has_refusals: bool) -> Iterator[dic
         yield {"leader": "any" if leaders.pop() else "none"}
     for check in CHECK_NAMES:
         states = {str(v.state) for result in results for v in result.verdicts if v.name == check}
-        if check == "convergence" and states - {"PASS"}:
-            yield {"convergence": "waived"}
-        elif states == {"FAIL"} and check != "timeline":
+        if states == {"FAIL"} and check not in ("convergence", "timeline"):
             yield {"violates": check}
+    if any(not v.passed for result in results for v in result.verdicts if v.name in ("convergence", "applications")):
+        yield {"convergence": "waived", "services": broken}
 
 
 def _first_counts(results: Sequence[Result]) -> Iterator[dict[str, Any]]:
@@ -317,14 +331,14 @@ def _of_service(name: str, results: Sequence[Result], has_refusals: bool) -> Ite
         return
     # After a refused command, a recovery time is UNKNOWN in a run without an outage.
     can_be_judged = not has_refusals or all(downtime.outages for downtime in downtimes)
-    if all(downtime.recovered for downtime in downtimes) and can_be_judged and not ends_alone:
+    updates = {service.update.now for service in services}
+    if all(d.recovered for d in downtimes) and can_be_judged and not ends_alone and updates.isdisjoint(_UNFINISHED):
         if longest := max(downtime.longest for downtime in downtimes):
             is_sometimes_spared = not all(downtime.outages for downtime in downtimes)  # that fails a strict run
             yield {"restored_within": _limit(longest), **({"nothing_happens": True} if is_sometimes_spared else {})}
     if not ends_alone:
         yield {"running": _counts([service.running.now for service in services])}
-    updates = {service.update.now for service in services}
-    if len(updates) == 1 and (state := updates.pop()) is not None:
+    if len(updates) == 1 and (state := updates.pop()) is not None and state not in _UNFINISHED:
         yield {"update": state.name.lower()}
 
 

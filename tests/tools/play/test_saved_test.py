@@ -61,7 +61,7 @@ def test_a_recovery_gets_a_limit_with_a_margin_and_the_run_goes_on_until_it_has_
 
 def test_a_service_that_stays_down_is_expected_to_have_run_and_gets_a_remark() -> None:
     test, remark = play({"kill": "web.1"}, deploy={"restart_policy": {"condition": "none"}})
-    assert [each["running"] for each in test["expect"] if "service" in each] == ["1..", 0]
+    assert [each["running"] for each in test["expect"] if "service" in each] == ["1..", "0.."]
     assert "web does not recover" in remark
 
 

@@ -683,6 +683,11 @@ class Convergence:
         listed = set(violations)
         tolerated = tuple(problem for problem in self.watch.problems(tolerated=True) if problem not in listed)
         verdict = Verdict(name, state, seen, line, details, always=True, violations=violations, tolerated=tolerated)
+        if expectation.waived_for is not None:
+            problems = dict.fromkeys((*violations, *self.watch.problems()))  # an endless loop hides the others
+            if unexcused := tuple(p for p in problems if p.service and p.service not in expectation.waived_for):
+                first, *others = first_reasons(unexcused)
+                return replace(verdict, seen=first, details=tuple(others), violations=unexcused)
         if expectation.waived:
             return replace(verdict, state=PASS, seen=f"waived by the scenario; {seen}")
         if self.converged_since is None and not (self.loop or self._churn or self._late):

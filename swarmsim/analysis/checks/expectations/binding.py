@@ -108,6 +108,7 @@ class ScenarioBinding:
             error=source.error,
             bound=source.bound,
             waived=source.waived,
+            waived_for=source.target if source.waived else None,
             missing=missing[0] if missing else "",
             state=source.state,
             nothing_happens=source.nothing_happens,
@@ -152,7 +153,7 @@ class ScenarioBinding:
 
     def _resolve_names(self, source: Expectation, batch: TimeRef | None, missing: list[str]) -> tuple[str, ...]:
         """Return the service or the nodes that the expectation is about."""
-        if source.target is None:
+        if source.target is None or source.waived:
             return ()
         if source.subject == "service":
             return (self._resolve_service(source.target),)
