@@ -33,8 +33,8 @@ def play(
         raise SwarmsimError(missing_extra_message("`swarmsim play`", error, "play")) from None
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.text import number_word
-    from swarmsim.tools.play.playground import Playground, extension
-    from swarmsim.tools.play.session import DOWNLOAD_NAME, EXAMPLE, RAFT, with_heartbeats
+    from swarmsim.tools.play.playground import UNELECTED_RAFT, Playground, extension
+    from swarmsim.tools.play.session import DOWNLOAD_NAME, EXAMPLE, with_heartbeats
 
     def on_started(address: str) -> None:
         announce_page(f"Ctrl-C stops the server. The swarm is at {address}", address, browser)
@@ -44,7 +44,7 @@ def play(
     if file is not None:
         scenario = RunSpec(file, overrides).load()
     else:
-        scenario = RunSpec(DOWNLOAD_NAME, overrides, RAFT if raft else EXAMPLE).load()
+        scenario = RunSpec(DOWNLOAD_NAME, overrides, UNELECTED_RAFT if raft else EXAMPLE).load()
         servers = number_word(len(scenario.managers))
         raft_question = f"how do {servers} Raft servers agree?"
         scenario.question = raft_question if raft else "how does a swarm keep a service running?"

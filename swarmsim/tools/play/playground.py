@@ -17,8 +17,8 @@ It adds these operations to `session.Session`:
     continue_test                       after `stepwise`, do one run, and return the `runs_left` or else the test
 
 The Raft example sets `start: empty`, like the Raft lessons, so the first term and index are 1. It also sets
-`membership: appended`, so a configuration applies once it is in the log. In `swarmsim play --raft`, m1 instead starts
-as the leader of term 2, with its first entry in a snapshot.
+`membership: appended`, so a configuration applies once it is in the log. m1 is its first leader, whereas
+`swarmsim play --raft` starts before the first election.
 """
 
 from __future__ import annotations
@@ -52,6 +52,8 @@ MODULES = ("storage.js", "progress.js", "links.js", "nodes.js", "opening.js", "s
 _CLUSTER: Mapping[str, Any] = RAFT["cluster"]
 #: The Raft example, which starts and changes its members as the lessons do.
 PAPER_RAFT = {"cluster": {**_CLUSTER, "raft": _CLUSTER["raft"] | {"start": "empty", "membership": "appended"}}}
+#: `swarmsim play --raft`, which starts as the first lesson does.
+UNELECTED_RAFT = {"cluster": {**_CLUSTER, "raft": _CLUSTER["raft"] | {"start": "empty", "elected": False}}}
 
 
 class Playground(Session):

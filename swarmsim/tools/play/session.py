@@ -66,7 +66,7 @@ EXAMPLE = {
     "cluster": {"managers": 3, "workers": 3},
     "services": {"web": {"image": "nginx:1.27", "ports": ["8080:80"], "deploy": {"replicas": 6}}},
 }
-#: `swarmsim play --raft`: Raft as the paper describes it, with the paper's timeouts.
+#: Raft as the paper describes it, with the paper's timeouts.
 RAFT = {
     "cluster": {
         "managers": 5,
