@@ -1,4 +1,4 @@
-"""`swarmsim lab play`: the playground on a student's own code (docs/labs.md)."""
+"""`swarmsim lab play`: the playground on a student's own code (docs/first-lab.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`swarmsim learn`: serve interactive lessons and the labs to a browser (docs/lessons.md)."""
+"""`swarmsim learn`: serve interactive lessons and the labs to a browser (docs/learn.md)."""
 
 from __future__ import annotations
 

@@ -60,7 +60,7 @@ def test_a_short_name_prefers_the_written_page(name: str, file: str, capsys: pyt
     assert capsys.readouterr().out == (ROOT / f"docs/{file}.md").read_text(encoding="utf-8")
 
 
-@pytest.mark.parametrize("audience", ["Operators", "Students and teachers", "Maintainers and component authors"])
+@pytest.mark.parametrize("audience", ["Operators", "Students", "Maintainers and component authors"])
 def test_each_kind_of_user_has_three_pages_to_start_with(audience: str) -> None:
     assert [page.kind for page in index()[audience]].count("Start here") == 3
 
