@@ -16,7 +16,7 @@ expect:
 
 x-lesson:
   title: Forming a swarm
-  summary: Join tokens, certificates, and how a worker becomes a manager.
+  summary: Join tokens, certificates, and how nodes change their role or leave.
   view: cluster
   hide: [indexes, lanes]
   terms:
@@ -29,7 +29,7 @@ x-lesson:
     manager: A node that stores the swarm's state with Raft. One manager is the leader.
     worker: A node that runs containers but has no vote in Raft.
     certificate: A signed document that states a node's identity and role.
-    certificate authority: The signer of all certificates of a swarm. The leader does this job.
+    certificate authority: The signer of all certificates of a swarm. Every manager has its key, and the leader does the signing.
     join token: A password with which a host gets its first certificate.
     quorum: More than half of the managers.
   steps:
@@ -55,13 +55,16 @@ x-lesson:
       ask: m1 is the only manager. Can it become the Raft leader?
       choices: ["Yes", "No, Raft needs at least three servers"]
       answer: 1
+      commands:
+        - {node: m1, run: docker swarm init, entry: init_swarm}
+        - {node: m1, run: docker node ls}
       until: 4s
       seconds: 4
       result: |
         One vote is a majority of one, so m1 elected itself.
 
-        It also created a **certificate authority**, which signs a **certificate** for every node. A certificate states
-        the node's identity and role, and nodes show it whenever they connect to a manager.
+        The managers are also the **certificate authority**: they sign a **certificate** for every node, which states its
+        identity and role.
       facts: [{event: BecameLeader, node: m1}, {members: 1}]
     - title: Joining with a token
       text: |
@@ -69,13 +72,17 @@ x-lesson:
         There is one token for workers and one for managers.
 
         We run `docker swarm join` on w1 with the worker token.
+      commands:
+        - {node: m1, run: docker swarm join-token worker, entry: old-token}
+        - {node: w1, run: docker swarm join --token TOKEN m1, entry: first-join}
+        - {node: m1, run: docker node ls}
       until: 9s
       seconds: 4
       result: |
         The token contains two things. A fingerprint of the certificate authority proves to w1 that this is the right swarm.
         A secret proves to m1 that w1 was invited.
 
-        m1 signed a worker certificate, and w1 is now `Ready`.
+        m1 signed a worker certificate, with which w1 opens an encrypted connection.
       facts: [{node: w1, state: ready}, {members: 1}]
     - title: A leaked token
       text: |
@@ -85,11 +92,12 @@ x-lesson:
       ask: What is the effect of the rotation?
       choices: [w1 is thrown out and w2 is refused, w1 stays and w2 joins, w1 stays and w2 is refused]
       answer: 3
+      commands:
+        - {node: m1, run: docker swarm join-token --rotate worker, entry: new-token}
+        - {node: w2, run: docker swarm join --token OLD_TOKEN m1, entry: refused-join}
       until: 24s
       seconds: 6
       result: |
-        w2 was refused: `A valid join token is necessary to join this cluster`.
-
         w1 is not affected. A node needs the token only once, and uses its certificate from then on. To get rid of a node,
         you have to remove it.
       facts: [{node: w1, state: ready, from: 9s}, {event: NodeChanged, node: w2, count: 0}, {event: StepAnswered, entry: refused-join}]
@@ -98,6 +106,9 @@ x-lesson:
       ask: What does w1 need in order to act as a manager?
       choices: [A new certificate, The manager token, A restart]
       answer: 1
+      commands:
+        - {node: m1, run: docker node promote w1, entry: promote}
+        - {node: m1, run: docker node ls}
       until: 36s
       seconds: 7
       result: |
@@ -110,13 +121,69 @@ x-lesson:
       choices: ["Yes, m1 stays the leader", "No"]
       answer: 2
       view: raft
+      commands:
+        - {node: m1, run: docker node ls}
       until: 65s
       result: |
         A leader needs a **quorum**: more than half of the managers. With two managers, that is both. When m1 stopped hearing
         from w1, it stepped down.
 
-        Two managers are less reliable than one, because the failure of either stops the swarm from accepting changes.
+        Two managers are less reliable than one, because either failure blocks all changes.
       facts: [{event: SteppedDown, node: m1}, {leader: none}]
+    - title: Asking a worker
+      scenario:
+        cluster: {managers: [m1, m2, m3], workers: [w1], swarm: null}
+        timeline:
+          - {at: 3s, leave: m3, refused: participating as a manager, name: refused-leave}
+          - {at: 5s, demote: m3}
+          - {at: 21s, leave: m3, name: worker-leaves}
+          - {at: 46s, remove_node: m3}
+          - {at: 48s, promote: w1}
+      text: Here is a healthy swarm with three managers. We type `docker node ls` on the worker w1.
+      ask: What does w1 do?
+      choices: [It lists all nodes, It asks a manager, It refuses]
+      answer: 3
+      commands:
+        - {node: w1, run: docker node ls}
+      until: 2s
+      seconds: 2
+      result: |
+        A worker has no copy of the swarm's state, and its certificate does not allow it to read or change that state.
+        Run `docker node` and `docker service` commands on any manager.
+      facts: [{node: w1, state: ready}, {members: 3}]
+    - title: A manager tries to leave
+      text: We want to retire the manager m3, and type `docker swarm leave` on it.
+      ask: Does m3 leave?
+      choices: ["Yes", "No"]
+      answer: 2
+      commands:
+        - {node: m3, run: docker swarm leave, entry: refused-leave}
+      until: 4s
+      seconds: 2
+      result: A manager that simply left would still count as a member of Raft, like one that has crashed. It would count towards the size of the quorum, but never vote.
+      facts: [{members: 3, of: 3}]
+    - title: Demoting and leaving
+      text: So we first **demote** m3 to a worker, which takes it out of Raft. Then it can **leave**.
+      ask: Is m3 still listed afterwards?
+      choices: ["Yes", "No"]
+      answer: 1
+      commands:
+        - {node: m1, run: docker node demote m3, entry: demote}
+        - {node: m3, run: docker swarm leave, entry: worker-leaves}
+        - {node: m1, run: docker node ls}
+      until: 45s
+      result: A node that leaves does not tell the managers. They only notice its silence, and mark it as `Down`.
+      facts: [{members: 2, of: 2}, {node: m3, state: down}]
+    - title: Cleaning up
+      text: We **remove** m3 from the list. Two managers cannot survive a failure, so we also promote w1.
+      commands:
+        - {node: m1, run: docker node rm m3, entry: remove_node}
+        - {node: m1, run: docker node promote w1, entry: promote}
+        - {node: m1, run: docker node ls}
+      until: 55s
+      seconds: 4
+      result: The swarm has three managers again. To come back, m3 would need a join token and a new certificate.
+      facts: [{members: 3, of: 3}]
   challenge:
     title: Survive the loss of m1
     text: |

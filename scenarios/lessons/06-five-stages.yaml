@@ -27,21 +27,37 @@ x-lesson:
     orchestrator: Creates and removes tasks so that they match the service.
     allocator: Gives services and tasks their network addresses and ports.
     scheduler: Chooses a node for each task.
-    dispatcher: Sends tasks to the nodes and records what they report.
+    dispatcher: Sends tasks to the nodes, records what they report, and watches their heartbeats.
     agent: The program on each node that runs its tasks.
+    overlay network: A network that connects containers on different nodes.
     constraint: A condition that a node must meet to get a task.
     reservation: Memory or CPU that is set aside for a task on its node.
   steps:
+    - title: From containers to services
+      intro: true
+      text: |
+        `docker run` starts one container on the host where you type it. The swarm knows nothing of that container, and does
+        not replace it if the host fails.
+
+        In a swarm, you use `docker service` in place of `docker run`. You say what should run, and the managers decide where.
+      commands:
+        - {node: m1, run: docker service ls}
+      view: cluster
+      until: 900ms
+      seconds: 1
+      result: This swarm has no services yet. The real command prints more columns than these lessons show.
+      facts: [{event: ServiceChanged, count: 0}]
     - title: "Stage 1: the API"
       text: |
-        A **service** describes what should run. We ask for two copies, or **replicas**, of the image `web:1`, reachable on port 8080:
-        `docker service create --name web --replicas 2 -p 8080:80 web:1`.
+        A **service** describes what should run. We ask for two copies, or **replicas**, of the image `web:1`, reachable on port 8080.
 
         The request passes five stages on the leading manager. The first is the **API**, which checks it.
       ask: What exists when the API has accepted the request?
       choices: [Two running containers, Only a record of the service, Two containers that are starting]
       answer: 2
       start: 990ms
+      commands:
+        - {node: m1, run: "docker service create --name web -p 8080:80 --replicas 2 web:1", entry: create}
       until: 1060ms
       seconds: 5
       result: |
@@ -57,12 +73,16 @@ x-lesson:
       ask: The orchestrator creates two tasks. Do they have a node yet?
       choices: ["Yes", "No"]
       answer: 2
+      commands:
+        - {node: m1, run: docker service ps web}
       until: 1150ms
       seconds: 5
       result: The tasks web.1 and web.2 are in the state `NEW`. The orchestrator decides how many tasks exist, but not where they run.
       facts: [{event: TaskChanged, now: NEW, node: "", count: 2}, {event: TaskChanged, now: PENDING, count: 0}]
     - title: "Stage 3: the allocator"
       text: This service publishes a port, so its containers must be reachable on a network. The **allocator** has already reserved the port for the service. Now it gives each task an IP address.
+      commands:
+        - {node: m1, run: docker service ps web}
       until: 1220ms
       seconds: 5
       result: The tasks have their addresses and are now `PENDING`, which means that they are waiting for a node.
@@ -74,6 +94,8 @@ x-lesson:
       ask: Where do the two tasks go?
       choices: [One to each worker, Both to the same worker]
       answer: 1
+      commands:
+        - {node: m1, run: docker service ps web}
       until: 1320ms
       seconds: 5
       result: |
@@ -85,10 +107,13 @@ x-lesson:
     - title: "Stage 5: the dispatcher"
       text: |
         The **dispatcher** sends each node its tasks. On the node, the **agent** downloads the image, starts the container
-        and reports its progress. The dispatcher writes these reports to the store.
+        and reports its progress. The dispatcher writes these reports to the store. It also watches each node's
+        heartbeats, to notice when one fails.
       ask: Which part of the whole journey takes longest?
       choices: [The work on the node, The Raft commits, The scheduler's decision]
       answer: 1
+      commands:
+        - {node: m1, run: docker service ls}
       until: 4500ms
       seconds: 9
       result: |
@@ -97,6 +122,40 @@ x-lesson:
 
         If a task is ever stuck, its state tells you where to look: `NEW` at the allocator, `PENDING` at the scheduler, and `PREPARING` on the node.
       facts: [{service: web, running: 2}, {node: [w1, w2], running: 0, until: 3800ms}, {event: ImagePulled, count: 2}]
+    - title: Service, task and container
+      text: The service is running. We ask a manager what it consists of.
+      view: cluster
+      commands:
+        - {node: m1, run: docker service ls}
+        - {node: m1, run: docker service ps web}
+      until: 6s
+      seconds: 2
+      result: |
+        - The **service** `web` is what you asked for.
+        - Its two **tasks** are the managers' orders, each to one node.
+        - Each task has one **container**, the running program on that node.
+      facts: [{node: [w1, w2], running: 1}]
+    - title: What is encrypted?
+      scenario:
+        timeline:
+          - at: 6s
+            api: POST /networks/create
+            body: {Name: private, Driver: overlay, Options: {encrypted: ""}}
+      text: Managers and workers exchange **control traffic**, such as Raft entries and tasks. Containers talk to each other over **overlay networks**.
+      ask: Which traffic is encrypted by default?
+      choices: [Both kinds, Only the containers' traffic, Only control traffic]
+      answer: 3
+      view: cluster
+      commands:
+        - {node: m1, run: docker network create --opt encrypted -d overlay private, entry: api}
+      start: 5s
+      until: 7s
+      seconds: 2
+      result: |
+        Control traffic is always encrypted, with TLS and the nodes' certificates.
+
+        Containers' traffic is not encrypted by default. Ask for that with `--opt encrypted`, as above, and attach your services to that network.
+      facts: [{event: StepAnswered, entry: api, error: ""}]
   challenge:
     title: Rescue a stuck task
     text: |

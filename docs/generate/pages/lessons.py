@@ -32,7 +32,7 @@ def page() -> Iterator[str]:
 
 def _shipped_lessons() -> Iterator[str]:
     yield "## Shipped lessons"
-    yield "`swarmsim learn NAME` opens one of these [lessons](../lessons.md)."
+    yield "`swarmsim learn NAME` opens one of these [lessons](../learn.md)."
     for name, file in lessons.lesson_files().items():
         keys = lessons.load_lesson(file).keys
         yield f"### `{name}`"
@@ -51,6 +51,7 @@ def _lesson_files() -> Iterator[str]:
     for title, model in (
         ("Steps", lessons.StepKeys),
         ("Highlights", lessons.HighlightKeys),
+        ("Commands", lessons.CommandKeys),
         ("The challenge", lessons.ChallengeKeys),
         ("Goals", lessons.GoalKeys),
     ):
@@ -74,7 +75,7 @@ def _conditions() -> Iterator[str]:
 
 def _labs() -> Iterator[str]:
     yield "## Labs"
-    yield "`swarmsim lab start NAME` writes the handout of a [lab](../labs.md), which has all its rules."
+    yield "`swarmsim lab start NAME` writes the handout of a [lab](../first-lab.md), which has all its rules."
     for name in (lab.value for lab in LabChoice):
         handout = (files("swarmsim.lab") / "handouts" / f"{name}.md").read_text(encoding="utf-8")
         tasks = re.findall(r"^## Stage [^\n]*\n\n(.*?\.\s.*?\.)\s", handout, re.MULTILINE | re.DOTALL)  # two sentences

@@ -15,7 +15,7 @@ also runs in a web worker.
 `swarmsim learn` (docs/lessons.md) and `swarmsim site` (docs/lessons.md#a-static-site) build on these modules. Their
 browser code is in `static/`.
 
-    lessons    reads lesson files; `conditions` evaluates their facts and goals
+    lessons    reads lesson files; `conditions` evaluates their facts and goals, and `terminal` their commands
     classroom  a playground that also opens lessons and checks challenges
     site       builds the static site; `in_browser` is the transport in its web worker
 

@@ -23,7 +23,7 @@ from swarmsim.errors import Problem, SwarmsimError
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import describe_value, format_names
-from . import playground
+from . import playground, terminal
 from .conditions import Evidence
 from .lessons import Attempt, Challenge, Lesson, load_lesson
 from .playground import Playground, static
@@ -183,7 +183,7 @@ def extension(lessons: Sequence[Lesson], start: str = LOCAL_START, policy: str =
 
     `start` is code that calls `openClassroom` with `LESSONS` and a transport.
     """
-    texts = embed_json([lesson.for_page() for lesson in lessons])
+    texts = embed_json([lesson.for_page() | {"outputs": terminal.outputs(lesson)} for lesson in lessons])
     page = playground.extension("\n".join([static("lessons.js"), f"const LESSONS = {texts};", start]))
     return Extension(page.code, page.style + static("lessons.css"), policy)
 
@@ -192,6 +192,7 @@ def verify(name: str, file: str) -> list[Problem]:
     """Play a lesson: its facts must hold, its solution must pass, and its mistakes and doing nothing must fail."""
     classroom = Classroom({name: file})
     lesson, problems = classroom.read(name), []
+    terminal.outputs(lesson)  # raises if a command has no answer
     for index, step in enumerate(lesson.steps):
         classroom.open(name, index)
         classroom.simulation.advance_to(step.keys.until)

@@ -64,6 +64,12 @@ class HighlightKeys(_Keys):
     message: Text | None = Field(default=None, description="A type of message, such as `RequestVote`.")
 
 
+class CommandKeys(_Keys):
+    node: Text = Field(description="The host on which the command is typed.")
+    run: Text = Field(description="The command. Without `entry`: `docker node ls`, `service ls` or `service ps NAME`.")
+    entry: Text | None = Field(default=None, description="The name of the timeline entry that carries it out.")
+
+
 class StepKeys(_Keys):
     title: Text = Field(description="The step's heading.")
     text: Text = Field(description="Shown before the step plays.")
@@ -84,6 +90,7 @@ class StepKeys(_Keys):
     view: View | None = Field(default=None, description="Replaces the lesson's `view`.")
     hide: list[Part] | None = Field(default=None, description="Replaces the lesson's `hide`.")
     highlight: list[HighlightKeys] = Field(default=[], description="The [things to point at](#highlights).")
+    commands: list[CommandKeys] = Field(default=[], description="[Commands](#commands) to show with the result.")
     select: Text | None = Field(default=None, description="A node whose details are shown.")
     seconds: Annotated[float, Field(ge=1, le=120)] = Field(
         default=8, description="Roughly how long the step takes to watch."
@@ -274,6 +281,8 @@ class _LessonReader:
             self._check_node(keys.select, scenario, (*path, "select"))
             for i, highlight in enumerate(keys.highlight):
                 self._check_highlight(highlight, scenario, (*path, "highlight", i))
+            for i, command in enumerate(keys.commands):
+                self._check_node(command.node, scenario, (*path, "commands", i))
             self._check_question(keys, path)
             facts = self._conditions(keys.facts, scenario, (*path, "facts"))
             number = index if items[0].intro else index + 1

@@ -12,10 +12,11 @@ from typing import Any
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
+from swarmsim.cli import app
 from swarmsim.tools.play.classroom import Classroom, extension
 from swarmsim.tools.play.lessons import lesson_files, load_lesson
 from tests.tools.play.serving import served
-from .driver import PHONE, chromium, press, tab
+from .driver import PAUSED, PHONE, chromium, press, tab
 
 pytestmark = pytest.mark.slow
 
@@ -331,6 +332,40 @@ def test_a_phone_shows_a_result_together_with_its_picture(started: Browser, name
             assert all(s.page.eval_on_selector(part, is_visible) for part in ("#picture > *", ".result-text"))
             s.page.click("#lesson-next")
             s.idle()
+
+
+def test_a_workers_refusal_appears_only_after_the_prediction(started: Browser) -> None:
+    with student(started, "05-forming-a-swarm", "#lesson=05-forming-a-swarm&step=6", viewport=PHONE) as s:
+        expect(s.page.locator(".terminal")).to_have_count(0)
+
+        s.watch()
+
+        expect(s.page.locator(".terminal")).to_contain_text("w1$ docker node ls Error response from daemon: This node")
+        assert s.page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+
+
+def test_the_lesson_on_reconciliation_ends_at_the_lab(started: Browser) -> None:
+    with student(started, "07-reconciliation", "#lesson=07-reconciliation&step=challenge") as s:
+        rebalance(s, True)
+
+        assert s.passes()
+        expect(s.page.locator(".result-text a")).to_have_attribute("href", "lab.html#lab=reconciler")
+
+
+def test_play_raft_opens_with_empty_logs_before_the_first_election(
+    started: Browser, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    sessions: list[Any] = []
+    monkeypatch.setattr("swarmsim.tools.play.server.serve", lambda session, *_: sessions.append(session))
+    assert app.main(["play", "--raft"]) == 0
+
+    with served(sessions[0], PAUSED) as root, tab(started, root) as page:
+        expect(page.locator(".server .term")).to_have_text(["term 0"] * 5)
+        expect(page.locator(".server.leader, td .entry:not(.empty)")).to_have_count(0)
+
+        page.evaluate("page.setSpeed(10); page.playUntil(1e6)")
+
+        expect(page.locator(".server.leader")).to_have_count(1)
 
 
 def test_the_playground_starts_as_the_paper_does(started: Browser) -> None:

@@ -9,11 +9,13 @@ from typing import Any
 import pytest
 
 from swarmsim.cli import app
-from swarmsim.errors import ScenarioError
+from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.scenario.compose.reader import parse_yaml, read_text
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.tools.play.classroom import Classroom, verify
 from swarmsim.tools.play.lessons import KEY, lesson_files, load_lesson
+from swarmsim.tools.play.terminal import outputs
+from swarmsim.world.cluster import NODE_IS_WORKER
 
 FILES = lesson_files()
 LESSON = """\
@@ -153,6 +155,70 @@ def test_an_introduction_does_not_shift_the_numbers_of_the_steps(tmp_path: Path)
     steps = load_lesson(write_lesson(tmp_path, "  steps:\n", intro)).steps
 
     assert [(step.number, step.keys.title) for step in steps] == [(0, "First"), (1, "A step")]
+
+
+@pytest.mark.parametrize(
+    ("name", "title"),
+    [
+        ("05-forming-a-swarm", "Are two managers safer than one?"),
+        ("06-five-stages", "Stage 5: the dispatcher"),
+        ("07-reconciliation", "Changing the desired state"),
+    ],
+)
+def test_released_steps_keep_the_numbers_that_links_and_progress_use(name: str, title: str) -> None:
+    assert {step.number: step.keys.title for step in load_lesson(FILES[name]).steps}[5] == title
+
+
+# ---- commands ----
+
+
+def lesson_with_command(folder: Path, command: str) -> str:
+    path = folder / "mine.yaml"
+    text = f"""\
+cluster: {{managers: 1, workers: 2}}
+services: {{web: {{image: "web:1"}}}}
+timeline:
+  - {{at: 1s, drain: w2}}
+  - {{at: 2s, crash: w2}}
+  - {{at: 3s, promote: w1, via: w1, refused: not a swarm manager}}
+  - {{at: 20s, scale: web, replicas: 2}}
+x-lesson: {{title: T, summary: S, view: cluster, steps: [{{title: T, text: T, until: 15s, result: R,
+  commands: [{{{command}}}]}}]}}
+"""
+    path.write_text(text, encoding="utf-8")
+    return str(path)
+
+
+@pytest.mark.parametrize(
+    ("command", "answer"),
+    [
+        ("node: m1, run: docker service ls", "1/1"),
+        ("node: m1, run: docker service ps web", "Running"),
+        ("node: m1, run: docker node ls", "Leader"),
+        ("node: w1, run: docker node ls", NODE_IS_WORKER),
+        ("node: w2, run: docker node ls", "Cannot connect"),
+        ("node: m1, run: docker node update --availability drain w2, entry: drain", "(succeeded)"),
+        ("node: w1, run: docker node promote w1, entry: promote", NODE_IS_WORKER),
+    ],
+)
+def test_the_simulator_answers_a_command(command: str, answer: str, tmp_path: Path) -> None:
+    (output,) = outputs(load_lesson(lesson_with_command(tmp_path, command)))[1]
+
+    assert answer in output
+
+
+@pytest.mark.parametrize(
+    ("command", "message"),
+    [
+        ("node: m9, run: docker node ls", "unknown node `m9`"),
+        ("node: m1, run: docker swarm leave", "needs an `entry`"),
+        ("node: m1, run: docker service ps db", "needs an `entry`"),
+        ("node: m1, run: docker service scale web=2, entry: scale", "answered by the end of this step"),
+    ],
+)
+def test_a_command_without_an_answer_is_an_error(command: str, message: str, tmp_path: Path) -> None:
+    with pytest.raises(SwarmsimError, match=message):
+        verify("mine", lesson_with_command(tmp_path, command))
 
 
 # ---- conditions ----

@@ -99,8 +99,9 @@ export class Actions {
     const { model } = this.page;
     const recipient = model.field(act.seq, "via");
     const leader = model.leader.at(model.end);
-    const hint =
-      leader && recipient && recipient !== leader ? ` ${recipient} was asked, but ${leader} is the leader now.` : "";
+    // A node leaves through its own engine, so asking the leader would not help.
+    const missedLeader = leader && recipient && recipient !== leader && model.field(act.seq, "verb") !== "leave";
+    const hint = missedLeader ? ` ${recipient} was asked, but ${leader} is the leader now.` : "";
     this.page.notify(`“${act.text}” was refused: ${act.error.replace(/\.?$/, ".")}${hint}`, true);
   }
 

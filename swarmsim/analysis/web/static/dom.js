@@ -4,7 +4,7 @@
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 /** Matches Markdown's bold text, code, italics or links. `split` puts the matches at the odd indexes. */
 const INLINE_MARKUP =
-  /(\*\*[^*]+\*\*|`[^`]+`|(?<![\w*])\*[^\s*](?:[^*`]*[^\s*])?\*(?![\w*])|\[[^[\]]+\]\(https?:\/\/[^\s)]+\))/;
+  /(\*\*[^*]+\*\*|`[^`]+`|(?<![\w*])\*[^\s*](?:[^*`]*[^\s*])?\*(?![\w*])|\[[^[\]]+\]\((?:https?:\/\/|lab\.html#)[^\s)]+\))/;
 
 /**
  * @typedef {{ tag: string, attributes: Record<string, any>, children: Child[] }} VirtualNode

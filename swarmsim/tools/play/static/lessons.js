@@ -342,6 +342,8 @@ class Classroom {
       );
     const forward = (label, onclick, style = "primary") =>
       h("button", { key: "forward", id: "lesson-next", class: style, disabled: !isReady, onclick }, label);
+    const command = ({ node, run }, i) => [h("b", null, `${node}$ ${run}\n`), `${lesson.outputs[step.number][i]}\n`];
+    const terminal = step.commands.length > 0 && h("pre.terminal", null, step.commands.map(command));
     let next;
     if (isWatched) next = forward(...this.nextButton());
     else if (choice !== undefined) next = forward("Skip to the result", () => this.skip(), "");
@@ -353,7 +355,7 @@ class Classroom {
         h("h2", null, step.title),
         h("div.text", null, blockMarkup(step.text)),
         question,
-        h("div.result-text", { role: "status" }, isWatched && isReady && blockMarkup(step.result)),
+        h("div.result-text", { role: "status" }, isWatched && isReady && [terminal, blockMarkup(step.result)]),
       ),
       h(
         "footer",
