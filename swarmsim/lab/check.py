@@ -215,10 +215,7 @@ class _Tally:
         self.runs = self.passed = 0
         self.failures: dict[Rule, dict[int, LabFailure]] = {}  # by rule and seed, with the warnings
         self.endings: Counter[Rule] = Counter()  # how many runs each rule has ended
-
-    @property
-    def has_finished(self) -> bool:
-        return self.endings.total() < self.runs
+        self.has_finished = False  # some run has reached its end
 
     def add(self, seed: int, outcome: LabOutcome, counts: bool) -> None:
         if counts:
@@ -226,6 +223,8 @@ class _Tally:
             self.passed += outcome.failure is None
         if outcome.ending:
             self.endings[outcome.ending.rule] += 1
+        else:
+            self.has_finished = True
         for failure in outcome.broken:
             self.failures.setdefault(failure.rule, {})[seed] = failure
 

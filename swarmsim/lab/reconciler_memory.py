@@ -1,11 +1,12 @@
 """Finds out whether a reconciler has failed because a new leader lacked what the old one remembered.
 
 One new instance gets the calls of all leaders in order. If it decides otherwise than a later leader did, its variables
-are the cause. A cache that changes no decision is therefore never blamed by itself.
+are the cause. A cache that changes no decision is therefore not blamed.
 """
 
 from __future__ import annotations
 
+import re
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
@@ -16,7 +17,8 @@ from .reconciler_rules import ReconcileCall, violation
 from .submission import Submission
 from .variables import VariableFormatter, join
 
-MAX_VARIABLES = 3
+#: How many variables are shown, and how many are tested for whether they matter.
+MAX_VARIABLES, MAX_TRIED = 3, 10
 _DATA_TYPES = (int, float, str, list, tuple, set, frozenset, dict, type(None))
 
 
@@ -48,19 +50,41 @@ def describe_lost_memory(submission: Submission, calls: list[PastCall]) -> list[
     """Return the lines that name the lost variables and the state, or no lines if memory was not the cause."""
     if submission.debugs or sum(call.is_first for call in calls) < 2:
         return []
+    lost, view = _replay(submission, calls)
+    if view is None:
+        return []
+    needed = [text for text in lost[:MAX_TRIED] if _replay(submission, calls, forgotten=text)[1] is not view]
+    return _lines(needed or lost, view)
+
+
+def _replay(
+    submission: Submission, calls: list[PastCall], forgotten: str = ""
+) -> tuple[list[str], ReconcileCall | None]:
+    """Return what a leader lacked, and the first call that is decided otherwise with all of that but `forgotten`."""
     with suppress(Exception, SystemExit):  # her code may fail with its memory too
         reconciler = submission.create("Reconciler", ServiceReconciler)
         initial, lost = _variables(reconciler), []
         for past in calls:
             if past.is_first:
                 lost = [text for text in _variables(reconciler) if text not in initial]
+                _reset(forgotten, reconciler, submission.create("Reconciler", ServiceReconciler))
             if not past.is_committed and past is not calls[-1]:
                 continue
             call = HandlerCall("", 0, "reconcile", past.view.arguments())
             decision = decision_of(past.view, *perform(submission, reconciler, call, past.view))
             if lost and decision != past.decision:
-                return _lines(lost, past.view)
-    return []
+                return lost, past.view
+    return [], None
+
+
+def _reset(assignment: str, reconciler: Any, new: Any) -> None:
+    """Give the variable of one of the texts of `_variables` the value that it has in a new instance."""
+    if not assignment.startswith("self."):
+        reconciler, new = reconciler._submission_module, new._submission_module
+    name = re.split(r"\W", assignment.removeprefix("self."))[0]
+    vars(reconciler).pop(name, None)
+    if hasattr(new, name):
+        vars(reconciler)[name] = getattr(new, name)
 
 
 def _variables(reconciler: Any) -> list[str]:
@@ -69,7 +93,7 @@ def _variables(reconciler: Any) -> list[str]:
     attributes = formatter.attributes(reconciler, ServiceReconciler.__annotations__)
     values = {f"self.{name}": pieces for name, pieces in attributes.items()}
     data = {name: value for name, value in module.items() if isinstance(value, _DATA_TYPES) and name[:2] != "__"}
-    return [f"{name} = {join(pieces, 80)}" for name, pieces in (values | formatter.variables(data)).items()]
+    return [f"{name} = {join(pieces, 160)}" for name, pieces in (values | formatter.variables(data)).items()]
 
 
 def _lines(lost: list[str], view: ReconcileCall) -> list[str]:

@@ -98,7 +98,7 @@ def work_left(view: ReconcileCall) -> tuple[Rule, str] | None:
     if dead := view.dead():
         return rule_for_dead(dead), f"these dead tasks are not stopped: {view.describe(dead)}"
     if len(live) != service.replicas:
-        return CONVERGENCE, f"the service wants {service.replicas} live tasks and has {len(live)}"
+        return CONVERGENCE, f"the service wants {count_of(service.replicas, 'live task')} and has {len(live)}"
     outdated = [task for task in live if task.image != service.image]
     if outdated and all(task.state == "running" for task in live if task.image == service.image):
         return UPDATED, f"these tasks do not have the image {service.image}: {view.describe(outdated)}"

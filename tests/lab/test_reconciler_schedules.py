@@ -16,6 +16,7 @@ REACTS_TO_CHANGES = """
 class Reconciler(Reconciler):
     def reconcile(self, service, tasks, nodes):
         live = [t for t in tasks if not t.stopped]
+        self.calls = getattr(self, "calls", 0) + 1
         {hide}
         super().reconcile(service, tasks, nodes)
 """
@@ -59,6 +60,23 @@ def test_the_directed_cases_alone_find_each_typical_bug(tmp_path: Path, bug: str
     runs = (reconciler_run.run(Submission(str(file)), stage, case, 1, False, {rule}) for case in cases)
 
     assert any(run.failure and run.failure.rule is rule for run in runs)
+
+
+@pytest.mark.parametrize(
+    ("stage", "right", "wrong"),
+    [
+        ("dead-node", '== "down"', '== "down" and task.state == "running"'),
+        (
+            "rolling-update",
+            '(task.state == "running", task.image == service.image)',
+            '(task.image == service.image, task.state == "running")',
+        ),
+    ],
+)
+def test_a_mistake_about_starting_tasks_is_found(tmp_path: Path, stage: str, right: str, wrong: str) -> None:
+    result = check(tmp_path, bugs.source("reconciler", right, wrong), stage, explain=False)
+
+    assert result.runs > 1  # an added case counts only if it fails
 
 
 @pytest.mark.parametrize("variable", MISSED_CHANGES)
