@@ -43,13 +43,12 @@ class LogAnomaly(NamedTuple):
 
 
 class LogOverwrite(NamedTuple):
-    """A write that replaced a log's entries from index `first` to index `before`, which was the log's last."""
+    """A write that replaced a log's entries from index `first` on."""
 
     recorded: Recorded
     node: str
     first: int
-    before: int
-    terms: tuple[int, ...]  # the terms of the new entries
+    lost: dict[int, int]  # index -> term of each entry that the write did not restore; 0 if the term is unknown
 
 
 class CommittedEntry(NamedTuple):
@@ -190,9 +189,10 @@ class LogHistories:
         if last and e.first == last + 1:
             log.add(recorded.at, e.first, e.terms)
             return
-        if e.first <= last:
-            self.overwritten.append(LogOverwrite(recorded, e.node, e.first, last, e.terms))
         new = dict(enumerate(e.terms, e.first))
+        if e.first <= last:
+            lost = {i: old.term for i in range(e.first, last + 1) if (old := log.at(i)) and old.term != new.get(i)}
+            self.overwritten.append(LogOverwrite(recorded, e.node, e.first, lost))
         self._record_loss(recorded, log, e.first - 1, new)
         for index, term in new.items():
             log.put(recorded.at, index, term)

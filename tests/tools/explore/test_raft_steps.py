@@ -362,16 +362,27 @@ def test_raft_only_report_shows_terms_logs_and_members_but_no_swarm_state() -> N
     assert not [line for line in text if "READY" in line or "steady" in line]
 
 
-def test_report_shows_overwritten_entries() -> None:
+@pytest.mark.parametrize(
+    ("proposals", "lost"),
+    [
+        ([{}], "entry 4 of term 2"),
+        ([{"value": "x=1"}], "entry 4 of term 2 (x=1)"),
+        ([{"entries": 2}], "entries 4 to 5 of term 2 (including the proposal of 2 entries)"),
+        ([{"value": "a"}, {"value": "b"}], "entries 4 to 5 of term 2 (including the proposal of a)"),
+        ([{"value": "a"}, {"value": "b", "at": "1150ms"}], "entries 4 to 5 of term 2 (a and b)"),
+    ],
+)
+def test_report_shows_overwritten_entries(proposals: list[dict[str, object]], lost: str) -> None:
     """Raft section 5.3: the new leader's entry replaces those of m1."""
     result = run(
+        {"at": "500ms", "propose": "m1", "value": "kept"},
         {"at": "1s", "partition": "m1", "for": "2s"},
-        {"at": "1100ms", "propose": "m1", "entries": 2},
+        *({"at": "1100ms", "propose": "m1", **proposal} for proposal in proposals),
         {"at": "1200ms", "campaign": "m2"},
         duration="5s",
     )
 
-    message = "m1 overwrites its log from index 3: the last entry was index 4 and is now index 3 of term 3"
+    message = f"m1 overwrites its log from index 4, losing {lost}"
     assert message in " ".join(swarmsim.story(result).replace("│", " ").split())
 
 

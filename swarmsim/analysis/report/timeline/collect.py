@@ -117,7 +117,7 @@ class NoteCollector:
             del self.handlers[ev.SteadyReached]
             self.handlers[ev.MembershipChanged] = self._on_membership
             for overwrite in history.logs.overwritten:
-                self.add_note(overwrite.recorded, overwrite, f"{overwrite.first} {overwrite.before} {overwrite.terms}")
+                self.add_note(overwrite.recorded, overwrite, f"{overwrite.first} {overwrite.lost}")
             for committed in history.logs.committed:
                 self.add_note(committed.recorded, committed, committed.node)
 

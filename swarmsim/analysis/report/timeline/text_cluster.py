@@ -217,10 +217,25 @@ def format_leaderless(group: NoteGroup[Leaderless], history: History) -> list[st
 def format_overwritten(group: NoteGroup[LogOverwrite], history: History) -> list[str]:
     """Report that a conflicting entry and all that follow it were replaced by the leader's (Raft section 5.3)."""
     event = group.first
-    new_last = f"index {event.first + len(event.terms) - 1} of term {event.terms[-1]}"
     overwrite = for_count(len(group.notes), "overwrites its log", "overwrite their logs")
     text = f"{_node_names(group)} {overwrite} from index {event.first}"
-    return [f"{text}: the last entry was index {event.before} and is now {new_last}"]
+    by_term = group_pairs((term, index) for index, term in event.lost.items())
+    lost = [_format_entries(indexes, term, history) for term, indexes in by_term.items()]
+    return [f"{text}, losing {join_and(lost)}" if lost else text]
+
+
+def _format_entries(indexes: Sequence[int], term: int, history: History) -> str:
+    """Describe consecutive entries of one term, with the proposals that the trace gives as their causes."""
+    text = f"entry {indexes[0]}" if len(indexes) == 1 else f"entries {indexes[0]} to {indexes[-1]}"
+    text += f" of term {term}" if term else ""
+    proposed = {r.seq: r.event.detail for r in history.trace.of(ev.StepSent) if r.event.verb == "propose"}
+    writes = (r for r in history.trace.of(ev.EntriesAppended) if proposed.get(r.cause))
+    values = [proposed[r.cause] for r in writes if r.event.terms[0] == term and r.event.first in indexes]
+    if not values:
+        return text
+    if len(values) < len(indexes):  # a write of several proposals has only the first as its cause
+        return f"{text} (including the proposal of {join_and(values)})"
+    return f"{text} ({join_and(values)})"
 
 
 def format_committed(group: NoteGroup[CommittedEntry], history: History) -> list[str]:
