@@ -157,10 +157,10 @@ class RaftChecker:
             step.fail(rules.COMMIT, details, "commit_index")
 
     def _check_lower_commit(self, step: Step) -> None:
-        """The handout allows a lower commit index only as the result of Figure 2's `min`."""
+        """The handout allows a lower commit index only as the result of Figure 2's `min`, under its condition."""
         request, index = step.received, step.new.commit_index
-        is_request = type(request) is AppendEntries
-        if not is_request or index < min(request.leader_commit, request.prev_log_index + len(request.entries)):
+        may_set = type(request) is AppendEntries and request.leader_commit > step.old.commit_index
+        if not may_set or index < min(request.leader_commit, request.prev_log_index + len(request.entries)):
             details = f"{step.name} lowered its commit index from {step.old.commit_index} to {index}"
             step.fail(rules.COMMIT_MONOTONIC, details, "commit_index")
 

@@ -15,7 +15,7 @@ from swarmsim.world.sim.clock import SimClock
 from swarmsim.world.sim.host import Host
 from swarmsim.world.sim.network import Network
 from .calls import HandlerCall
-from .raft import Command, InstallSnapshot
+from .raft import Command, InstallSnapshot, Message
 from .raft_checker import RaftChecker
 from .raft_clients import KeyValueClient, Results
 from .raft_rules import LINEARIZABLE, ServerState
@@ -61,6 +61,7 @@ class LabCluster:
         self.has_checked_memory = False  # whether a server is known to remember nothing but its disk
         self.origins: dict[str, list[str]] = {}  # server -> the restart and the snapshot that its data comes from
         self.sent_snapshots: dict[tuple[str, int], InstallSnapshot] = {}  # by sender and last index
+        self.first_messages: dict[tuple[str, str, type, int], Message] = {}  # by sender, recipient, kind and term
         self.log_limit = 0  # if set, a server compacts its log when it has this many applied entries
         self.loses_answers = False
         self.loses_snapshot = False  # only the next one
@@ -107,11 +108,11 @@ class LabCluster:
             self.animation.note(text)
 
     def targets(self, target: str) -> list[str]:
-        """Resolve a target to running servers. If no server leads, "leader" means the one with the highest term."""
+        """Resolve a target to running servers or a client. If no server leads, "leader" has the highest term."""
         up = self.running_servers()
         ranked = sorted(up, key=lambda name: (up[name].role != "leader", -up[name].current_term))
         groups = {"all": list(up), "leader": ranked[:1], "follower": ranked[-1:]}
-        return groups.get(target, [target] if target in up else [])
+        return groups.get(target, [target] if target in up or target in self.clients else [])
 
     def compact(self, names: list[str]) -> None:
         for name in names:

@@ -303,6 +303,7 @@ class ServerMachine(Machine):
             details = f"the servers have sent more than {RUN_BUDGET:,} messages"
             self.cluster.fail(FLOOD, details, self._call, id(message))
             return
+        self.cluster.first_messages.setdefault((self.name, to, kind, message.term), message)
         self._sent.append((to, message))
 
     def set_timer(self, name: object, length: Micros) -> None:

@@ -12,8 +12,9 @@ from swarmsim.lab.raft_scenarios import CYCLE, SNAPSHOT_CYCLE
 from swarmsim.lab.raft_schedules import SCHEDULES
 from swarmsim.lab.rules import Rule
 from swarmsim.lab.submission import Submission
+from tests.support import nightly
 from . import bugs
-from .test_raft_lab import failures, first_failure, save
+from .test_raft_lab import failures, first_failure, save, save_with
 
 #: A property of Figure 3, and a bug that breaks it once the rules of Figure 2 are ignored.
 PROPERTIES = {
@@ -22,6 +23,7 @@ PROPERTIES = {
     "COMPLETENESS": "longer log wins",
     "MACHINE_SAFETY": "conflicting entry kept",
 }
+FIRST_SEEDS = [1 + 7000 * i for i in range(nightly.size(2, 10))]
 
 
 def report(file, stage):
@@ -57,6 +59,75 @@ def test_any_range_of_seeds_plays_every_schedule_of_its_stage(stage):
     played = {raft_run.scenario(stage, seed).get("schedule") for seed in range(7001, 7001 + cycle)}
 
     assert played == {None} | {name for name, schedule in SCHEDULES.items() if stage in schedule.stages}
+
+
+def broken_by_schedules(file, stage, first_seed, until=()):
+    """Play each schedule of the stage once, and yield the rules that are broken."""
+    submission = Submission(file)
+    cycle = SNAPSHOT_CYCLE if stage == "snapshots" else CYCLE
+    for seed in range(first_seed, first_seed + cycle):
+        if "schedule" in (scenario := raft_run.scenario(stage, seed)):
+            for failure in raft_run.run(submission, stage, scenario, seed, False, until).broken:
+                yield failure.rule
+
+
+@pytest.mark.parametrize("bug", bugs.RAFT)
+def test_the_schedules_alone_find_every_bug(tmp_path, bug):
+    row = bugs.TABLE["raft"][bug]
+    file, rule = save_with(tmp_path, bug), bugs.rule_of(row)
+
+    for first_seed in FIRST_SEEDS:
+        assert rule in broken_by_schedules(file, row["stage"], first_seed, {rule}), first_seed
+
+
+WAITING_BY_INDEX = """
+
+class Server(Server):
+    def on_start(self, saved):
+        super().on_start(saved)
+        self.waiting = dict()
+
+    def on_request(self, command):
+        super().on_request(command)
+        if self.role == "leader":
+            self.waiting[len(self.log)] = command
+
+    def execute(self, command):
+        super().execute(command)
+        waiting = self.waiting.pop(self.last_applied, None)
+        if command and waiting and {condition}:
+            self.reply(waiting, self.sessions[command.client][1])
+"""
+
+
+@pytest.mark.parametrize("has_no_op", [False, True])
+@pytest.mark.parametrize(
+    ("condition", "is_correct"),
+    [
+        ("True", False),
+        ("self.role == 'leader'", False),
+        ("waiting.number == command.number", False),
+        ("waiting.client == command.client", False),
+        ("waiting == command", True),
+    ],
+)
+def test_a_waiting_client_must_not_get_the_result_of_another_entry(tmp_path, condition, is_correct, has_no_op):
+    source = bugs.source("raft", "self.reply(command, result)", "pass") + WAITING_BY_INDEX.format(condition=condition)
+    if has_no_op:
+        source = source.replace(
+            "peers, 0)", "peers, 0); self.log.append(Entry(self.current_term, None)); self.persist()"
+        )
+    (tmp_path / "raft.py").write_text(source)
+
+    for first_seed in FIRST_SEEDS:
+        first_broken = next(broken_by_schedules(str(tmp_path / "raft.py"), "key-value", first_seed), None)
+        assert first_broken in ([None] if is_correct else [raft_rules.APPLY_FIRST, raft_rules.LINEARIZABLE]), first_seed
+
+
+@pytest.mark.parametrize("stage", raft_run.LAB.stages)
+@pytest.mark.parametrize("name", ["raft", "raft_second", "raft_third", "raft_snapshot"])
+def test_a_correct_solution_breaks_no_rule_in_the_schedules(name, stage):
+    assert list(broken_by_schedules(str(bugs.solution(name)), stage, 7001)) == []
 
 
 @pytest.mark.slow
