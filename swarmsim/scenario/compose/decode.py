@@ -110,7 +110,8 @@ class Decoder:
             return
         variables: dict[str, str | None] = {}
         files = data.get("env_file", [])
-        for index, name in enumerate([files] if isinstance(files, str) else files):
+        names = [files] if isinstance(files, str) else files
+        for index, name in enumerate(names):
             file_path = (*path, "env_file") if isinstance(files, str) else (*path, "env_file", index)
             variables |= self.from_env(self.env_file(name, file_path))
         variables |= self.from_env(body.get("environment") or {})

@@ -107,7 +107,9 @@ def _find_index(items: Sequence[Any], key: str, parents: tuple[str, ...]) -> int
 
 def paths_in(data: Any, parents: KeyPath = ()) -> Iterator[KeyPath]:
     """Yield the path of every key in nested mappings."""
-    for key, value in data.items() if isinstance(data, Mapping) else ():
+    if not isinstance(data, Mapping):
+        return
+    for key, value in data.items():
         yield (*parents, key)
         yield from paths_in(value, (*parents, key))
 

@@ -246,7 +246,8 @@ def uses_in(data: Any, path: KeyPath, file: str, line: Callable[[KeyPath], int])
 
 def _texts(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, str]]:
     if isinstance(data, Mapping | list):
-        for key, item in data.items() if isinstance(data, Mapping) else enumerate(data):
+        children = data.items() if isinstance(data, Mapping) else enumerate(data)
+        for key, item in children:
             yield from _texts(item, (*path, key))
     elif isinstance(data, str) and "$" in data and path not in ((), ("version",)):
         yield path, data

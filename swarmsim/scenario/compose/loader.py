@@ -427,7 +427,9 @@ def _validate_source(source: Source, loaded: LoadedSources) -> Mapping[str, Any]
     if source.minor is not None:
         schema.check(data, source.minor, report)
     services = data.get("services")
-    for body in services.values() if isinstance(services, Mapping) else ():
+    if not isinstance(services, Mapping):
+        return data
+    for body in services.values():
         if isinstance(body, Mapping):
             loaded.service_keys += [key for key in body if isinstance(key, str)]
     return data

@@ -101,8 +101,12 @@ DEPRECATED = {
 def check_forbidden(data: Mapping[Any, Any], report: ProblemCallback) -> None:
     """Report forbidden keys. This runs first, before variables are substituted (loader.go, `validateForbidden`)."""
     services = data.get("services")
-    for name, service in services.items() if isinstance(services, Mapping) else ():
-        for key in service if isinstance(service, Mapping) else ():
+    if not isinstance(services, Mapping):
+        return
+    for name, service in services.items():
+        if not isinstance(service, Mapping):
+            continue
+        for key in service:
             if key in FORBIDDEN:
                 text = f"Compose file contains unsupported options: {key}: {FORBIDDEN[key]}"
                 report(("services", name, key), f"{text.removesuffix('.')}; {_FORBIDDEN_HINTS[key]}")
