@@ -235,10 +235,10 @@ def docker_swarm(
         del request.node.stash[_SERVED]
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+@pytest.hookimpl(hookwrapper=True)  # the newer `wrapper` would stop every pytest run with pluggy 1.0
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     """Add to the report of a failed `docker_swarm` test what happened in the swarm, and how to replay it."""
-    report = yield
+    report = (yield).get_result()
     if report.failed and report.when == "call" and _SERVED in item.stash:
         swarm, folders = item.stash[_SERVED]
         try:
@@ -246,4 +246,3 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
         except Exception as error:  # do not hide the test's own failure; teardown raises any server error
             text = f"there is no report: {error}"
         report.sections.append(("swarmsim report", text))
-    return report

@@ -331,9 +331,9 @@ def _explain_problems(problems: list[Problem], file: str, options: Overrides) ->
     if not variables.uses:
         return problems
     stand_ins = {} if options.stand_in_env else variables.stand_ins()
-    if not stand_ins:
-        return _blame_variables(problems, variables)
     takes_options = is_stack_file(file)
+    if not stand_ins:
+        return [variables.with_empty_defaults(each, takes_options) for each in _blame_variables(problems, variables)]
     # A scenario takes variables only as settings, which its messages would mention, so its own problems are kept.
     later = _problems_of(file, options.adding(env=stand_ins)) if takes_options else problems
     lines = {(use.file, use.line) for use in variables.uses if use.name in stand_ins}

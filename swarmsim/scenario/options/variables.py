@@ -103,6 +103,16 @@ class Variables:
             hint = f"a scenario does not read the shell's variables, so {hint}"
         return Problem(first.file, first.line, f"{subject} not set; {hint}")
 
+    def with_empty_defaults(self, problem: Problem, is_stack_file: bool) -> Problem:
+        """Name the variables on the problem's line that are empty because nothing sets them, as in `${OWNER:-}`."""
+        known = {*self.options.variables(), *self._set_by_settings(), *_set_by_scenario(self.file)}
+        on_line = [use for use in self.uses if (use.file, use.line) == (problem.file, problem.line) and is_shown(use)]
+        empty = [use.name for use in on_line if use.operator.endswith("-") and not use.default]
+        for name in dict.fromkeys(name for name in empty if name not in known):
+            hint = f"use --env {name}=…" if is_stack_file else f"write env: {{{name}: …}}"
+            problem = replace(problem, text=f"{problem.text} (the variable {name} is empty; to set it, {hint})")
+        return problem
+
     def blamed(self, problem: Problem) -> Problem:
         """Append the source of each variable on the problem's line, because the mistake may be in the variable."""
         sources, given = self.options.variable_sources(), self.options.variables()
