@@ -246,7 +246,7 @@ def as_dropped_task(plan: Plan, name: str, finding: Finding) -> Finding:
         cause = "Docker stops the old task and calls the update completed, but the new task stays pending."
     elif not is_dropped:
         return finding
-    fixes = (judged(_ask(plan, name)),)
+    fixes = (judged(_ask(plan, name), restarts=()),)
     return replace(finding, message=message, predicate=None, details=(cause, _NEEDS_FORCE), fixes=fixes)
 
 
@@ -269,4 +269,5 @@ def as_repeated_failure(plan: Plan, name: str, finding: Finding) -> Finding:
         "Deploy a spec that has worked. If the cause was outside the spec and is gone, write x-sim: {accept: no-start}."
     )
     finding = replace(finding, message=message.about(finding.services), predicate=message, basis=Basis.SIMULATED)
-    return replace(finding, details=tuple(details), fixes=(judged(Fix(fix)), judged(_ask(plan, name))))
+    fixes = (judged(Fix(fix), restarts=()), judged(_ask(plan, name), restarts=()))
+    return replace(finding, details=tuple(details), fixes=fixes)

@@ -103,7 +103,7 @@ def _offer(finding: Finding, harms: Sequence[Finding], before: Plan, after: Plan
         if down and not before.impact(name).down and short_name in (finding.services or [short_name]):
             text = f"{short_name} is down for {format_range([down])}"
             costs.append(Cost(DOWNTIME, (short_name,), text, Basis.SIMULATED))
-    return _Offer((judged(fix, planned=costs),))
+    return _Offer((judged(fix, restarts=(), planned=costs),))
 
 
 def _why_withheld(finding: Finding, harm: Finding) -> str:

@@ -84,7 +84,8 @@ def finding(
         level, details = "note", [*details, "The file accepts this finding in x-sim."]
     if isinstance(fix, str):
         fix = Fix(fix)
-    fixes = (judged(fix),) if fix is not None and fix.text else ()
+    # An edit of the file restarts nothing before its own plan. A step by hand already has its costs; see `removing`.
+    fixes = (judged(fix, restarts=()),) if fix is not None and fix.text else ()
     short_names = tuple(map(plan.short_name, services))
     version = plan.after if all(service in plan.sent for service in services) else plan.before
     harm = harm_of(version, rule, services)
