@@ -17,7 +17,7 @@ from swarmsim.cli import app
 from tests.support.plan_tutorial import FENCED
 from .times_agreement import load, score, write_files
 
-TUTORIAL = Path(__file__).parents[2] / "docs/first-plan.md"
+PAGE = Path(__file__).parents[2] / "docs/times.md"
 
 
 def in_this_process(folder: Path, arguments: Sequence[str]) -> CompletedProcess[str]:
@@ -50,12 +50,12 @@ def test_nine_in_ten_times_agree_and_no_limit_passes_wrongly_in_silence() -> Non
     assert all("assumed" in limit.verdict for limit in limits if limit.passed)
 
 
-def test_the_tutorial_shows_the_plan_of_a_real_swarm(
+def test_the_manual_shows_the_plan_of_a_real_swarm(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     write_files(load()["blog"], tmp_path)
     monkeypatch.chdir(tmp_path)
-    shown = next(block for kind, block in FENCED.findall(TUTORIAL.read_text(encoding="utf-8")) if kind == "text")
+    shown = next(block for kind, block in FENCED.findall(PAGE.read_text(encoding="utf-8")) if kind == "text")
 
     code = app.main(["plan", "new.yml", "--from", "dump.json", "--stack", "lab", "--max-downtime", "10s", "-j1"])
 

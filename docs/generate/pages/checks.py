@@ -38,6 +38,16 @@ def page() -> Iterator[str]:
     for function in (end_problems, is_healed):
         yield details(function)
 
+    yield "## Blaming a component"
+    yield (
+        "A [component is blamed](../components.md#who-is-blamed) if the violation occurs in at least six more similar "
+        "runs with it than without it, or if it never occurs without it."
+    )
+    yield (
+        "If an expectation fails in every run without the component, it may describe the component's own work. The "
+        "counts then prove nothing, and the report shows the component's last write instead."
+    )
+
     yield "## Why a service cannot be satisfied"
     yield "These reasons are checked against the specs and the nodes, and never taken from the scheduler's message."
     yield table(("reason", "condition"), ((f"`{reason.name}`", reason.summary) for reason in REASONS))

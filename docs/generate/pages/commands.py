@@ -28,6 +28,26 @@ def page() -> Iterator[str]:
     yield _options([param for param in shared if param.name not in STACK_OPTIONS])
     yield "These apply only to stack files. A scenario has [keys](scenario-keys.md) for the same purposes."
     yield _options([param for param in shared if param.name in STACK_OPTIONS])
+    yield "## Replacing output files"
+    yield (
+        "An [output](../running.md#output-files) replaces only an empty file or an earlier output of the same kind. "
+        "The `--json` reports of all commands count as one kind. If another file is in the way in the default folder "
+        "`out`, the command only warns."
+    )
+    yield (
+        "You need `--force` to replace a report to which you have added a key, a column or lines at the end. Other "
+        "edits do not protect a report. Even `--force` never replaces an input of the command, such as the file of "
+        "`--log` or `--baseline`."
+    )
+    yield (
+        "A command that fails before it writes a report removes its own earlier report of that name. It keeps a "
+        "report that was edited, lacks its closing `checksum`, or is behind a symbolic link. A mistake in the options "
+        "touches no file."
+    )
+    yield (
+        "Files are replaced atomically, and missing folders are created. Output to a pipe or to "
+        "`$GITHUB_STEP_SUMMARY` is appended."
+    )
 
 
 def _section(name: str, command: Any) -> Iterator[str]:

@@ -27,8 +27,8 @@ A killed program starts again after 5 s, with its files. A script that exits wit
 {SCRIPT_RERUNS} times, and gets a warning if it still fails. A `conflict` changes only the object's version.
 
 With `away`, your logic does not return until the next entry of the timeline has happened, so it misses a state. This is
-not tried before `steady`, or if that entry has `when` or `mtbf`. At the changes of others, a controller is also
-suspended for that time, so that it keeps its memory.
+not tried before `steady`, or if that entry has `when` or `mtbf`. At a change that it did not make itself, a
+controller is also tried in another way: it is suspended for that time instead of killed, so that it keeps its memory.
 
 At most {MAX_POINTS} points are tried, your own writes first; `--max-points` changes that. Points that were left out
 fail a strict run. If there is no point, or no write of your logic was tried, the result is UNKNOWN.
@@ -51,8 +51,8 @@ Each run must:
 
 Some failures are only warnings, unless you pass `--strict`: a known limitation, a
 [difference by SwarmKit's design](limitations.md#differences-at-crash-points), and the effects of a timeline entry that
-went differently than in the undisturbed run. The last two excuse nothing if your logic had already lost or added a
-write by then.
+went differently than in the undisturbed run. In the last two cases, the point still fails if your logic had already
+skipped a write of the undisturbed run, or made an extra one.
 
 A PASS does not cover:
 

@@ -38,6 +38,17 @@ def page() -> Iterator[str]:
         "replicas were back."
     )
 
+    yield "## Mean uptime"
+    yield (
+        "The confidence interval of a [mean uptime](../sweeps.md#uptime) allows for outages that no run had. Their "
+        "assumed length is the longest of three times: the longest mean repair time, the service's restart, and the "
+        "longest outage seen. If the restart policy can give up, or with `autolock`, it is half a run."
+    )
+    yield (
+        "A row says `too few runs` if these outages could more than double the measured downtime. If a run ended "
+        "early or was not measured, the uptime has no lower bound. Time in which a service is turned off is left out."
+    )
+
     yield "## Baselines and comparisons"
     yield "These compare the figures of each service with earlier ones, or with those of unmodified SwarmKit."
     yield table(

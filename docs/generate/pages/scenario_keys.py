@@ -51,6 +51,7 @@ def page() -> Iterator[str]:
     yield _schema_table(ENTRY_KEYS)
     yield "A runbook has these keys instead of a fault or step, and cannot have `times` or `live`."
     yield _schema_table(FOR_EACH_KEYS)
+    yield from _timeline_rules()
     yield "## Selectors"
     yield "`expect` allows only names, ranges, `.target`, and groups other than `followers`."
     for noun, forms in (("nodes", NODE_FORMS), ("tasks", TASK_FORMS)):
@@ -97,6 +98,44 @@ def _cluster() -> Iterator[str]:
     yield "### `raft`"
     yield "The examples in `scenarios/experiments` use these settings to repeat published experiments."
     yield key_table(RaftSettings, defaults={"fsync": FSYNC_TIME})
+
+
+def _timeline_rules() -> Iterator[str]:
+    yield "### Rules for waiting"
+    yield "If an entry has no `at`, and its `when` is already true at `0s`, the condition is checked from `steady` on."
+    yield (
+        "An entry that follows another one gets the warning `did not wait` if its `when` has been true since before "
+        "that other entry. There is no warning if it has a `wait`."
+    )
+    yield "For `steady`, a job only has to be running. Other containers with a `run` time are not waited for."
+    yield (
+        "A run without `duration` does not wait forever for `steady` or a `when`. It gives up once the swarm is at "
+        "rest and the [time limit for convergence](../checks.md#the-bound-of-convergence) has passed."
+    )
+    yield "### Rules for repetitions"
+    yield (
+        "Suppose that a repeated entry is called `flap`. In an expectation with `after: flap` or `after: flap.end`, "
+        "`flap.target` means the nodes of the repetition that is being judged. Everywhere else, `flap` means only the "
+        "first repetition, and gets a warning. A strict run fails if `flap.target` then leaves out nodes that other "
+        "repetitions hit."
+    )
+    yield "A repetition that falls after `duration` makes the run UNKNOWN."
+    yield "### Rules for rates"
+    yield (
+        "The failures of an entry with [`mtbf`](../uptime.md#faults-at-a-rate) are its repetitions. `after: "
+        "crash.end` therefore judges each failure, even if another node is still off. `shrink` turns them into "
+        "separate entries, and keeps those that matter."
+    )
+    yield (
+        "Failures may overlap or hit no task. A failure that finds no target, such as a `kill` while no container "
+        "runs, is left out."
+    )
+    yield (
+        "A repair that is still under way at `duration` is completed at once. The run then continues until the swarm "
+        "has had time to recover, so that the checks judge a repaired swarm. That extra time does not count for "
+        "uptime. An expectation is UNKNOWN if a repair of the full length could have missed its deadline. Other "
+        "effects of that longer repair, such as an expired certificate, are not judged."
+    )
 
 
 def _expectations() -> Iterator[str]:

@@ -16,7 +16,7 @@ PICTURES = {
     "figure-8.svg": "ablation/commit-own-term.yaml",
     "year.svg": "year-of-failures.yaml",
 }
-PAGES = {"worker-crash.svg": "docs/running.md", "figure-8.svg": "docs/rules.md", "year.svg": "README.md"}
+PAGES = {"worker-crash.svg": "docs/running.md", "figure-8.svg": "docs/rules.md", "year.svg": "docs/uptime.md"}
 TITLE = "{http://www.w3.org/2000/svg}title"
 
 each_picture = pytest.mark.parametrize("name", PICTURES)

@@ -1,4 +1,4 @@
-"""The GitHub workflows and the pre-commit hook of docs/first-plan.md and docs/ci.md work as they are printed."""
+"""The GitHub workflows and the pre-commit hook of docs/ci.md work as they are printed."""
 
 from __future__ import annotations
 
@@ -24,12 +24,13 @@ BEFORE_THE_FIX = TUTORIAL.partition("Apply the fix")[0]
 
 
 def shown_yaml(page: str, key: str) -> Any:
+    """Return the only YAML block of the page that has this key."""
     text = (ROOT / "docs" / page).read_text(encoding="utf-8")
     (block,) = (block for language, block in FENCED.findall(text) if language == "yaml" and f"{key}:\n" in block)
-    return YAML(typ="safe").load(block)[key]
+    return YAML(typ="safe").load(block)
 
 
-STEPS = {step.get("name") or step["uses"]: step for step in shown_yaml("first-plan.md", "jobs")["plan"]["steps"]}
+STEPS = {step.get("name") or step["uses"]: step for step in shown_yaml("ci.md", "plan")["jobs"]["plan"]["steps"]}
 
 
 def run_step(name: str, folder: Path, **variables: str) -> int:
@@ -119,7 +120,7 @@ def test_the_hook_stops_only_a_harmful_commit(
     tutorial: str, code: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (hook,) = YAML(typ="safe").load(ROOT / ".pre-commit-hooks.yaml")
-    (settings,) = shown_yaml("ci.md", "repos")[0]["hooks"]
+    (settings,) = shown_yaml("ci.md", "repos")["repos"][0]["hooks"]
     follow_tutorial(tutorial, tmp_path)
     monkeypatch.chdir(tmp_path)
     program, *arguments = shlex.split(hook["entry"])
@@ -130,7 +131,7 @@ def test_the_hook_stops_only_a_harmful_commit(
 
 @pytest.mark.slow
 def test_the_workflow_with_a_baseline_fails_only_for_a_new_error(tmp_path: Path) -> None:
-    *_, step, upload = shown_yaml("ci.md", "jobs")["survive"]["steps"]
+    *_, step, upload = shown_yaml("ci.md", "survive")["jobs"]["survive"]["steps"]
     options = "--failure gone:db1 --fail-on all --seeds 1 --jobs 1"
     stub = f'swarmsim() {{ {shlex.quote(sys.executable)} -m swarmsim "$@" {options}; }}\n'
 
