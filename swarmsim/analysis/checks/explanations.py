@@ -24,6 +24,7 @@ from .verdict import (
     Explanation,
     Verdict,
 )
+from .violation import Violation
 
 #: The most problems that are listed for one check.
 MAX_PROBLEMS = 3
@@ -71,17 +72,26 @@ def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict
     if verdict.explanation is not None and not verdict.always:
         return verdict.explanation
     new = [problem for problem in verdict.violations if not problem.service or problem.service not in explained]
-    headline = f"{verdict.name}: {verdict.seen}" if verdict.explanation is None else verdict.explanation.headline
+    if verdict.explanation is None:
+        headline, facts = f"{verdict.name}: {verdict.seen}", list(verdict.details)
+    else:
+        headline, facts = verdict.explanation.headline, first_reasons(new)
     if verdict.violations and not new:
         return Explanation(headline, (_refer_to(explained[verdict.violations[0].service]),))
-    facts = list(verdict.details if verdict.explanation is None else first_reasons(new))
     if len(facts) > MAX_PROBLEMS:
         facts[MAX_PROBLEMS - 1 :] = [f"`--all` lists {len(facts) - MAX_PROBLEMS + 1} more."]
+    return Explanation(headline, tuple(facts), tuple(_causes(verdict, new, history)))
+
+
+def _causes(verdict: Verdict, problems: Sequence[Violation], history: History) -> list[str]:
+    """Explain the replicas or the leader that were missing when a check failed, or else name the last entries."""
     at = verdict.broken[0].at if verdict.broken else history.end
-    service = next((problem.service for problem in new if problem.service in history.services.by_name), "")
+    service = next((problem.service for problem in problems if problem.service in history.services.by_name), "")
     causes = explain_shortfall(history, service, at, View.AVAILABLE) or explain_leader(history, at)
-    if new and not causes:
-        at = new[0].at if new[0].at or verdict.name == TimelineCheck.name else at
+    if problems and not causes:
+        # Look again, just before the first problem.
+        if problems[0].at or verdict.name == TimelineCheck.name:
+            at = problems[0].at
         # The managers learn of a recovery a moment after it.
         causes = explain_shortfall(history, service, at - MIN_UPTIME, View.AVAILABLE) or explain_leader(history, at - 1)
-    return Explanation(headline, tuple(facts), tuple(causes or last_entries(history, at)))
+    return causes or last_entries(history, at)

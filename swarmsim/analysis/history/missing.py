@@ -100,8 +100,13 @@ def final_statuses(history: History, name: str) -> list[Status]:
     The latter include a new task that is stuck while its predecessor still serves.
     """
     missing = shortfall(history, name, history.end)
-    tasks = (task.status.at(history.end) for task in history.replicas.of(name).tasks if should_run(task.stored))
-    return [*(group.status for group in (missing.groups if missing else ())), *filter(None, tasks)]
+    statuses: list[Status] = []
+    if missing:
+        statuses += [group.status for group in missing.groups]
+    for task in history.replicas.of(name).tasks:
+        if should_run(task.stored) and (status := task.status.at(history.end)):
+            statuses.append(status)
+    return statuses
 
 
 def outage_phases(history: History, name: str, outage: ServiceOutage) -> list[Phase]:
@@ -181,8 +186,10 @@ def _split(history: History, name: str, period: Period, status: Status, view: Vi
     if period.since < (failed_at := _start_failed_at(history, status)) < period.until:
         edges.add(failed_at)
     may_move = status.reason in ON_A_LOST_NODE and service.mode != "global" and bool(history.without_leader)
-    for steps in (count, service.desired, *([history.hosts_on] if may_move else [])):
+    for steps in (count, service.desired):
         edges.update(at for at, _, _ in steps.spans(*period))
+    if may_move:
+        edges.update(at for at, _, _ in history.hosts_on.spans(*period))
     for since, until in pairwise(sorted({*edges, period.until})):
         if count.at(since) >= service.desired.at(since):
             actual = Status(Reason.SERVING, status.event)

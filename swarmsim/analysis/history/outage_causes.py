@@ -85,30 +85,37 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
     losses = _simultaneous_losses(history, name, loss, view)
     replicas = sorted({each.replica for each in losses}, key=natural_key)
     taken_by = _in_order(entry_of_loss(history, each) for each in losses)
+    phases = _phases(history, name, period, view, losses)
+    was_starting = loss is not None and loss not in history.replicas.of(name).losses[view]
+    causes = OutageCauses(loss, replicas, taken_by, phases[:1], phases, was_starting)
+    further = [phase for phase in phases[1:] if phase.length >= MIN_UPTIME and causes.is_further_cause(phase)]
+    return causes._replace(blockers=[*causes.blockers, *further])
+
+
+def _phases(history: History, name: str, period: Period, view: View, first_losses: list[Loss]) -> list[Blocker]:
+    """Return the phases of an outage, longest first. If it is stuck in its last phase, that comes before them all."""
     by_phase: dict[str, list[tuple[Period, Status]]] = {}
-    last: Status | None = None
+    final: Status | None = None  # of the replica that is missing at the end of the period
     for part, status in outage_statuses(history, name, period, view):
         if status.reason not in view.value:
             by_phase.setdefault(status.phase, []).append((part, status))
-            last = status
-    is_stuck = last is not None and last.reason in _LASTING and shortfall(history, name, period.until, view) is not None
-    final, others = [], []
+            final = status if part.until == period.until else None
+
+    stuck = []
+    if final is not None and final.reason in _LASTING and shortfall(history, name, period.until, view) is not None:
+        blocker = _blocker(history, name, by_phase.pop(final.phase), period.until - 1)
+        given_up = _earlier_loss(history, name, period.until, view)
+        if given_up and given_up not in first_losses and not blocker.entries:
+            # The replica that stays away is not the one with which the outage began.
+            blocker = blocker._replace(entries=_in_order([entry_of_loss(history, given_up)]))
+        stuck.append(blocker)
+
+    others = []
     for parts in by_phase.values():
-        if is_stuck and parts[-1][1] is last and parts[-1][0].until == period.until:
-            blocker = _blocker(history, name, parts, period.until - 1)
-            if (given_up := _earlier_loss(history, name, period.until, view)) and given_up not in losses:
-                # The replica that stays away is not the one with which the outage began.
-                blocker = blocker._replace(entries=blocker.entries or _in_order([entry_of_loss(history, given_up)]))
-            final.append(blocker)
-        else:
-            # At the very end of a phase, whatever ends it has already happened.
-            longest = max((part for part, _ in parts), key=lambda part: part.length)
-            others.append(_blocker(history, name, parts, longest.since + longest.length // 2))
-    blockers = [*final, *sorted(others, key=lambda blocker: -blocker.length)]
-    was_starting = loss is not None and loss not in history.replicas.of(name).losses[view]
-    causes = OutageCauses(loss, replicas, taken_by, blockers[:1], blockers, was_starting)
-    further = [blocker for blocker in blockers[1:] if blocker.length >= MIN_UPTIME and causes.is_further_cause(blocker)]
-    return causes._replace(blockers=[*causes.blockers, *further])
+        # At the very end of a phase, whatever ends it has already happened.
+        longest = max((part for part, _ in parts), key=lambda part: part.length)
+        others.append(_blocker(history, name, parts, longest.since + longest.length // 2))
+    return [*stuck, *sorted(others, key=lambda blocker: -blocker.length)]
 
 
 def _earlier_loss(history: History, name: str, at: Micros, view: View) -> Loss | None:

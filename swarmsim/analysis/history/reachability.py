@@ -75,7 +75,9 @@ class Reachability:
 
         port = checked_port(port)
         graph: networkx.DiGraph[str] = networkx.DiGraph(at=at / 1e6, port=port)
-        for name in self.nodes.hosts(at) if hosts is None else hosts:
+        if hosts is None:
+            hosts = self.nodes.hosts(at)
+        for name in hosts:
             graph.add_node(name, up=self.is_up(name, at, port), role=self.nodes.by_name[name].role.at(at).value)
         groups = self.partitions.at(at).sides(name for name, up in graph.nodes(data="up") if up)
         for sources in groups:

@@ -158,14 +158,22 @@ class Replicas:
                 continue
             if recorded.at != self._at:
                 self._advance(recorded.at)
-            if kind in route_events and (nodes := self._clients.on_event(recorded)) != ():
-                for node in self._on_node if nodes is None else nodes:
+            if kind in route_events:
+                nodes = self._clients.on_event(recorded)
+                if nodes is None:  # the routes to any node may have changed
+                    nodes = self._on_node.keys()
+                for node in nodes:
                     self._changed.update(self._on_node.get(node, {}))
             if kind in self._handlers:
                 self._handlers[kind](recorded)
         self._seq = history.seq
         self._advance(history.end + 1)
         self._at = history.end
+        if self._expected:
+            self._restore_expected_routes()
+
+    def _restore_expected_routes(self) -> None:
+        """Record the routes that return after the end of the run, which makes their tasks reachable again."""
         for at, node in sorted(self._expected):
             for task in self._on_node.get(node, {}).values():
                 if task.status.now is not None and task.status.now.reason is Reason.NO_ROUTE:
@@ -261,26 +269,47 @@ class Replicas:
         while self._changed_global:
             self._update_needed_nodes(self._changed_global.popitem()[0], at)
         for replica, change in self._changed_replicas.items():
-            service, before, last_task = self._services[replica.service], replica.status.now, replica.best
+            before, last_task = replica.status.now, replica.best
             status = self._replica_status(replica) if self._is_desired(replica, at) else None
             replica.status.put(at, status)
             if replica.service in self._global and replica.newest is not None:
                 is_missing = status is not None and not replica.available
                 replica.is_away.put(at, is_missing and self._node_status(_host_of(replica)) is not None)
-            was, now = before and before.reason, status and status.reason
-            is_given_back = was is None and replica.node_change and replica.node_change.event.id in self._down
-            has_returned = (replica in self._returned or is_given_back) and now is not None
-            for view, reasons in _REPLICA_VIEWS.items() if was is not now or has_returned else ():
-                counts_now = now in reasons
-                if (was in reasons) != counts_now:
-                    _count(service.counts[view], at, counts_now)
-                    if not counts_now:
-                        cause = _cause_of_loss(last_task, view, at) or change
-                        service.losses[view].append(Loss(at, replica.name, cause))
-                elif has_returned and not counts_now:
-                    service.losses[view].append(Loss(at, replica.name, replica.node_change or change))
+            was = before.reason if before else None
+            now = status.reason if status else None
+            if was is not now or replica in self._returned:
+                self._update_counts(replica, was, now, last_task, change, at)
         self._changed_replicas.clear()
         self._returned.clear()
+
+    def _update_counts(
+        self,
+        replica: Replica,
+        was: Reason | None,
+        now: Reason | None,
+        last_task: TaskRecord | None,
+        change: Recorded,
+        at: Micros,
+    ) -> None:
+        """Count the replica's new reason `now` in each view, and record a loss where it has stopped counting.
+
+        `was` and `last_task` are its reason and its best task before the event `change`. A replica that is still
+        missing when its node returns is lost again.
+        """
+        service = self._services[replica.service]
+        is_needed_while_down = was is None and replica.node_change and replica.node_change.event.id in self._down
+        has_returned = now is not None and (replica in self._returned or is_needed_while_down)
+        for view, reasons in _REPLICA_VIEWS.items():
+            counted_before, counts_now = was in reasons, now in reasons
+            if counted_before != counts_now:
+                _count(service.counts[view], at, counts_now)
+            if counts_now:
+                continue
+            if counted_before:
+                cause = _cause_of_loss(last_task, view, at) or change
+                service.losses[view].append(Loss(at, replica.name, cause))
+            elif has_returned:
+                service.losses[view].append(Loss(at, replica.name, replica.node_change or change))
 
     def _update_needed_nodes(self, name: str, at: Micros) -> None:
         """Note that a global service has lost its last node, or has a node again. That changes which replicas count."""
@@ -488,7 +517,9 @@ class Replicas:
 
     def _on_fault(self, recorded: Recorded) -> None:
         e: ev.FaultStarted | ev.FaultEnded = recorded.event
-        for node in e.nodes if e.kind in ("freeze", "registry") else ():
+        if e.kind not in ("freeze", "registry"):
+            return
+        for node in e.nodes:
             if type(e) is ev.FaultStarted:
                 self._faults.setdefault((node, e.kind), {})[e.entry] = recorded
             else:

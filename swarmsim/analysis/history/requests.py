@@ -146,15 +146,11 @@ def _count_results(client: ClientRequests, traffic: Traffic, lists: ProxyTaskLis
     for phase, until in zip(phases, [*(later.since for later in phases[1:]), client.until], strict=True):
         if phase.nodes:
             client.sending.append(Period(phase.since, until))
-    changes = {*traffic.changes(client.event), *(phase.since for phase in phases)}
-    changes |= {at for period in client.outages for at in period}
-    if _may_idle(client):  # each request then needs a span of its own
-        changes |= {client.sent_at(i) + offset for i in range(client.sent_before(client.until)) for offset in (0, 1)}
+    changes = _change_times(client, traffic, phases)
     last_used: dict[str, Micros] = {}  # by origin: when its connection was last used
     for origin in dict.fromkeys(node for phase in phases for node in phase.nodes):
+        table = _table_of(origin, client, traffic, lists)
         node = origin if lists is None else traffic.containers[origin].node
-        steps = traffic.table_changes(node, client.event) if lists is None else lists.list_changes(origin)
-        table = BalancerTable(() if client.why_no_route else steps)
         for span in _spans({*changes, *(step.at for step in table.steps)}, client.since, client.until):
             phase = phases[bisect_right(phases, span.since, key=lambda phase: phase.since) - 1]
             first, last = client.sent_before(span.since), client.sent_before(span.until)
@@ -162,15 +158,39 @@ def _count_results(client: ClientRequests, traffic: Traffic, lists: ProxyTaskLis
             count = count_from_node(first, last, phase.nodes, origin)
             if count and _may_idle(client) and not _use_connection(client, last_used, origin, span.since):
                 client.add(TIMED_OUT, count, span)
-            else:
-                served_before = client.counts[SERVED]
-                _distribute(client, traffic, node, table, count, span)
-                lost = count - (client.counts[SERVED] - served_before)
-                start_and_end = (span.since, span.since + client.event.takes)
-                if lost and not client.event.source and any(traffic.has_failed(node, at) for at in start_and_end):
-                    client.misdirected += lost
-                elif lost:
-                    client.unanswered.append(span)
+                continue
+            served_before = client.counts[SERVED]
+            _distribute(client, traffic, node, table, count, span)
+            lost = count - (client.counts[SERVED] - served_before)
+            if lost:
+                _attribute_loss(client, traffic, node, lost, span)
+
+
+def _change_times(client: ClientRequests, traffic: Traffic, phases: list[RequestOrigins]) -> set[Micros]:
+    """Return the times at which the result of a request may change, apart from the changes of a balancer's table."""
+    changes = {*traffic.changes(client.event), *(phase.since for phase in phases)}
+    changes |= {at for period in client.outages for at in period}
+    if _may_idle(client):  # each request then needs a span of its own
+        changes |= {client.sent_at(i) + offset for i in range(client.sent_before(client.until)) for offset in (0, 1)}
+    return changes
+
+
+def _table_of(origin: str, client: ClientRequests, traffic: Traffic, lists: ProxyTaskLists | None) -> BalancerTable:
+    """Return the table that an origin uses. The origin is a node, or a proxy's task if there are `lists`."""
+    if client.why_no_route:
+        return BalancerTable(())
+    if lists is not None:
+        return BalancerTable(lists.list_changes(origin))
+    return BalancerTable(traffic.table_changes(origin, client.event))
+
+
+def _attribute_loss(client: ClientRequests, traffic: Traffic, node: str, lost: int, span: Period) -> None:
+    """Record lost requests as misdirected if an outside client sent them to a failed node, or else as unanswered."""
+    start_and_end = (span.since, span.since + client.event.takes)
+    if not client.event.source and any(traffic.has_failed(node, at) for at in start_and_end):
+        client.misdirected += lost
+    else:
+        client.unanswered.append(span)
 
 
 def _may_idle(client: ClientRequests) -> bool:

@@ -35,6 +35,14 @@ class MissingRoute(NamedTuple):
     is_partial: bool = False  # some nodes get an answer, and others do not
 
 
+class _Access(NamedTuple):
+    """Which of the other nodes the partitions allow to reach a task."""
+
+    first_block: NoRoute | None  # None if no port is blocked for any of them
+    is_mostly_blocked: bool  # all ports are blocked for more than half of them
+    clients: list[str]  # one node of each side for which a port is open
+
+
 class ClientRoutes:
     """The client's routes after the latest event. Pass every event of a class in `routes.handlers` to `on_event`."""
 
@@ -90,33 +98,44 @@ class ClientRoutes:
         if not routes.may_be_missing:
             return None
         sides: Iterable[Collection[str]] = self._sides
-        if all(name == node for name in self._working[:2]):
+        if all(name == node for name in self._working[:2]):  # no other node is working, so disturbed ones are used
             others = [name for name in self._nodes if name != node]
             sides = network.sides(name for name in others if name not in network.cut_off)
             if others and not sides:
                 return MissingRoute(blocked_route(others[0], node, network.cut_off[others[0]]), is_partial=True)
         networks = routes.networks.get(task, {})
         ports = list(dict.fromkeys(map(routes.port, networks))) or [_HOST_PORT if is_direct else VXLAN]
-        blocked: NoRoute | None = None
-        clients, majority = [], 0  # `majority` is the number of blocked nodes minus the number of others
+        access = self._access(node, ports, sides)
+
+        if access.is_mostly_blocked:
+            assert access.first_block is not None, f"most nodes cannot reach {node}, but nothing is blocked"
+            return MissingRoute(access.first_block)
+        shared = routes.ingress if routes.ingress in networks else ""  # every node is on the ingress network
+        # The first side may be that of the task's own node, whose next node is not the best client.
+        client = next((name for name in self._nodes if name in access.clients), "")
+        if client and not is_direct and (route := routes.gossip_obstacle(client, task, shared)):
+            return MissingRoute(route)
+        if access.first_block is not None:
+            return MissingRoute(access.first_block, is_partial=True)
+        return None
+
+    def _access(self, node: str, ports: list[str], sides: Iterable[Collection[str]]) -> _Access:
+        """Try the node's ports from each side of the partitions. One client stands for its whole side."""
+        network = self.routes.partitions.now
+        first_block: NoRoute | None = None
+        blocked_count = open_count = 0
+        clients = []
         for side in sides:
             client = next((name for name in side if name != node), "")
             if not client:
                 continue
             size = len(side) - 1 if node in side else len(side)
             blocks = [block for port in ports if (block := network.block_between(client, node, port))]
-            if blocks and blocked is None:
-                blocked = blocked_route(client, node, blocks[0])
+            if blocks and first_block is None:
+                first_block = blocked_route(client, node, blocks[0])
             if len(blocks) == len(ports):
-                majority += size
+                blocked_count += size
             else:
-                majority -= size
+                open_count += size
                 clients.append(client)
-        if blocked is not None and majority > 0:
-            return MissingRoute(blocked)
-        shared = routes.ingress if routes.ingress in networks else ""  # every node is on the ingress network
-        # The first side may be that of the task's own node, whose next node is not the best client.
-        client = next((name for name in self._nodes if name in clients), "")
-        if client and not is_direct and (route := routes.gossip_obstacle(client, task, shared)):
-            return MissingRoute(route)
-        return None if blocked is None else MissingRoute(blocked, is_partial=True)
+        return _Access(first_block, blocked_count > open_count, clients)

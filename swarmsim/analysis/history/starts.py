@@ -40,28 +40,9 @@ Spans = Mapping[str, Sequence[Span]]  # by node
 
 def interruptions(history: History, view: View) -> dict[str, list[Loss]]:
     """Return, for each service and in order, the starts that were interrupted before their task was available."""
-    unavailable: dict[str, list[Span]] = {}  # when each node was cut off, frozen or off
-    changes = history.reachability.partitions.changes
-    for (since, state), until in zip(changes, [*(at for at, _ in changes[1:]), FOREVER], strict=True):
-        for name in state.cut_off:
-            unavailable.setdefault(name, []).append((since, until))
-    no_registry: dict[str, list[Span]] = {}
-    for action in history.entries.actions:
-        kind = getattr(action.event, "kind", "")
-        if kind in ("freeze", "registry"):
-            for name in getattr(action.event, "nodes", ()):
-                span = action.at, FOREVER if action.ended_at is None else action.ended_at
-                (unavailable if kind == "freeze" else no_registry).setdefault(name, []).append(span)
-    for name, node in history.nodes.by_name.items():
-        unavailable.setdefault(name, []).extend((a, b) for a, b, on in node.on.spans(0, history.end) if not on)
-    failed_at: dict[str, Micros] = {}
-    for recorded in history.trace.of(ContainerExited, ContainerFailing, ContainerRecovered):
-        if type(recorded.event) is ContainerRecovered:
-            # A failure that ends in the same microsecond does not count: the service that it needs has just started.
-            if failed_at.get(recorded.event.task) == recorded.at:
-                del failed_at[recorded.event.task]
-        elif type(recorded.event) is ContainerFailing or recorded.event.why != "stopped":
-            failed_at.setdefault(recorded.event.task, recorded.at)
+    unavailable = _unavailable_spans(history)
+    no_registry = _fault_spans(history, "registry")
+    failed_at = _container_failures(history)
     losses: dict[str, list[Loss]] = {}
     previous_tasks: dict[str, TaskHistory] = {}  # by slot
     for task_id, task in history.tasks.by_id.items():
@@ -82,6 +63,43 @@ def interruptions(history: History, view: View) -> dict[str, list[Loss]]:
     return {name: sorted(own) for name, own in losses.items()}
 
 
+def _unavailable_spans(history: History) -> Spans:
+    """Return when each node was frozen, cut off or off. The spans may overlap, and are not sorted."""
+    unavailable = _fault_spans(history, "freeze")
+    changes = history.reachability.partitions.changes
+    for (since, state), until in zip(changes, [*(at for at, _ in changes[1:]), FOREVER], strict=True):
+        for name in state.cut_off:
+            unavailable.setdefault(name, []).append((since, until))
+    for name, node in history.nodes.by_name.items():
+        unavailable.setdefault(name, []).extend((a, b) for a, b, on in node.on.spans(0, history.end) if not on)
+    return unavailable
+
+
+def _fault_spans(history: History, kind: str) -> dict[str, list[Span]]:
+    """Return when each node had a fault of this kind."""
+    spans: dict[str, list[Span]] = {}
+    for action in history.entries.actions:
+        if getattr(action.event, "kind", "") != kind:
+            continue
+        until = FOREVER if action.ended_at is None else action.ended_at
+        for name in getattr(action.event, "nodes", ()):
+            spans.setdefault(name, []).append((action.at, until))
+    return spans
+
+
+def _container_failures(history: History) -> dict[str, Micros]:
+    """Return, by task, when its container first began to fail, or exited without being stopped."""
+    failed_at: dict[str, Micros] = {}
+    for recorded in history.trace.of(ContainerExited, ContainerFailing, ContainerRecovered):
+        if type(recorded.event) is ContainerRecovered:
+            # A failure that ends in the same microsecond does not count: the service that it needs has just started.
+            if failed_at.get(recorded.event.task) == recorded.at:
+                del failed_at[recorded.event.task]
+        elif type(recorded.event) is ContainerFailing or recorded.event.why != "stopped":
+            failed_at.setdefault(recorded.event.task, recorded.at)
+    return failed_at
+
+
 def _interruption_times(
     service: ServiceHistory, task: TaskHistory, requested: Micros, failed: Micros, unavailable: Spans, no_pull: Spans
 ) -> Iterator[Micros]:
@@ -89,8 +107,10 @@ def _interruption_times(
     accepted_at = assigned_at = stopped_at = FOREVER
     for recorded in task.events:
         e: TaskChanged = recorded.event
-        assigned_at = min(assigned_at, recorded.at if e.node else FOREVER)
-        accepted_at = min(accepted_at, recorded.at if e.now > TaskState.ASSIGNED else FOREVER)
+        if e.node:
+            assigned_at = min(assigned_at, recorded.at)
+        if e.now > TaskState.ASSIGNED:
+            accepted_at = min(accepted_at, recorded.at)
         if e.now in (TaskState.FAILED, TaskState.REJECTED):
             yield recorded.at
         if not should_run(e):

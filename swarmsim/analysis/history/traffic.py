@@ -232,9 +232,10 @@ class Traffic:
     def _unreachable_from(self, a: str, b: str, sent: Micros, client: events.ClientStarted) -> Micros:
         """Return when either host is off or their link is blocked, if that happens before a request is answered."""
         times = [period.since for name in (a, b) for period in self._off.without_power(name) if sent < period.until]
-        for at, state in self._partitions.during(sent, sent + client.takes) if a != b else ():
-            if state.block_between(a, b, OVERLAY_PORTS[client.encrypted]):
-                times.append(at)
+        if a != b:
+            for at, state in self._partitions.during(sent, sent + client.takes):
+                if state.block_between(a, b, OVERLAY_PORTS[client.encrypted]):
+                    times.append(at)
         return min(times, default=FOREVER)
 
     def reaches_manager(self, node: str, manager: str, at: Micros) -> bool:

@@ -133,7 +133,9 @@ def _check_tasks(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
 def _check_secrets(result: FinishedRun, exempt: set[str]) -> Iterator[Violation]:
     """Check that each node has the secrets of its running tasks. *secrets stay* checks that it has no others."""
     store = result.cluster.store()
-    for container in result.cluster.containers() if store.secrets else ():
+    if not store.secrets:
+        return
+    for container in result.cluster.containers():
         task = store.tasks.get(container.task)
         driver = result.cluster.hosts[container.node].drivers.get("agent")
         if task is None or task.desired_state is not TaskState.RUNNING or task.id in exempt:

@@ -69,7 +69,9 @@ def unavailable_nodes(run: RunSnapshot) -> Iterator[Violation]:
 
     Each problem dates from the change, the node's return or the last election, whichever is latest.
     """
-    for id, (original, _) in run.changed_nodes.items() if run.cluster.store_recorder.orchestrators else ():
+    if not run.cluster.store_recorder.orchestrators:
+        return
+    for id, (original, _) in run.changed_nodes.items():
         if original.spec.availability is not Availability.ACTIVE or not run.is_ready(id) or run.accepts_tasks(id):
             continue
         writes = list(pairwise(r for r in run.events(NodeChanged) if r.event.id == id))

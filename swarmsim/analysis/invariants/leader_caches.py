@@ -74,7 +74,8 @@ def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[
             ports |= {(p.protocol, p.published_port) for p in endpoint.ports if p.publish_mode is PublishMode.INGRESS}
     recorded: Counter[tuple[str, str, str]] = Counter()
     for id, subnets in allocator.networks.networks.items():
-        recorded.update((id, *owner) for pool in (subnets.pools if subnets else ()) for owner in pool.owners())
+        if subnets:
+            recorded.update((id, *owner) for pool in subnets.pools for owner in pool.owners())
     for id, kind, _ in sorted(recorded - stored)[:1]:
         template = "an address on {network} is still allocated to a {owner} that does not have it"
         yield violation("address-leaked", template, network=_name(id, store), owner=kind, variant=kind)

@@ -65,7 +65,9 @@ def check_allocations(result: FinishedRun, exempt: set[str]) -> Iterator[Violati
     tasks = [task.id for task in store.tasks.values() if task.state <= TaskState.RUNNING]
     live_ids = {*store.services, *store.nodes, *store.networks, *tasks, *recent, *exempt}
     for id, subnets in allocated.networks.items():
-        for pool in subnets.pools if subnets is not None else ():
+        if subnets is None:
+            continue
+        for pool in subnets.pools:
             if id not in live_ids:
                 template = "the subnet {subnet} is still allocated to a network that was removed"
                 yield violation("subnet-leaked", template, subnet=pool.subnet)

@@ -116,7 +116,8 @@ class StoreView:
             self.is_by_component = self.writer in self._recorder.orchestrators
             if self.is_by_component and id not in objects:
                 self.created_by_component.add(id)
-        for watcher in self.progress_watchers if is_progress else self.watchers[kind]:
+        watchers = self.progress_watchers if is_progress else self.watchers[kind]
+        for watcher in watchers:
             watcher(objects.get(id), new)
         self.write_index[id] = self.index
         if new is None:

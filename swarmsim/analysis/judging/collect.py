@@ -132,37 +132,70 @@ def _at_end(convergence: Verdict, result: FinishedRun) -> Iterator[Candidate]:
 
     final = RunSnapshot(result)
     healed = by_invariants and is_healed(final)
+    # Unless the swarm has had the time to heal, a problem may be one that would have passed by itself.
     too_early = None if healed else _too_early(final)
-    not_judged = _why_not_judged(convergence, final, healed)
-    for problem in convergence.violations:
-        if not (by_invariants and is_own_disturbance(problem, final)):
-            is_lost = problem.kind in _ROLE_KINDS and problem.node in (e.node for e in final.stale_addresses)
-            yield Candidate(problem, final, not_judged or (too_early if is_lost else None))
-
     # Without `checks: invariants`, a tolerated problem fails the run only if a component may have caused it.
     not_required = None if by_invariants or swarm_components(result.scenario) else _NOT_REQUIRED
+
+    yield from _convergence_violations(convergence, final, healed, too_early)
     for problem in convergence.tolerated:
-        is_final = problem.kind == slots.LEFT_EMPTY  # waiting longer would not fill the slot
-        yield Candidate(problem, final, not_required or (None if is_final else too_early))
+        if problem.kind == slots.LEFT_EMPTY:  # waiting longer would not fill the slot
+            yield Candidate(problem, final, not_required)
+        else:
+            yield Candidate(problem, final, not_required or too_early)
     if convergence.state is UNKNOWN and not convergence.violations and too_early is not None:
         yield Candidate(violation("undecided", "{seen}", seen=convergence.seen), not_judged=too_early)
+
     if not has_leader:
         return
     for problem in (*absent, *check_failed_updates(final)):
         if by_invariants or not _is_cut_off(problem, final):
             yield Candidate(problem, final, too_early or not_required)
-    for problem in unavailable_nodes(final):
-        yield Candidate(problem, not_judged=_WITHHELD if final.at - problem.at <= MAX_COMPONENT_WAIT else None)
-
+    yield from _withheld_nodes(final)
     if by_invariants:
-        yield from (Candidate(problem, None, too_early) for problem in services_left_at_zero(result.trace, final.at))
-        yield from (Candidate(problem, final, too_early) for problem in end_problems(final))
-        # If the last command is an operator's fix for a limitation, the swarm has recovered. If it is only the probe (a
-        # service created to test the swarm), the fix was an accident and the limitation still counts.
-        commands = [recorded for recorded in final.events(StepSent) if recorded.event.entry]
-        is_probed = bool(commands) and creates_probe(commands[-1], result)
-        outcomes = (Outcome.VIOLATION, Outcome.LIMITATION) if is_probed else (Outcome.VIOLATION,)
-        yield from (Candidate(problem, paused, counts_if=outcomes) for problem, paused in problems_at_pause(result))
+        yield from _invariants_at_end(final, too_early)
+        yield from _before_last_command(final)
+
+
+def _convergence_violations(
+    convergence: Verdict, final: RunSnapshot, healed: bool, too_early: NotJudged | None
+) -> Iterator[Candidate]:
+    """Yield the problems that the convergence check does not tolerate."""
+    not_judged = _why_not_judged(convergence, final, healed)
+    for problem in convergence.violations:
+        if final.result.scenario.by_invariants and is_own_disturbance(problem, final):
+            continue
+        cannot_learn_role = problem.kind in _ROLE_KINDS and problem.node in (e.node for e in final.stale_addresses)
+        if cannot_learn_role:
+            yield Candidate(problem, final, not_judged or too_early)
+        else:
+            yield Candidate(problem, final, not_judged)
+
+
+def _withheld_nodes(final: RunSnapshot) -> Iterator[Candidate]:
+    """Yield the nodes that a component has paused or drained, and has not activated again."""
+    for problem in unavailable_nodes(final):
+        has_time_left = final.at - problem.at <= MAX_COMPONENT_WAIT
+        yield Candidate(problem, not_judged=_WITHHELD if has_time_left else None)
+
+
+def _invariants_at_end(final: RunSnapshot, too_early: NotJudged | None) -> Iterator[Candidate]:
+    """Yield the problems of the final state that only `checks: invariants` looks for."""
+    for problem in services_left_at_zero(final.result.trace, final.at):
+        yield Candidate(problem, not_judged=too_early)
+    for problem in end_problems(final):
+        yield Candidate(problem, final, too_early)
+
+
+def _before_last_command(final: RunSnapshot) -> Iterator[Candidate]:
+    """Yield the problems that the swarm had in the pause before the last command, which may have hidden them."""
+    # If the last command is an operator's fix for a limitation, the swarm has recovered. If it is only the probe (a
+    # service created to test the swarm), the fix was an accident and the limitation still counts.
+    commands = [recorded for recorded in final.events(StepSent) if recorded.event.entry]
+    is_probed = bool(commands) and creates_probe(commands[-1], final.result)
+    outcomes = (Outcome.VIOLATION, Outcome.LIMITATION) if is_probed else (Outcome.VIOLATION,)
+    for problem, paused in problems_at_pause(final.result):
+        yield Candidate(problem, paused, counts_if=outcomes)
 
 
 def _is_cut_off(problem: Violation, final: RunSnapshot) -> bool:

@@ -29,6 +29,25 @@ _PAST_TENSE = {
 def describe_decision(recorded: Recorded, kind: type, trace: Trace) -> str:
     """Return a phrase that completes "it ...", or "" if the event is not a decision."""
     match event := recorded.event:
+        case events.ComponentCommand():
+            return _command(event)
+        case events.TaskChanged():
+            return _task_change(event, _previous_write(recorded, "task", trace))
+        case events.NodeChanged():
+            return _node_change(event, _previous_write(recorded, "id", trace))
+    return _manager_decision(event, kind) or _raft_decision(event)
+
+
+def _command(event: events.ComponentCommand) -> str:
+    phrase = f"{_PAST_TENSE[event.verb]} {event.target}"
+    if event.verb == "scale":
+        return f"{phrase} {event.detail}"
+    return f"{phrase} ({event.detail})" if event.detail else phrase
+
+
+def _manager_decision(event: object, kind: type) -> str:
+    """Describe a decision about a placement, a restart or a node's session, or return ""."""
+    match event:
         case events.TaskPlaced():
             return f"placed {event.name} on {event.node}"
         case events.TaskNotPlaced():
@@ -43,6 +62,11 @@ def describe_decision(recorded: Recorded, kind: type, trace: Trace) -> str:
             return f"marked {event.node} DOWN after {event.silent / 1e6:.1f} s without a heartbeat"
         case events.NodeRegistered():
             return f"accepted a session of {event.node}"
+    return ""
+
+
+def _raft_decision(event: object) -> str:
+    match event:
         case events.VoteGranted():
             return f"let {event.node} vote for {event.candidate} in term {event.term}"
         case events.BecameCandidate():
@@ -51,15 +75,6 @@ def describe_decision(recorded: Recorded, kind: type, trace: Trace) -> str:
             return f"made {event.node} the leader of term {event.term}"
         case events.EntriesApplied():
             return f"let {event.node} apply the entries up to {event.first + len(event.terms) - 1}"
-        case events.ComponentCommand():
-            phrase = f"{_PAST_TENSE[event.verb]} {event.target}"
-            if event.verb == "scale":
-                return f"{phrase} {event.detail}"
-            return f"{phrase} ({event.detail})" if event.detail else phrase
-        case events.TaskChanged():
-            return _task_change(event, _previous_write(recorded, "task", trace))
-        case events.NodeChanged():
-            return _node_change(event, _previous_write(recorded, "id", trace))
     return ""
 
 

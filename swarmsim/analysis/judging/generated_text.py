@@ -89,7 +89,9 @@ def _by_length(shape: tuple[str, str]) -> tuple[int, tuple[str, str]]:
 
 def generalize(text: str, pattern: Pattern | None) -> str:
     """Return the text with `*` in place of its time or ID, if it has one."""
-    for prefix, suffix in pattern.shapes if pattern and text not in pattern.constant else ():
+    if not pattern or text in pattern.constant:
+        return text
+    for prefix, suffix in pattern.shapes:
         if len(text) > len(prefix) + len(suffix) and text.startswith(prefix) and text.endswith(suffix):
             return f"{prefix}{WILDCARD}{suffix}"
     return text

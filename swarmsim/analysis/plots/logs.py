@@ -356,7 +356,8 @@ def _draw_label(
     The bare term number is used only if no longer label fits.
     """
     middle = _level_y(layout, row, (bar.low + bar.high + 1) / 2)
-    for texts in (_label_choices(bar.span), [str(bar.span.term)] if bar.span.term else []):
+    bare_term = [str(bar.span.term)] if bar.span.term else []
+    for texts in (_label_choices(bar.span), bare_term):
         labeled = False
         for solid, start, until in bar.span.parts:
             spot = _find_spot(axes, texts, (start, until), off, markers_at)

@@ -61,7 +61,8 @@ def node_status(history: History, axes: Axes, end: float, labels: bool) -> None:
     for action in history.entries.actions:
         lasts = action.is_active_in(Period(until - 1, until))
         period = Period(action.at, until if lasts else action.ended_at or action.at)
-        for name in [action.event.node] if isinstance(action.event, HostCrashed) else action.event.nodes:
+        nodes = (action.event.node,) if isinstance(action.event, HostCrashed) else action.event.nodes
+        for name in nodes:
             faults.setdefault(name, []).append(period)
     for row, names in enumerate(rows.values()):
         periods = [period for name in names for period in faults.get(name, ())]

@@ -164,8 +164,9 @@ def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Swee
         ticks = MaxNLocator(4, steps=[1, 2, 5, 10]).tick_values(100 - value_range, 100)
         axes.set_xticks(ticks, [f"{tick:.14g}" for tick in ticks])
         axes.set_xlim(right=100 + right_margin * value_range)
-    for y, note in enumerate(panel.notes if len(panel.notes) <= MAX_LABELS else ()):
-        axes.text(100, y - 0.15, note, ha="right", color=INK, size=SMALL + 1)
+    if len(panel.notes) <= MAX_LABELS:
+        for y, note in enumerate(panel.notes):
+            axes.text(100, y - 0.15, note, ha="right", color=INK, size=SMALL + 1)
     axes.grid(axis="x", color=PALE, linewidth=0.6)
     _label_rows(axes, dimensions)
 

@@ -100,5 +100,10 @@ def _labels(entries: list[TimelineAction]) -> list[str]:
 
 
 def _nodes(entries: list[TimelineAction]) -> list[str]:
-    events = (entry.event for entry in entries)
-    return [node for event in events for node in ((event.node,) if isinstance(event, HostCrashed) else event.nodes)]
+    nodes = []
+    for entry in entries:
+        if isinstance(entry.event, HostCrashed):
+            nodes.append(entry.event.node)
+        else:
+            nodes.extend(entry.event.nodes)
+    return nodes

@@ -121,7 +121,9 @@ class _Judge:
         """Return a scenario whose own stack defines the service, or None if only an API request does."""
         if service in self._scenario.services:
             return self._scenario
-        for stack in () if service in self._scenarios else self._scenario.deploys.values():
+        if service in self._scenarios:
+            return self._scenarios[service]
+        for stack in self._scenario.deploys.values():
             services = {spec.name: spec for spec in stack.services}
             if service in services:
                 self._scenarios[service] = self._scenario.copy_with(stack=stack, services=services)

@@ -67,6 +67,26 @@ def service_lines(
     twice = {d.service: d for d in reversed(history.duplicates) if d.is_abandoned and d.service in no_downtime}
     harmed |= twice.keys()
     unaffected = [name for name in no_downtime if name not in at_end and name not in harmed]
+
+    paragraphs = _abridge(list(unreachable.values()), "with unreachable tasks")
+    paragraphs += [describe_duplicate(duplicate, history.end) for duplicate in twice.values()][:MAX_SERVICES]
+    paragraphs += describe_cut_off_leader(history)
+    paragraphs += describe_failing_nodes(history)
+    paragraphs += describe_hidden_outages(history)
+    paragraphs += _abridge([f"{name} at the end: {state}" for name, state in at_end.items()], "in such a state")
+    reachable = (name for name in no_downtime if name not in unreachable)
+    if lossy := [f"{name} ({losses[name].lost} of {losses[name].sent})" for name in reachable if name in losses]:
+        paragraphs.append(f"requests lost without an outage: {join_commas(lossy, MAX_LISTED_NAMES)}")
+
+    out = _outage_table(history, affected)
+    out += wrap_each(paragraphs, "    ")
+    out += _unaffected_lines(history, unaffected, are_others_harmed=bool(affected or harmed))
+    out += wrap_each(explain_old_addresses(history, history.end)[:MAX_LISTED_NAMES], "    ")
+    return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps)]]
+
+
+def _outage_table(history: History, affected: Mapping[str, Downtime]) -> list[str]:
+    """Return a table of the services with the longest outages, and a line that counts the rest."""
     shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SERVICES]
     rows = [_outage_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
     columns = ("service", "desired", "lowest", "down", "degraded", "recovery", "")
@@ -76,32 +96,30 @@ def service_lines(
         times = [affected[name].longest for name in affected if name not in shown]
         low, high = format_seconds(min(times)), format_seconds(max(times))
         out.append(f"and {count_of(len(times), 'more service')}, recovered after {low} to {high}")
-    out += wrap_each(list(unreachable.values())[:MAX_SERVICES], "    ")
-    if len(unreachable) > MAX_SERVICES:
-        out.append(f"and {count_of(len(unreachable) - MAX_SERVICES, 'more service')} with unreachable tasks")
-    out += wrap_each(
-        [describe_duplicate(duplicate, history.end) for duplicate in twice.values()][:MAX_SERVICES], "    "
-    )
-    out += wrap_each(describe_cut_off_leader(history), "    ")
-    out += wrap_each(describe_failing_nodes(history), "    ")
-    out += wrap_each(describe_hidden_outages(history), "    ")
-    for name in list(at_end)[:MAX_SERVICES]:
-        out += wrap(f"{name} at the end: {at_end[name]}", WIDTH, then="    ")
-    if len(at_end) > MAX_SERVICES:
-        out.append(f"and {count_of(len(at_end) - MAX_SERVICES, 'more service')} in such a state")
-    reachable = (name for name in no_downtime if name not in unreachable)
-    if lossy := [f"{name} ({losses[name].lost} of {losses[name].sent})" for name in reachable if name in losses]:
-        out += wrap(f"requests lost without an outage: {join_commas(lossy, MAX_LISTED_NAMES)}", WIDTH, then="    ")
+    return out
+
+
+def _abridge(paragraphs: list[str], condition: str) -> list[str]:
+    """Keep the paragraphs of the first services, and count the rest as "and 2 more services `condition`"."""
+    if len(paragraphs) <= MAX_SERVICES:
+        return paragraphs
+    rest = count_of(len(paragraphs) - MAX_SERVICES, "more service")
+    return [*paragraphs[:MAX_SERVICES], f"and {rest} {condition}"]
+
+
+def _unaffected_lines(history: History, unaffected: list[str], are_others_harmed: bool) -> list[str]:
+    """Count the services to which nothing happened, and name them if they are a few exceptions."""
     # Having no outages proves nothing if outages were not measured, so say that instead of "unaffected".
     looks_unharmed = unaffected or not history.services.by_name
     if looks_unharmed and history.why_not_measured and not history.is_raft_only:
         scope = f" for {join_commas(unaffected, MAX_LISTED_NAMES)}" if unaffected else ""
-        out += wrap(f"outages not measured{scope}: {history.why_not_measured}", WIDTH, then="    ")
-    elif unaffected:
-        named = f": {', '.join(unaffected)}" if (affected or harmed) and len(unaffected) <= 3 else ""
-        out.append(f"{count_of(len(unaffected), 'service')} unaffected{named}")
-    out += wrap_each(explain_old_addresses(history, history.end)[:MAX_LISTED_NAMES], "    ")
-    return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps)]]
+        return wrap(f"outages not measured{scope}: {history.why_not_measured}", WIDTH, then="    ")
+    if not unaffected:
+        return []
+    text = f"{count_of(len(unaffected), 'service')} unaffected"
+    if are_others_harmed and len(unaffected) <= 3:
+        text += f": {', '.join(unaffected)}"
+    return [text]
 
 
 def describe_writers(overlap: TwoWriters) -> str:
@@ -208,7 +226,9 @@ def docker_lines(history: History) -> list[Line]:
 def deadline_lines(history: History, service: str, at: Micros) -> list[Line]:
     """Return `docker service ps` as of a missed deadline, if Docker has an error for a replica that is missing."""
     missing = shortfall(history, service, at)
-    names = [name for group in (missing.groups if missing else ()) for name in group.names]
+    if not missing:
+        return []
+    names = [name for group in missing.groups for name in group.names]
     then = history.as_of(at) if names else None
     if then is None or tables.daemon_error(then):
         return []

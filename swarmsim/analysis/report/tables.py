@@ -83,7 +83,9 @@ def node_rows(history: History, nodes: Iterable[NodeHistory] | None = None) -> l
     members = history.nodes.group
     # Docker marks the node that answers, which is the first member that is up.
     local = next((m.name for m in history.nodes.managers() if m.on.now and m.event and m.event.id in members), "")
-    known = [n for n in (history.nodes.by_name.values() if nodes is None else nodes) if n.event is not None]
+    if nodes is None:
+        nodes = history.nodes.by_name.values()
+    known = [node for node in nodes if node.event is not None]
     rows = []
     for node in sorted(known, key=lambda n: natural_key(n.name)):
         event = node.event

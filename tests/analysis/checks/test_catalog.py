@@ -74,7 +74,10 @@ def test_a_monitor_describes_the_violations_that_it_reports(name: str) -> None:
 
 
 def test_every_part_of_the_bound_is_described() -> None:
-    assert re.findall(r'\("([a-z ]+)", ', inspect.getsource(ConvergenceBound.parts)) == list(PARTS)
+    methods = ("_node_parts", "_task_parts", "_service_parts", "parts")
+    source = "".join(inspect.getsource(getattr(ConvergenceBound, name)) for name in methods)
+
+    assert re.findall(r'\("([a-z ]+)", ', source) == list(PARTS)
 
 
 def test_every_key_of_a_violation_is_described() -> None:

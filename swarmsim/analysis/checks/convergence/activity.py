@@ -68,8 +68,10 @@ class ComponentActivity:
 def services_left_at_zero(trace: Trace, end: Micros) -> Iterator[Violation]:
     """Yield the services that a component scaled to zero, and that have since had requests for six minutes."""
     commands = {(r.event.index, r.event.target) for r in trace.of(ComponentCommand) if r.event.added_replicas < 0}
+    if not commands:
+        return
     emptied: dict[str, Recorded] = {}
-    for recorded in trace.of(ServiceChanged) if commands else ():
+    for recorded in trace.of(ServiceChanged):
         e: ServiceChanged = recorded.event
         if e.replicas or e.action == "REMOVE":
             emptied.pop(e.service, None)

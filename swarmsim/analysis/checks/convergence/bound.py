@@ -324,6 +324,17 @@ class ConvergenceBound:
     def parts(self) -> list[tuple[str, Micros]]:
         """Return (name, microseconds) for every part that applies, in the order of `PARTS`."""
         services = self.services.values()
+        return [
+            *self._node_parts(),
+            *self._task_parts(),
+            *self._service_parts(),
+            ("restart delay", max([self._component_delay, *map(self._restart_delay, services)])),
+            ("pull and start", max((s.start_time for s in services), default=0)),
+            ("always", BASE_BOUND),
+        ]
+
+    def _node_parts(self) -> list[tuple[str, Micros]]:
+        """Return the parts for getting a leader, and for every node to be back in its role or marked DOWN."""
         parts: list[tuple[str, Micros]] = []
         if self._engine_start:
             parts.append(("engine start", self._engine_start))
@@ -336,9 +347,15 @@ class ConvergenceBound:
             parts += [("detection", self.detection), ("registration", REGISTRATION_TIME)]
         if self.changes_role and self._longest_fault:  # a node that was cut off for long has a long backoff
             parts.append(("role", min(2 * self._longest_fault, MAX_RENEWAL_BACKOFF)))
+        return parts
+
+    def _task_parts(self) -> list[tuple[str, Micros]]:
+        """Return the parts for tasks that are slow to stop or to start."""
+        parts: list[tuple[str, Micros]] = []
         stopping = max(map(self._slow_stops.time_for, self.services), default=0)
         if self.stops_tasks:
-            stopping = max(stopping, _stop_time(max((s.stop_grace for s in services), default=0)))
+            longest_grace = max((service.stop_grace for service in self.services.values()), default=0)
+            stopping = max(stopping, _stop_time(longest_grace))
         if stopping:
             parts.append(("stopping", stopping))
         if self._kill_time:
@@ -349,6 +366,12 @@ class ConvergenceBound:
             parts.append(("retries", retries))
         if self._slow_pulls.longest:
             parts.append(("slow pull", self._slow_pulls.longest))
+        return parts
+
+    def _service_parts(self) -> list[tuple[str, Micros]]:
+        """Return the parts for updates, for jobs, and for services that wait for another service or a network."""
+        services = self.services.values()
+        parts: list[tuple[str, Micros]] = []
         updated = [self.services[name] for name in self.updated if name in self.services]
         update = max(map(self._update_time, updated), default=0)
         for name, rollback in self._rollbacks.items():
@@ -363,9 +386,7 @@ class ConvergenceBound:
             parts.append(("applications", self._applications_time()))
         if self._network_syncs.waits and (waited := self._network_syncs.time_after(self.last_disturbance)):
             parts.append(("network sync", waited))
-        parts.append(("restart delay", max([self._component_delay, *map(self._restart_delay, services)])))
-        parts.append(("pull and start", max((s.start_time for s in services), default=0)))
-        return [*parts, ("always", BASE_BOUND)]
+        return parts
 
     def _restart_delay(self, service: events.ServiceChanged) -> Micros:
         """Return the service's restart delay. A long delay counts only once a task may be waiting for it.
@@ -404,7 +425,7 @@ class ConvergenceBound:
 
     @property
     def total(self) -> Micros:
-        return sum(us for _, us in self.parts())
+        return sum(dict(self.parts()).values())
 
     def describe(self) -> str:
         """Return a text such as `bound 64.7s = detection 16.5s + registration 30s + ...`."""

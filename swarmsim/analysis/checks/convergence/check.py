@@ -267,9 +267,10 @@ class ConvergenceWatch:
         return slot
 
     def _on_task_changed(self, recorded: Recorded) -> None:
+        """Update the task's slot from this write, and mark the slot for evaluation."""
         e: events.TaskChanged = recorded.event
         slot = self._slots.get(e.task)
-        if slot is None:
+        if slot is None:  # the task is new
             service = self.services.get(e.service)
             if service is None:
                 service = self.services[e.service] = TrackedService(e.service)
@@ -277,8 +278,7 @@ class ConvergenceWatch:
             slot = self._slots[e.task] = self._slot(service, e.node if is_per_node else e.slot)
             slot.refused, slot.removed = "", False
         slot.changed = recorded
-        if e.desired is task_state.REMOVE and e.task in slot.tasks:
-            slot.removed = True
+
         if e.now is not e.was:
             self.unplaced.pop(e.task, None)
             if e.now is task_state.RUNNING:
@@ -287,31 +287,48 @@ class ConvergenceWatch:
                 slot.service.interrupted[slot] = None
             elif e.now is task_state.PREPARING and e.node in self._address_errors:
                 self.unplaced[e.task] = self._address_errors[e.node]
-        if e.now < task_state.ASSIGNED and e.desired is task_state.SHUTDOWN:
-            slot.had_task_end = True  # no agent will ever report its end
         if e.now > task_state.RUNNING:
-            slot.had_task_end = True
-            if e.now is not e.was and e.desired <= task_state.COMPLETE:
-                self.last_incident = recorded.at
-            if e.error:
-                slot.failure = f"{e.now.name}: {e.error}"
-            if e.now is task_state.COMPLETE and e.iteration is not None:
-                # A task of an earlier iteration may be reported late.
-                slot.completed_iteration = max(e.iteration, slot.completed_iteration or 0)
-        if e.action == "REMOVE" and e.now < task_state.RUNNING and e.desired <= task_state.RUNNING:
-            slot.service.deleted_task = e.name
-        if e.action != "REMOVE" and e.now < task_state.RUNNING and e.desired >= task_state.SHUTDOWN:
-            slot.service.unconfirmed_stops[e.task] = e
-        else:
-            slot.service.unconfirmed_stops.pop(e.task, None)
+            self._on_task_ended(slot, recorded)
+
         if e.action == "REMOVE" or e.desired >= task_state.SHUTDOWN:
-            slot.tasks.pop(e.task, None)
-            self.unplaced.pop(e.task, None)
+            self._on_task_unwanted(slot, e)
         else:
             slot.tasks[e.task] = e
+            slot.service.unconfirmed_stops.pop(e.task, None)
         if e.node:
             self._by_node.setdefault(e.node, {})[slot] = None
         self._dirty[slot] = None
+
+    def _on_task_ended(self, slot: TrackedSlot, recorded: Recorded) -> None:
+        """Record the result of a task that is in a final state. Such a task may be written several times."""
+        e: events.TaskChanged = recorded.event
+        slot.had_task_end = True
+        is_stop_requested = e.desired > task_state.COMPLETE
+        if e.now is not e.was and not is_stop_requested:
+            self.last_incident = recorded.at
+        if e.error:
+            slot.failure = f"{e.now.name}: {e.error}"
+        if e.now is task_state.COMPLETE and e.iteration is not None:
+            # A task of an earlier iteration may be reported late.
+            slot.completed_iteration = max(e.iteration, slot.completed_iteration or 0)
+
+    def _on_task_unwanted(self, slot: TrackedSlot, e: events.TaskChanged) -> None:
+        """Take a task out of its slot, because the managers have deleted it or told it to stop."""
+        if e.desired is task_state.REMOVE and e.task in slot.tasks:
+            slot.removed = True
+        slot.tasks.pop(e.task, None)
+        self.unplaced.pop(e.task, None)
+        if e.now < task_state.ASSIGNED and e.desired is task_state.SHUTDOWN:
+            slot.had_task_end = True  # no agent will ever report its end
+
+        is_deleted = e.action == "REMOVE"
+        has_not_started = e.now < task_state.RUNNING
+        if has_not_started and is_deleted and e.desired <= task_state.RUNNING:
+            slot.service.deleted_task = e.name
+        if has_not_started and not is_deleted:
+            slot.service.unconfirmed_stops[e.task] = e
+        else:
+            slot.service.unconfirmed_stops.pop(e.task, None)
 
     def _on_container_started(self, recorded: Recorded) -> None:
         e: events.ContainerStarted = recorded.event

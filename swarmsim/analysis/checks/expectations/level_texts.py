@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from math import ceil
+from typing import Any, NamedTuple
 
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import outage_periods
@@ -27,6 +28,16 @@ from .state_texts import (
 )
 
 
+class _Failure(NamedTuple):
+    """The span with a false condition that an explanation describes."""
+
+    span: ConditionSpan
+    period: Period  # the part of `span` that the expectation covers
+    at: Micros  # the time for which the causes are given
+    value: Any  # the value that the headline reports
+    more: list[ConditionSpan]  # the other spans that failed the expectation
+
+
 def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wording, history: History) -> Explanation:
     """Explain a condition that was true too soon, did not last, or was false when it had to hold."""
     expected = f"expected {texts.condition} {describe_timing(e)}"
@@ -35,38 +46,59 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
     if (met_at := answer.too_soon_at) is not None:
         time = "at the `after` time" if met_at == start else f"after {format_length(met_at - start)}"
         return Explanation(f"{expected}, but that was already true {time}", (), tuple(texts.causes(met_at, met_at)))
+
     spans = condition_spans(q, start, history.end)
-    false_spans = [span for span in spans if not span.is_met and (span.until is None or at < span.until)]
-    assert false_spans, f"`{e.text}` failed at {at}, but its condition holds from then on"
-    if e.within is None and not e.at_end:
-        span, *more = _worst_first(e, q, false_spans, history.end)
-        at, period = span.since, Period(span.since, min(span.until or history.end, e.until or FOREVER))
-        value = worst_value(q, Period(at, max(period.until, at + 1)))
-    else:
-        span, more = false_spans[0], []
-        at, period = max(at, span.since), Period(span.since, span.until or history.end)
-        value = q.steps.at(at)
-    outcome = texts.describe_value(value)
-    time = _describe_period(e, span, period, more, history.end)
-    if e.within is not None and span.until is None and (last := q.steps.at(history.end)) != value:
+    failure = _choose_failure(e, q, spans, at, history.end)
+    span, period = failure.span, failure.period
+    outcome = texts.describe_value(failure.value)
+    time = _describe_period(e, failure, history.end)
+    if e.within is not None and span.until is None and (last := q.steps.at(history.end)) != failure.value:
         time += f" At the end, {texts.describe_value(last)}."
-    facts = [time, *(explain_update(history, e.names[0], at) if e.property == "update" else ())]
-    held = next((other for other in spans if other.until == span.since), None)
-    if e.within is not None and held and (at > answer.failed_at or not q.is_met(q.steps.at(held.since - 1))):
+    facts = [time]
+    if e.property == "update":
+        facts += explain_update(history, e.names[0], failure.at)
+    if e.within is not None and (held := _temporary_success(q, spans, failure, answer.failed_at)):
         outcome = f"that held only from {format_seconds(held.since)} to {format_seconds(span.since)}; then {outcome}"
         if q.includes is None and span.until is None:  # containers that run only briefly are a real problem
             facts.append("If it need not last, use `reached_within`.")
-    causes = texts.causes(span.since, at)
+
+    causes = texts.causes(span.since, failure.at)
     if q.service and _is_first_start(e, period, history):
         later = format_duration(SECOND * ceil(period.length / SECOND + 1))
         causes.append(f"`steady` does not wait for containers with a `run` time; write `from: steady + {later}`.")
     return Explanation(f"{expected}, but {outcome}", tuple(facts), tuple(causes))
 
 
-def _describe_period(
-    e: BoundExpectation, span: ConditionSpan, period: Period, more: list[ConditionSpan], end: Micros
-) -> str:
-    """Say when the condition was false. `period` is the part of `span` that the expectation covers."""
+def _choose_failure(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan], at: Micros, end: Micros) -> _Failure:
+    """Choose among the false spans from `at` on: the worst if the condition must hold throughout, or else the first."""
+    false_spans = [span for span in spans if not span.is_met and (span.until is None or at < span.until)]
+    assert false_spans, f"`{e.text}` failed at {at}, but its condition holds from then on"
+    if e.within is None and not e.at_end:
+        worst, *more = _worst_first(e, q, false_spans, end)
+        period = Period(worst.since, min(worst.until or end, e.until or FOREVER))
+        value = worst_value(q, Period(worst.since, max(period.until, worst.since + 1)))
+        return _Failure(worst, period, worst.since, value, more)
+    first = false_spans[0]
+    at = max(at, first.since)
+    return _Failure(first, Period(first.since, first.until or end), at, q.steps.at(at), [])
+
+
+def _temporary_success(
+    q: Quantity, spans: list[ConditionSpan], failure: _Failure, failed_at: Micros
+) -> ConditionSpan | None:
+    """Return the span before the failure, if the condition became true with it or still held at `failed_at`."""
+    held = next((span for span in spans if span.until == failure.span.since), None)
+    if held is None:
+        return None
+    if failure.at > failed_at:
+        return held
+    was_already_met = q.is_met(q.steps.at(held.since - 1))
+    return None if was_already_met else held
+
+
+def _describe_period(e: BoundExpectation, failure: _Failure, end: Micros) -> str:
+    """Say when the condition was false."""
+    span, period, more = failure.span, failure.period, failure.more
     ending = "the end of the run" if span.until is None and not e.until else format_seconds(period.until)
     if e.within is not None and span.until is not None:
         again = "" if span.since == e.after else " again"

@@ -195,7 +195,9 @@ def explain_place(e: BoundExpectation, history: History, at: Micros) -> list[str
     placed: TaskPlaced = decision.event
     where = placed.node if place.has_too_many else f"{placed.node} instead"
     sentences.append(f"The scheduler placed {placed.name} on {where} at {format_seconds(decision.at)}: {placed.why}.")
-    for name, _, rejected in () if place.has_too_many else placed.refusals:
+    if place.has_too_many:
+        return sentences
+    for name, _, rejected in placed.refusals:
         if own := [node for node in rejected if node in place.nodes]:
             sentences.append(f"Its `{name}` filter rejected {join_and(own, MAX_NAMES)}.")
     return sentences

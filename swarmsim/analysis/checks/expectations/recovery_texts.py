@@ -27,28 +27,46 @@ def explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> E
     assert answer.late, f"`{e.text}` failed without a late recovery"
     worst, *others = sorted(answer.late, key=lambda late: (late.until != FOREVER, _rank(e, late, history)))
     service, period = worst.service, Period(worst.since, worst.until)
-    facts = []
-    if e.after is not None and period.until != FOREVER:
-        facts.append(f"It ended {format_length(period.until - deadline_of(worst, e))} too late.")
-    if period.since > deadline_of(worst, e):
-        facts.append("It began after the deadline, but no later fault or command caused it.")
+    facts = _describe_lateness(e, worst)
     if others:
-        longest = format_length(max(min(other.until, history.end) - other.since for other in others))
-        of_services = f" of {join_and(sorted(other.service for other in others), 5)}" if service and not e.names else ""
-        facts.append(f"{count_of(len(others), 'more outage')}{of_services} took too long, up to {longest}.")
+        facts.append(_describe_others(others, history.end, with_names=bool(service) and not e.names))
     whole = period_at(outage_periods(history, service, view_of(e)), period.since) or period
     if whole.since < period.since and not e.names and history.services.by_name[service].mode == "global":
         facts.append(
             f"That counts from {format_seconds(period.since)}, and leaves out the time in which a node was away."
         )
         period = Period(whole.since, period.until)
-    causes = _causes(e, answer, service, period, history) if service else explain_leaderless(history, period)
+
     at = max(worst.since, deadline_of(worst, e))
-    if not service and (leader := history.nodes.leader.at(at)):
-        causes.append(f"At {format_seconds(at)}, {leader} still acted as the leader, but could not commit.")
+    if service:
+        causes = _causes(e, answer, service, period, history)
+    else:
+        causes = explain_leaderless(history, period)
+        if leader := history.nodes.leader.at(at):
+            causes.append(f"At {format_seconds(at)}, {leader} still acted as the leader, but could not commit.")
     if not causes or _loses_only_requests(e, service, at, history):
         facts.append(f"At {format_seconds(at)}, all replicas ran, but requests through some nodes were lost.")
     return Explanation(_headline(e, worst, history), tuple(facts), tuple(causes or last_entries(history, period.since)))
+
+
+def _describe_lateness(e: BoundExpectation, late: RecoveryPeriod) -> list[str]:
+    """Relate the recovery to its deadline, where its length alone does not show why it was late."""
+    deadline = deadline_of(late, e)
+    facts = []
+    if e.after is not None and late.until != FOREVER:
+        facts.append(f"It ended {format_length(late.until - deadline)} too late.")
+    if late.since > deadline:
+        facts.append("It began after the deadline, but no later fault or command caused it.")
+    return facts
+
+
+def _describe_others(others: list[RecoveryPeriod], end: Micros, with_names: bool) -> str:
+    """Count the late recoveries that are not explained."""
+    outages = count_of(len(others), "more outage")
+    if with_names:
+        outages += f" of {join_and(sorted(other.service for other in others), 5)}"
+    longest = max(min(other.until, end) - other.since for other in others)
+    return f"{outages} took too long, up to {format_length(longest)}."
 
 
 def _loses_only_requests(e: BoundExpectation, service: str, at: Micros, history: History) -> bool:

@@ -64,31 +64,38 @@ class RestoredWithin(Property):
         answer = _judge(e, history, end)
         if answer.state is not PASS:
             return answer
-        remark = ""
-        if e.subject == "service" and e.property != REACHABLE_WITHIN:
-            other = _judge(replace(e, property=REACHABLE_WITHIN), history, end)
-            if other.state is FAIL:
-                caveat = _describe_unreachable(other.late, replace(e, property=REACHABLE_WITHIN), history, end)
-                return Answer(PASS, answer.seen, deadline=other.deadline).with_caveat(UNREACHABLE, caveat)
-            if other.state is UNKNOWN:
-                remark = other.seen
-        elif e.subject == "service":
+        if e.subject != "service":
+            return _with_deadline(answer)
+
+        # The service has passed. The first caveat that applies is added, and those about clients come first.
+        why_reachability_unknown = ""
+        if e.property == REACHABLE_WITHIN:
             if caveat := _describe_excluded_clients(e, history, end) or _describe_removed_port(e, history, end):
                 return answer.with_caveat(UNREACHABLE, caveat)
-        if e.subject == "service":
-            caveat = _describe_absent_nodes(e, history, end) or _describe_ending_command(e, history)
-            if caveat := caveat or next(_describe_uncounted(e, history, end), ""):
-                return answer.with_caveat(NOT_DESIRED, caveat)
-        if remark:
-            return answer._replace(seen=f"{answer.seen}, but {remark}")
-        if answer.deadline is None:
-            return answer
-        return answer._replace(seen=f"{answer.seen}; the deadline was at {format_seconds(answer.deadline)}")
+        else:
+            as_reachable = replace(e, property=REACHABLE_WITHIN)
+            reachable = _judge(as_reachable, history, end)
+            if reachable.state is FAIL:
+                caveat = _describe_unreachable(reachable.late, as_reachable, history, end)
+                return Answer(PASS, answer.seen, deadline=reachable.deadline).with_caveat(UNREACHABLE, caveat)
+            if reachable.state is UNKNOWN:
+                why_reachability_unknown = reachable.seen
+        if caveat := _describe_excused_replicas(e, history, end):
+            return answer.with_caveat(NOT_DESIRED, caveat)
+        if why_reachability_unknown:
+            return answer._replace(seen=f"{answer.seen}, but {why_reachability_unknown}")
+        return _with_deadline(answer)
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
         from .recovery_texts import explain_recovery
 
         return explain_recovery(e, answer, history)
+
+
+def _with_deadline(answer: Answer) -> Answer:
+    if answer.deadline is None:
+        return answer
+    return answer._replace(seen=f"{answer.seen}; the deadline was at {format_seconds(answer.deadline)}")
 
 
 def _describe_excluded_clients(e: BoundExpectation, history: History, end: Micros) -> str:
@@ -123,9 +130,20 @@ def _describe_removed_port(e: BoundExpectation, history: History, end: Micros) -
     return ""
 
 
+def _describe_excused_replicas(e: BoundExpectation, history: History, end: Micros) -> str:
+    """Describe replicas that were missing without failing the expectation, or return ""."""
+    return (
+        _describe_absent_nodes(e, history, end)
+        or _describe_ending_command(e, history)
+        or next(_describe_uncounted(e, history, end), "")
+    )
+
+
 def _describe_absent_nodes(e: BoundExpectation, history: History, end: Micros) -> str:
     """Describe an outage that passes only because the time in which nodes were away is left out, or return ""."""
-    for recovery in () if e.names else recoveries(e, history, in_full=True):
+    if e.names:
+        return ""
+    for recovery in recoveries(e, history, in_full=True):
         if recovery.until == FOREVER or is_late(recovery, e, end):
             time = "to the end" if recovery.until == FOREVER else f"to {format_seconds(recovery.until)}"
             replicas = history.replicas.of(recovery.service).replicas.values()
@@ -183,8 +201,24 @@ def _why_undecided(
     e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros, has_outage: bool
 ) -> str:
     """Return the reason why the run does not prove the expectation although no recovery was late, or else ""."""
+    if reason := _describe_unproven_recovery(e, overlapping, history, end):
+        return reason
+    if reason := _describe_early_end(e, history, end, has_outage):
+        return reason
+    if not has_outage and history.why_not_measured:
+        return f"no outage was seen, but {history.why_not_measured}"
+    if e.subject == "leader":
+        return ""
+    return _describe_service_without_replicas(e, history) or _describe_missing_service(e, history)
+
+
+def _describe_unproven_recovery(
+    e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros
+) -> str:
+    """Describe the first outage that neither fails the expectation nor shows a recovery in time, or return ""."""
     for recovery in overlapping:
         if is_late(recovery, e, end):
+            assert not is_covered(recovery, e), f"`{e.text}` should have failed, because {recovery} is late"
             # The outage began too early to count, but it hides the period: no other outage can begin while it lasts.
             text = f"{_describe(recovery, e, history)} is not covered, and is still under way at the deadline"
             advice = "to judge it, set an earlier `from`, or write `after` instead of `from`"
@@ -193,6 +227,11 @@ def _why_undecided(
             return f"the run ended {format_seconds(recovery.length(end))} into {_describe(recovery, e, history)}"
         if _is_lost_with_its_swarm(recovery, history):
             return f"{_describe(recovery, e, history)} ended only because the new swarm has no {recovery.service}"
+    return ""
+
+
+def _describe_early_end(e: BoundExpectation, history: History, end: Micros, has_outage: bool) -> str:
+    """Say that the run ended while an outage that counts could still begin, or return ""."""
     if e.until is not None and e.until > end + 1:
         return f"the run ended at {format_seconds(end)}, before {format_seconds(e.until)}"
     if e.after is not None and not has_outage and end < e.after + (e.restored_within or 0):
@@ -201,16 +240,26 @@ def _why_undecided(
         for container in history.crash_loops.timed_containers():
             if not container.has_precedent and container.service in services_of(e, history):
                 return f"the run ended before a container of {container.service} reached the end of its `run` time"
-    if not has_outage and history.why_not_measured:
-        return f"no outage was seen, but {history.why_not_measured}"
-    for name in services_of(e, history) if e.subject == "service" else ():
+    return ""
+
+
+def _describe_service_without_replicas(e: BoundExpectation, history: History) -> str:
+    """Name a service that had no replica to lose, or return ""."""
+    if e.subject != "service":
+        return ""
+    for name in services_of(e, history):
         service, available = history.services.by_name[name], history.replicas.of(name).counts[View.AVAILABLE]
         has_run = any(all(counts) for _, _, counts in joint_spans(0, FOREVER, available, service.desired))
         # A service with `replicas: 0` is turned off on purpose, so it matters only if the expectation names it.
         if not has_run and (e.names or (service.mode == "global" and not service.removed)):
             cause = explain_unplaced_services(history).get(name)
             return f"{name} never had a replica; {cause}" if cause else f"{name} never had a replica"
-    if e.subject == "leader" or services_of(e, history):
+    return ""
+
+
+def _describe_missing_service(e: BoundExpectation, history: History) -> str:
+    """Say why the expectation covers no service, or return "" if it covers one."""
+    if services_of(e, history):
         return ""
     if not e.names:
         return "there is no service to measure"

@@ -569,7 +569,8 @@ class RaftSafety:
             leader = f"{e.node}, the leader of term {member.leader_term}"
             text = f"{leader}, committed entry {_format_entry(entry)} before any entry of its own term"
             self._report(recorded, "a leader commits by entries of its own term", text)
-        for name in self._members if member.adopted else member.group.all_members():
+        members = self._members if member.adopted else member.group.all_members()
+        for name in members:
             other = self._member(name)
             if other.leader_term is not None and other.leader_term > e.term:
                 self._check_completeness(recorded, name, other, entry)

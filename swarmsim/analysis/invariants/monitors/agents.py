@@ -118,7 +118,9 @@ class AgentMonitor(DeadlineMonitor):
             return
         for status in old.publish_status:
             self.deadlines.pop((old.id, status.node_id), None)
-        for status in new.publish_status if new is not None else ():
+        if new is None:
+            return
+        for status in new.publish_status:
             if status.state is PublishState.PENDING_NODE_UNPUBLISH:
                 # A node handles its volumes one at a time.
                 allowed = REACTION_TIME + self._idle.commit_time + len(self._view.volumes) * TIME_MARGIN

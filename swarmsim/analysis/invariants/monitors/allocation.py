@@ -159,7 +159,9 @@ class AllocationMonitor(RunMonitor):
 
 def _ingress_ports(endpoint: Endpoint | EndpointSpec | None) -> list[PortConfig]:
     """Return the ports that are published through the routing mesh."""
-    return [port for port in (endpoint.ports if endpoint else ()) if port.publish_mode is PublishMode.INGRESS]
+    if not endpoint:
+        return []
+    return [port for port in endpoint.ports if port.publish_mode is PublishMode.INGRESS]
 
 
 def _format_port(port: PortConfig) -> str:

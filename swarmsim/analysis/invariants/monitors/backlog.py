@@ -167,9 +167,12 @@ def _check_endpoint(service: Service, store: MemoryStore) -> Iterator[Violation]
     missing = {(p.publish_mode, p.target_port) for p in desired} - {(p.publish_mode, p.target_port) for p in actual}
     if len(desired) != len(actual) or missing or is_renumbered:
         yield violation("wrong-ports", "{service} does not publish the ports of its spec", service=service.name)
+    if endpoint is None:
+        return
     targets = {attachment.target for attachment in service.spec.task.networks}
     is_routed = any(port.publish_mode is PublishMode.INGRESS for port in desired)
-    for network in (store.networks.get(id) for id, _ in (endpoint.virtual_ips if endpoint is not None else ())):
+    for network_id, _ in endpoint.virtual_ips:
+        network = store.networks.get(network_id)
         if network is None:
             continue
         is_used = bool(targets & {network.id, network.name}) or (network.spec.ingress and is_routed)

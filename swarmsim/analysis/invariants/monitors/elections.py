@@ -127,13 +127,13 @@ class ElectionMonitor(RunMonitor):
 
     def _check_leaders(self, recorded: Recorded) -> None:
         """Check that no leader lasts long without a majority (CheckQuorum) or without committing an entry."""
-        # Without CheckQuorum an isolated leader never steps down, so this loop is skipped.
-        for node, since in self._isolated.items() if self._raft.check_quorum else ():
-            isolated_for = recorded.at - since
-            is_overdue = isolated_for > 2.5 * self._lease + IN_FLIGHT_TIME
-            if is_overdue and self._faults.was_only_partitioned(node, since - 2 * MAX_TIMEOUT):
-                template = "{node} stayed leader for {seconds:.0f} s without a majority"
-                self.report("leader-without-majority", template, node=node, seconds=isolated_for / 1e6)
+        if self._raft.check_quorum:  # without it, an isolated leader never steps down
+            for node, since in self._isolated.items():
+                isolated_for = recorded.at - since
+                is_overdue = isolated_for > 2.5 * self._lease + IN_FLIGHT_TIME
+                if is_overdue and self._faults.was_only_partitioned(node, since - 2 * MAX_TIMEOUT):
+                    template = "{node} stayed leader for {seconds:.0f} s without a majority"
+                    self.report("leader-without-majority", template, node=node, seconds=isolated_for / 1e6)
         for node in self._uncommitted:
             term, since = self._leaders[node]
             if term < self._term:

@@ -102,7 +102,9 @@ def check_volumes_released(store: MemoryStore, exempt: Collection[str]) -> Itera
             if status.state is PublishState.PUBLISHED and status.node_id not in needed:
                 template = "the volume {volume} stays published on {node}, where no task uses it"
                 yield violation("volume-not-released", template, node=status.node_id, volume=volume.name)
-        for task in users if volume.spec.availability is Availability.DRAIN else ():
+        if volume.spec.availability is not Availability.DRAIN:
+            continue
+        for task in users:
             if task.desired_state is TaskState.RUNNING:
                 template = "{name} still uses the volume {volume}, which is drained"
                 yield violation("drained-volume-in-use", template, task, volume=volume.name)

@@ -110,7 +110,11 @@ def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
             return groups
         # Each fault has its own keys, so a pass for each key would take a long run quadratic time.
         widens_all = notes[-1].at >= LONG_RUN and len(groups) > MAX_LINES
-        for key in [key for key in line_counts if line_counts[key] >= 3] if widens_all else [busiest]:
+        if widens_all:
+            widened = [key for key in line_counts if line_counts[key] >= 3]
+        else:
+            widened = [busiest]
+        for key in widened:
             windows[key] = max(WIDE_WINDOW, windows.get(key, 0) * 10)
 
 
