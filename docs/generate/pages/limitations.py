@@ -7,6 +7,21 @@ from collections.abc import Iterator
 from swarmsim.analysis.invariants.limitations import LIMITATIONS
 from swarmsim.analysis.judging.crash_point import BY_DESIGN
 
+KNOWN_FAULTS = """\
+These are faults of swarmsim itself, and not of Docker.
+
+- **`plan`** shows only a few seconds of downtime for an entry point whose database has the finding `no-start`.
+- **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
+- **Explanations** can name a fault that only began during the outage, and describe a long wait by one of its moments.
+- **Runbooks.** `each` is not replaced inside a constraint, and `shrink` does not remove a runbook's nodes.
+- **Failure rates.** A failure just before `duration` can make a deadline UNKNOWN. Baselines and `diff` ignore uptime.
+- **`--failure`.** `serve`, `play` and `Simulation` do not apply the check `survives`.
+- **Crash points.** Some points of the example `scale-down-keeps-removed-task` leave the service down, and are reported
+  as a violation although only SwarmKit acts.
+- **A program's clock.** An alarm without a handler, and a socket's timeout on a request to the simulator, do not expire
+  in simulated time. No warning says so.
+- **Saved tests.** A failure of a test that 0.6.0 saved quotes the line as it is now read, and not as it is written."""
+
 
 def page() -> Iterator[str]:
     yield "# List of limitations"
@@ -35,3 +50,5 @@ def page() -> Iterator[str]:
         "It also explains why an orchestrator has moved fewer tasks or drained fewer nodes, if tasks were placed "
         "differently and the interruption did not follow its own change of a service."
     )
+    yield "## Known faults"
+    yield KNOWN_FAULTS
