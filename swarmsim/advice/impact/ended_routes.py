@@ -63,7 +63,9 @@ def _may_include(rule: str, host: str, path: str) -> bool:
 def _routes(name: str, specs: _Specs) -> Iterator[tuple[str, str, str, str]]:
     """Yield the proxy's image, the rule, the host and the path of each route that a proxy reads."""
     spec = specs[name]
-    for image, rules in rules_in(settings_of(spec) if spec.mode != Replicated(0) else {}).items():
+    if spec.mode == Replicated(0):
+        return
+    for image, rules in rules_in(settings_of(spec)).items():
         read = rules_in(_read_by_traefik(spec, specs)[0]).get(image, []) if image == "traefik" else rules
         routes = [(image, rule, *address) for rule in read for address in addresses_in(rule)]
         yield from [route for route in routes if any(route[2:])] or routes[:1]

@@ -22,11 +22,15 @@ ANY_NODE = ""
 
 def evictions(swarm: PresentSwarm, entry: Mapping[str, Any]) -> dict[str, list[str]]:
     """Return the services that lose a running task to new labels, each with the nodes on which that happens."""
+    if "label" not in entry:
+        return {}
     evicted: dict[str, list[str]] = {}
-    for node in swarm.nodes.values() if "label" in entry else ():
+    for node in swarm.nodes.values():
         name = swarm.names.get(node.id, "")
+        if entry["label"] not in (name, ANY_NODE):
+            continue
         labelled = node.evolve(spec=replace(node.spec, labels={**node.spec.labels, **entry["labels"]}))
-        for service in swarm.services.values() if entry["label"] in (name, ANY_NODE) else ():
+        for service in swarm.services.values():
             runs_there = any(task.node == name and task.activity is Activity.RUNNING for task in service.now.tasks)
             if runs_there and service.matches(node) and not service.matches(labelled):
                 evicted.setdefault(service.name, []).append(name)
