@@ -64,9 +64,12 @@ def is_harm(finding: Finding) -> bool:
 
 
 def judged(
-    fix: Fix, restarts: Sequence[Restart] = (), planned: Iterable[Cost] = (), hide: Callable[[str], str] = str
+    fix: Fix, restarts: Sequence[Restart], planned: Iterable[Cost] = (), hide: Callable[[str], str] = str
 ) -> Fix:
-    """Return the fix with its costs. `planned` has those that a simulation showed, and `hide` masks variables."""
+    """Return the fix with its costs. `planned` has those that a simulation showed, and `hide` masks variables.
+
+    With empty `restarts`, the caller states that the fix stops and starts no container, or has all its costs already.
+    """
     costs = [*(fix.costs or ()), *planned, *(cost for restart in restarts for cost in _data_costs(restart, hide))]
     for predicate in (_STAYS_DOWN, _IS_DOWN):
         if names := tuple(dict.fromkeys(each.name for each in restarts if _outage(each) is predicate)):
@@ -83,6 +86,12 @@ def cost_of(finding: Finding) -> Cost:
 def unnamed_restart(clause: str) -> Cost:
     """Return the cost of a step for which it is not known whose containers it stops."""
     return Cost("empty-volume", (), f"{clause}, which lose whatever is not in a volume", Basis.DOCKER)
+
+
+def missing_data(service: str, circumstance: str) -> Cost:
+    """Return the cost of a manual step after which a service sees other files than before."""
+    text = f"{circumstance}, {service} runs without the data that it has written elsewhere"
+    return Cost("empty-volume", (service,), text, Basis.DOCKER)
 
 
 def rerun_of(job: str) -> Cost:

@@ -53,6 +53,11 @@ class Fix(NamedTuple):
     costs: tuple[Cost, ...] | None = None  # worst first
 
     @property
+    def only_looks(self) -> bool:
+        """Whether it is a command that changes no service."""
+        return bool(self.command) and self.entry is None
+
+    @property
     def warning(self) -> str:
         """The sentence that comes before the fix, or ""."""
         assert self.costs is not None, f"the harm of this fix has not been judged: {self.text}"

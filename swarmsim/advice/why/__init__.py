@@ -6,6 +6,7 @@ simulated. Read `services.py` first.
     diagnosis   the data: a service's problems, each with its cause, its outlook and the next steps
     swarm       the swarm that is examined, and what is wrong with its nodes
     services    what a service really runs, and the state of its update
+    data        where its data is, which version wrote it, and who else writes it
     failures    tasks that fail, or are no longer restarted
     pending     tasks that have no node
     jobs        jobs that wait for a node, or whose failed task is not replaced

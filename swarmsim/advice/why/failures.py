@@ -11,10 +11,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from swarmsim.advice.findings.finding import Fix
+from swarmsim.advice.harm import missing_data
 from swarmsim.api.health import health_check
 from swarmsim.api.present import Activity, FailureKind
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import format_size
+from swarmsim.machine import SECOND
 from swarmsim.scenario.docker_import.error_text import MASK, safe_error
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import RealTask
@@ -24,6 +26,9 @@ from .diagnosis import Certainty, LiveFinding, docker, force
 from .restarts import sorts_mounts
 
 _KILLED = 137
+_NOT_FOUND = 127
+#: A task that exits within this time of its creation has not served, so a restart would only repeat the exit.
+_AT_ONCE = 5 * SECOND
 #: Engine 28 writes the container's address and port after those of the host.
 _PORT_IN_USE = re.compile(
     r":(\d+)(?::(?:[\d.]+|\[?[\da-f:]*:[\da-f]*\]?):\d+)?(?:/\w+)?:? "
@@ -60,10 +65,22 @@ def crash_problem(service: PresentService, crashes: Sequence[RealTask], outlook:
     same = [task for task in crashes if task.kind is last.kind]
     nodes = join_and(sorted({task.node or "a removed node" for task in same}), 6)
     certainty, cause, details, steps = _BY_KIND[last.kind](service, same, nodes)
+    if last.has_lost_container:
+        certainty, details, steps = Certainty.LIKELY, [], []
+        cause = f"Docker was probably restarted on {last.node or 'its node'}, which removed the task's container."
+    elif _has_unsplit_command(service, last):
+        certainty, details = Certainty.LIKELY, [cause, "Write the program and each argument as separate items."]
+        cause = "The whole command line is one argument, which is taken for the name of the program."
     error = error_of(service, last)
     return LiveFinding(
         str(last.kind), certainty, cause, outlook, tuple(details), docker_error=error, steps=tuple(steps)
     )
+
+
+def _has_unsplit_command(service: PresentService, task: RealTask) -> bool:
+    container = service.specs[task.spec].task.container
+    program = next(iter(container.command or container.args), "")
+    return " " in program and (task.exit_code == _NOT_FOUND or f'exec: "{program.partition(" ")[0]} ' in task.error)
 
 
 def failing(service: PresentService, task: RealTask) -> LiveFinding:
@@ -146,14 +163,19 @@ def _mount(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> 
     named = [path for path in binds if re.search(rf"does not exist: {re.escape(path)}/?$", last.error)]
     if not named:
         return Certainty.CERTAIN, f"A mount of the service fails on {nodes}.", [], [_full_error(service)]
-    text = f"Run it on {last.node}. If the data belongs there, mount or create the folder; a new one is empty. "
-    text += "If it is on another node, pin the service to that one."
+    text = f"Run it on {last.node}. A disk may not be mounted. If another node has the folder, pin the service there."
+    steps = [Fix.run(f"ls -ld {shell_path(named[0])}", text)]
+    has_data = any(mount.source == named[0] and mount.local_data for mount in service.spec.task.container.mounts)
+    if not (has_data and service.stored.node_of(service.slot_of(last))):
+        costs = (missing_data(service.name, "with a new folder"),) if has_data else ()
+        steps.append(Fix("Only if it has no data yet, create the folder with the files that it needs.", costs=costs))
     cause = f"The host path {named[0]} does not exist on {nodes}, and a swarm does not create it."
-    return Certainty.CERTAIN, cause, [], [Fix.run(f"ls -ld {shell_path(named[0])}", text)]
+    return Certainty.CERTAIN, cause, [], steps
 
 
 def _full_error(service: PresentService) -> Fix:
-    return Fix.run(docker("service ps --no-trunc", service.name), "It shows the whole error. It only reads.")
+    text = "It shows the whole error, including any password or other secret in it. It only reads."
+    return Fix.run(docker("service ps --no-trunc", service.name), text)
 
 
 def _not_started(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
@@ -180,6 +202,21 @@ _BY_KIND = {
 }
 
 
+def _finished(service: PresentService, task: RealTask, cause: str, outlook: str) -> LiveFinding:
+    problem = LiveFinding("finished", Certainty.CERTAIN, cause, outlook, steps=(logs(service),))
+    if task.lifetime is not None and task.lifetime <= _AT_ONCE:
+        detail = "It ended at once. If it is a server, it probably puts itself into the background."
+        caution = "A server must stay in the foreground. The restart condition `any` would only cause a restart loop."
+        return replace(problem, details=(detail,), caution=caution)
+    if service.policy_of(task).condition is not RestartCondition.ON_FAILURE:
+        return problem
+    text = "Only if it is meant to run all the time, unlike a migration. Make the same change in the stack file. "
+    text += "If the program exits by itself, as when it goes into the background, this causes a restart loop."
+    entry = {"update": service.name, "deploy": {"restart_policy": {"condition": "any"}}}
+    step = Fix.run(docker("service update --restart-condition any", service.name), text, entry)
+    return replace(problem, steps=(step._replace(is_conditional=task.has_crashed), *problem.steps))
+
+
 def not_restarted(service: PresentService, task: RealTask, activity: Activity) -> LiveFinding:
     """Diagnose a slot that its restart policy has left empty."""
     policy = service.policy_of(task)
@@ -191,12 +228,7 @@ def not_restarted(service: PresentService, task: RealTask, activity: Activity) -
         rule = f"it has used up its max_attempts of {policy.max_attempts}"
     outlook = "It stays like this. Only a change of its tasks' spec, or --force, starts it again."
     if activity is Activity.FINISHED:
-        text = "Only if it is meant to run all the time, unlike a migration. Make the same change in the stack file."
-        entry = {"update": service.name, "deploy": {"restart_policy": {"condition": "any"}}}
-        steps = [logs(service)]
-        if policy.condition is RestartCondition.ON_FAILURE:
-            steps.insert(0, Fix.run(docker("service update --restart-condition any", service.name), text, entry))
-        return LiveFinding("finished", Certainty.CERTAIN, f"It exited with 0, and {rule}.", outlook, steps=tuple(steps))
+        return _finished(service, task, f"It exited with 0, and {rule}.", outlook)
     details: tuple[str, ...] = ()
     if task.has_ended_by_itself:
         crash = crash_problem(service, service.crashes.get(task.spec) or [task], outlook)

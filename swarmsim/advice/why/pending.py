@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.constraints import node_properties
-from swarmsim.api.objects import Service
+from swarmsim.api.objects import Node, Service
 from swarmsim.api.present import CURRENT, Activity, TaskNow
 from swarmsim.api.specs import Global, GlobalJob, Replicated, UpdateConfig, UpdateOrder
 from swarmsim.api.states import Availability, NodeState
@@ -66,20 +66,10 @@ def _with_obstacle(
         outlook = "It should start then. After a change of the update's settings, it may need --force."
         steps: tuple[Fix, ...] = (look_again(service.name),)
         return LiveFinding("starting", Certainty.LIKELY, cause, outlook, tuple(details), steps=steps)
-    caution, copies = "", service.stored.copies_of(service.slot_of(task))
-    if len(copies) > 1:
-        details.append(f"It has written to separate copies of its volumes, on {join_and(copies)}.")
-        caution = "Check which copy has the data that you need. On any other node it would start empty."
-    elif state.data_on:
-        details.append(f"Its data is on {state.data_on}.")
-        caution = f"Do not move it from {state.data_on} by a label or a constraint: it would start without its data."
-    elif service.has_unlocated_data:
-        caution = "If it has run before, its data is on a node that the dump does not show. Elsewhere it starts empty."
+    copies = service.stored.copies_of(service.slot_of(task))
     with_data = [each for each in verdicts if swarm.present.names.get(each.node.id) in copies]
     steps = tuple(_steps(swarm, service, with_data or verdicts, has_data=len(with_data) == 1))
-    return LiveFinding(
-        "pending", Certainty.CERTAIN, _cause(verdicts), _WAITS, tuple(details), steps=steps, caution=caution
-    )
+    return LiveFinding("pending", Certainty.CERTAIN, _cause(verdicts), _WAITS, tuple(details), steps=steps)
 
 
 def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
@@ -143,7 +133,7 @@ def _steps(
     best = closest[0]
     unavailable = [each for each in closest if _filters(each) == {"ready"}]
     if unavailable:
-        yield _make_available(swarm, min(unavailable, key=lambda each: each.node.status.state is NodeState.DOWN))
+        yield make_available(swarm, min(unavailable, key=lambda each: each.node.status.state is NodeState.DOWN).node)
     elif _filters(best) == {"constraints"}:
         is_certain = has_data or len(verdicts) == 1 or any(obstacle.is_near_miss for obstacle in best.obstacles)
         yield _label(swarm, service, best, is_certain)
@@ -153,11 +143,11 @@ def _steps(
         yield _show_placement(service, "No node comes close, so correct the stack file or add a suitable node.")
 
 
-def _make_available(swarm: ExaminedSwarm, verdict: NodeVerdict) -> Fix:
-    node = verdict.node
+def make_available(swarm: ExaminedSwarm, node: Node) -> Fix:
     if node.status.state is not NodeState.READY:
         text = f"Bring {node.hostname} back: check its power, its Docker engine, and port 2377/tcp to the managers."
-        then = "Then make it active." if len(verdict.obstacles) > 1 else "A node can then take the task."
+        is_active = node.spec.availability is Availability.ACTIVE
+        then = "A node can then take the task." if is_active else "Then make it active."
         return Fix(f"{text} {then}")
     state = "paused" if node.spec.availability is Availability.PAUSE else "drained"
     text = f"Unless {node.hostname} was {state} for work that is still going on. It then accepts all services again."

@@ -18,7 +18,6 @@ from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose.measured import MEASURED
-from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.error_text import safe_simulated_error
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.loader import Scenario
@@ -72,20 +71,21 @@ class Remedies:
 
     def _judged(self, step: Fix, histories: Sequence[History]) -> Fix:
         """Add the costs: those that follow from the tasks that the step replaces, and those that a run showed."""
-        if step.entry is None:
-            return judged(step)
+        if step.only_looks:
+            return judged(step, restarts=())
+        entry = step.entry or {}  # a manual step has none, but it too lets a service start that is down
         name, costs = self._service.name, []
         try:
-            restarts = list(restarts_of(self._service, step.entry, lambda: self._scenario))
-            for other, nodes in evictions(self._swarm.present, step.entry).items():
+            restarts = list(restarts_of(self._service, entry, lambda: self._scenario))
+            for other, nodes in evictions(self._swarm.present, entry).items():
                 text = f"on {join_and(nodes, 6)}, it stops a task of {other}, whose constraints are then no longer met"
                 costs.append(Cost(DOWNTIME, (other,), text, Basis.DOCKER))
                 restarts.append(restart_of(self._scenario, other)._replace(kept=1))
         except SwarmsimError:
             text = f"what {name} loses when it restarts is not known, so back it up first"
-            return judged(step, planned=[Cost("empty-volume", (name,), text, Basis.NOT_KNOWN)])
+            return judged(step, restarts=(), planned=[Cost("empty-volume", (name,), text, Basis.NOT_KNOWN)])
         if self._service.is_job:
-            costs += [rerun_of(name)] if "update" in step.entry else []
+            costs += [rerun_of(name)] if "update" in entry else []
         elif down := max((_time_down(history, name) for history in histories), default=0):
             costs.append(Cost(DOWNTIME, (name,), f"{name} is down for up to {format_range([down])}", Basis.SIMULATED))
         return judged(step, restarts, costs)
@@ -97,8 +97,7 @@ class Remedies:
         needs = {need for spec in (own.spec, *own.now.specs.values()) for need in _needs(spec)} - {_LABELS}
         rivals = (each for each in services if _needs(each.spec) & needs or (self._changes_node and _needs(each.spec)))
         names = {own.name, *(each.name for each in rivals)}
-        importer = SwarmImporter(self._swarm.inspected, keep_text=True, only=names, present=self._swarm.present)
-        return Scenario.from_data(importer.scenario_keys(), "the swarm")
+        return self._swarm.scenario_with(names)
 
     def _simulate(self, step: Fix) -> list[History]:
         assert step.entry is not None

@@ -22,7 +22,7 @@ A problem's `limitation` names the SwarmKit limitation that it shows (docs/refer
 The codes are `image`, `mount`, `rejected`, `start`, `exit`, `unhealthy` and `may-be-failing` for tasks that fail;
 `given-up` and `finished` for those that are not restarted; `new`, `no-address`, `pending`, `no-node`, `starting`,
 `stalled` and `restarting` for those that wait; `updating`, `update-stuck`, `update-paused` and `rolled-back`; and
-`data-left-behind`, `node-down`, `no-quorum` and `locked`.
+`data-left-behind`, `two-writers`, `split-data`, `node-down`, `no-quorum` and `locked`.
 """
 
 from __future__ import annotations
@@ -118,6 +118,8 @@ def _is_finished_one_off(service: PresentService) -> bool:
     now = service.now
     if not now.is_finished or now.unknown_slots or now.is_mid_update or now.update is UpdateState.ROLLBACK_COMPLETED:
         return False
+    if service.spec.ports:  # its clients get no answer
+        return False
     return all(service.policy_of(task).condition is RestartCondition.NONE for _, task in service.holders)
 
 
@@ -144,13 +146,14 @@ def _in_depth(swarm: ExaminedSwarm, diagnosis: Diagnosis) -> Diagnosis:
     """Add what takes time: the services that a failing program uses, and the simulation of the remedies."""
     service, problems = diagnosis.service, list(diagnosis.problems)
     down = {name for name, other in swarm.present.services.items() if other.now.is_down and not other.now.is_finished}
+    down = {name for name in down if not swarm.present.services[name].is_between_runs}
     if problems and problems[0].code in ("exit", "unhealthy", "given-up") and (down := down - {service.name}):
         importer = SwarmImporter(swarm.inspected, keep_text=True, only={service.name, *down}, present=swarm.present)
         if used := join_and([name for name in importer.guessed_needs().get(service.name, ()) if name in down]):
             detail = f"It seems to use {used}, which is down too. Look at that first."
             problems[0] = replace(problems[0], details=(detail, *problems[0].details))
     diagnosis = replace(diagnosis, problems=tuple(problems))
-    if not any(step.entry for problem in problems for step in problem.steps):
+    if all(step.only_looks for problem in problems for step in problem.steps):
         return diagnosis
     from .remedies import Remedies  # the simulation is slow to import
 
@@ -238,7 +241,7 @@ def _problem_lines(problem: LiveFinding) -> Iterator[str]:
 
 def _judged_steps(problem: LiveFinding) -> list[Fix]:
     """Return the steps to show. One that changes a service is judged, and so shown, only if that service was named."""
-    return [judged(step) for step in problem.steps if step.entry is None or step.costs is not None]
+    return [judged(step, restarts=()) for step in problem.steps if step.entry is None or step.costs is not None]
 
 
 # ---- JSON ------------------------------------------------------------------------------------------------

@@ -54,8 +54,9 @@ def restarts_of(service: PresentService, entry: Mapping[str, Any], load: Callabl
         if "update_config" in deploy:
             pace = replace(pace, order=UpdateOrder.STOP_FIRST)  # the only setting that a step changes
     running = [task.spec for task in service.now.tasks if task.activity is Activity.RUNNING]
-    if running and "update" not in entry and "rollback" not in entry:
-        return
+    is_looping = all(task.activity is Activity.FAILING for task in service.now.tasks)
+    if (running or is_looping) and "update" not in entry and "rollback" not in entry:
+        return  # Docker runs or restarts the service with or without this step
     stopped = Counter(spec for spec in running if replaces_all or spec != target)
     has_served = any(map(service.stored.lasting, service.slots.values())) and not service.is_job
     if not running and (has_served or service.has_unlocated_data):

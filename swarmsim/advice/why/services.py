@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from swarmsim.advice.findings.finding import Fix
+from swarmsim.advice.harm import missing_data
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
-from swarmsim.api.specs import FailureAction, Replicated, UpdateConfig, UpdateOrder
+from swarmsim.api.specs import FailureAction, Replicated, ServiceSpec, UpdateConfig, UpdateOrder
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.machine import SECOND
@@ -18,6 +19,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, slow_failures
 from swarmsim.text import count_of, format_range, join_and
 from .addresses import unallocated
+from .data import with_data
 from .diagnosis import Certainty, LiveFinding, docker, look_again
 from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted, with_full_error
 from .jobs import abandoned, waits_for_node
@@ -29,6 +31,7 @@ _WORST_FIRST = (Activity.FAILING, Activity.GIVEN_UP, Activity.WAITING, Activity.
 #: A task that is still on its way after this time, besides its restart delay and its health check, has stalled.
 _LONG_WAIT: Micros = 600 * SECOND
 _UNITS = {"day": 86_400 * SECOND, "hour": 3600 * SECOND, "minute": 60 * SECOND, "second": SECOND}
+_ROLLING_BACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED)
 _SPEC_TEXTS = {CURRENT: "", PREVIOUS: ", the previous spec"}
 _DO_NOT_UPDATE = (
     "Do not deploy this spec again, and do not use --force. Any update goes on to the next old task, and replaces the "
@@ -54,8 +57,23 @@ def diagnose(swarm: ExaminedSwarm, service: PresentService) -> Diagnosis:
         problems.append(_in_update(service, problem) if is_failing_update else problem)
     problems = [with_full_error(service, problem) for problem in problems]
     problems = [replace(each, limitation=each.limitation or _limitation(service, each)) for each in problems]
+    problems = with_data(swarm, service, problems)
+    problems = [replace(each, steps=tuple(_with_image(service, step) for step in each.steps)) for each in problems]
     runs = _what_runs(swarm, service) if swarm.present.has_tasks else ()
     return Diagnosis(service, tuple(runs), tuple(problems), tuple(_history(service)))
+
+
+def _with_image(service: PresentService, step: Fix) -> Fix:
+    """Name the image that runs after an update or a rollback, if the service has more than one."""
+    for verb, target in (("update", service.spec), ("rollback", service.previous)):
+        if target is not None and verb in (step.entry or {}):
+            if any(_image(spec) != _image(target) for spec in (service.spec, *service.now.specs.values())):
+                return step._replace(text=f"{step.text} Every replica will run {_image(target)}.")
+    return step
+
+
+def _image(spec: ServiceSpec) -> str:
+    return spec.task.container.image.partition("@")[0]
 
 
 def _limitation(service: PresentService, problem: LiveFinding) -> str:
@@ -73,7 +91,7 @@ def _limitation(service: PresentService, problem: LiveFinding) -> str:
 
 def _what_runs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[str]:
     by_spec = group_pairs((state.spec, task) for state, task in service.holders if state.activity is Activity.RUNNING)
-    listed_image = service.spec.task.container.image.partition("@")[0]
+    listed_image = _image(service.spec)
     for spec, tasks in by_spec.items():
         image, nodes = image_of(service, tasks[0]), join_and([task.node or "an unknown node" for task in tasks], 6)
         age = _SPEC_TEXTS.get(spec, ", a spec from before the previous one")
@@ -84,6 +102,8 @@ def _what_runs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[str]:
         yield f"{count_of(len(looping), 'task')} at the moment, which will probably end like the earlier ones."
     elif not by_spec and service.is_job and service.holders and not service.now.is_wrong:
         yield f"No task. The job has completed {count_of(len(service.holders), 'task')}."
+    elif service.is_between_runs:
+        yield "The last run exited with 0, and the next one starts after the restart delay."
     elif not by_spec:
         yield "No task, because it is scaled to 0." if service.spec.mode == Replicated(0) else "No task."
     if stale := [task for task in service.tasks if task.state == "running" and swarm.present.is_down(task.record.node)]:
@@ -99,7 +119,7 @@ def _task_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[Li
     wrong = {state for state in service.now.tasks if state.activity in _WORST_FIRST}
     if service.is_job:
         wrong = {state for state in wrong if state.activity is not Activity.FINISHED}
-    troubled = [pair for pair in service.holders if pair[0] in wrong]
+    troubled = [pair for pair in service.holders if pair[0] in wrong and not service.waits_for_next_run(*pair)]
     for state, task in sorted(troubled, key=lambda pair: _WORST_FIRST.index(pair[0].activity)):
         kind = state.activity, task.spec, task.state if state.activity is Activity.WAITING else "", state.data_on
         if kind not in seen and len(seen) < len(_WORST_FIRST):
@@ -196,13 +216,16 @@ def _in_update(service: PresentService, problem: LiveFinding) -> LiveFinding:
         outlook.append("The update stays paused.")
     has_old_tasks = bool(now.running_specs - {CURRENT})
     if has_old_tasks and problem.code != "update-stuck":
-        outlook.append("If an old task ends, as in a drain or a reboot, its replacement gets the new spec.")
+        spec = "the spec of the rollback" if service.update in _ROLLING_BACK else "the new spec"
+        outlook.append(f"If an old task ends, as in a drain or a reboot, its replacement gets {spec}.")
         cautions.append(_DO_NOT_UPDATE)
     elif CURRENT in now.failures and now.running and not has_old_tasks:
         cautions.append("Any update that restarts its tasks may also take down those that still work.")
     failures = with_shared_failures(now, service.spec).failures
     if PREVIOUS in failures or (service.previous and service.gives_same_tasks(service.previous)):
         cautions.append("A rollback does not help, because the previous spec is no better. Deploy one that has worked.")
+    elif service.previous is not None and service.update in _ROLLING_BACK:
+        cautions.append(_no_second_rollback(service.previous))
     elif service.previous is not None and not _is_rollback_safe(service):
         cautions.append("Do not roll back: the previous spec is not known to work. Deploy a file that has worked.")
     elif service.previous is not None and CURRENT in failures:
@@ -212,11 +235,14 @@ def _in_update(service: PresentService, problem: LiveFinding) -> LiveFinding:
     return replace(problem, outlook=" ".join(outlook), steps=steps, caution=" ".join(filter(None, cautions)))
 
 
+def _no_second_rollback(previous: ServiceSpec) -> str:
+    return f"Do not roll back again: every replica would get the spec that is being withdrawn ({_image(previous)})."
+
+
 def _is_rollback_safe(service: PresentService) -> bool:
-    """Return whether the previous spec runs, or no older one does. During a rollback, it is the one that failed."""
+    """Return whether the previous spec runs, or no older one does."""
     running = service.now.running_specs
-    is_rolling_back = service.update in (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED)
-    return PREVIOUS in running or not (running - {CURRENT} or is_rolling_back)
+    return PREVIOUS in running or not running - {CURRENT}
 
 
 def _rollback(service: PresentService) -> Fix:
@@ -225,9 +251,7 @@ def _rollback(service: PresentService) -> Fix:
         text = "Run it on each node, to find the data. Then deploy the version that worked with a constraint for that "
         text += "node. A rollback could start it on a node without its data."
         return Fix.run(docker("system df --verbose"), text)
-    image, listed = (spec.task.container.image.partition("@")[0] for spec in (service.previous, service.spec))
-    text = "It returns to the previous spec" + (f", with {image}." if image != listed else ".")
-    text += " Correct the stack file before the next deploy."
+    text = "It returns to the previous spec. Correct the stack file before the next deploy."
     if PREVIOUS not in service.now.running_specs:
         text += " No task runs that spec now, so this helps only if it has worked before."
     has_run = any(task.spec == CURRENT and task.had_container for task in service.tasks)
@@ -245,12 +269,20 @@ def _paused(service: PresentService) -> LiveFinding:
     steps, caution = [logs(service, "It may show why that task ended.")], ""
     running = (task for state, task in service.holders if state.spec == CURRENT and state.activity is Activity.RUNNING)
     is_proven = any((service.age_of(task) or 0) > SHORT_RUN for task in running)
+    entry = {"update": service.name, "deploy": {"labels": {"resumed": "true"}}}  # an entry must change something
     outlook = f"The other tasks keep their old spec. The {what} does not go on by itself."
     if all(task.spec == CURRENT for task in service.now.tasks) and not service.now.unknown_slots:
-        outlook = "All tasks have the new spec, so only the status remains."
+        outlook = f"The {what} has reached all tasks, so only the status remains."
+    elif service.update is UpdateState.ROLLBACK_PAUSED:
+        outlook = "The other tasks keep the spec that is being withdrawn. The rollback does not go on by itself."
+        step = Fix.run(docker("service update", service.name), "It finishes the rollback.", entry)
+        if not is_proven and (CURRENT not in service.now.running_specs or (failed and failed.has_crashed)):
+            text = "It finishes the rollback. Wait until a task of that spec keeps running, or all replicas may fail."
+            step = step._replace(text=text, is_conditional=True)
+        steps.append(step)
+        caution = _no_second_rollback(service.previous) if service.previous else ""
     elif is_proven:
         text = "A new task has been running for minutes, so this resumes the update. A rollback then has no effect."
-        entry = {"update": service.name, "deploy": {"labels": {"resumed": "true"}}}  # an entry must change something
         steps.append(Fix.run(docker("service update", service.name), text, entry))
     else:
         caution = "The dump does not show that the new spec works. Any update goes on to the next old task."
@@ -294,7 +326,8 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding
         text = (
             f"If the data matters, bring {move[0]} back, decide which copy to keep, and pin the service to that node."
         )
-        return LiveFinding("data-left-behind", Certainty.LIKELY, cause, outlook, steps=(Fix(text),))
+        step = Fix(text, costs=(missing_data(service.name, "with only one of the copies"),))
+        return LiveFinding("data-left-behind", Certainty.LIKELY, cause, outlook, steps=(step,))
     return None
 
 

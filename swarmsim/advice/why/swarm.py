@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.mounts import local_data
 from swarmsim.api.objects import Endpoint, Node, Task, TaskStatus
 from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
 from swarmsim.scenario.docker_import.present import PresentService, PresentSwarm
 from swarmsim.scenario.docker_import.task_endings import RealTask
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.roles import ServiceRole, roles
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.text import join_and
 from .diagnosis import Certainty, LiveFinding, docker
@@ -24,6 +29,23 @@ class ExaminedSwarm:
     def __init__(self, inspected: InspectedObjects, present: PresentSwarm) -> None:
         self.inspected, self.present = inspected, present
         self._hostnames = Counter(node.hostname for node in present.nodes.values())
+        self._states = dict.fromkeys(present.paused, "paused") | dict.fromkeys(present.drained, "drained")
+        self._states |= dict.fromkeys(present.down, "down")
+        #: The nodes that accept no task, by name.
+        self.unavailable = {name: present.nodes[id] for id, name in present.names.items() if name in self._states}
+
+    def describe_nodes(self, names: Sequence[str]) -> str:
+        return join_and([f"{name} (which is {self._states[name]})" if name in self._states else name for name in names])
+
+    def scenario_with(self, services: set[str]) -> Scenario:
+        importer = SwarmImporter(self.inspected, keep_text=True, only=services, present=self.present)
+        return Scenario.from_data(importer.scenario_keys(), "the swarm")
+
+    def role_of(self, service: PresentService) -> ServiceRole:
+        try:
+            return roles(self.scenario_with({service.name}))[service.name]
+        except SwarmsimError:
+            return ServiceRole(WorkloadRole.UNKNOWN, "it cannot be imported")
 
     def reference(self, node: Node) -> str:
         """Return how a command names the node. A host that has joined twice is there twice, under one name."""
@@ -67,10 +89,13 @@ class ExaminedSwarm:
             details.append(f"It has the data of {join_and(owners, 6)}.")
         if node.spec.availability is Availability.DRAIN:
             details.append("It was drained, so it may be off on purpose.")
-        step = Fix.run(
-            docker("info"), f"Run it on {name}. If Docker answers there, check port 2377/tcp to the managers."
-        )
-        return LiveFinding("node-down", Certainty.UNKNOWN, cause, outlook, tuple(details), steps=(step,))
+        text = f"Run it on {name}. If Docker answers there, check port 2377/tcp to the managers."
+        steps = [Fix.run(docker("info"), text)]
+        settings = (data["Spec"].get("EncryptionConfig") or {} for data in self.inspected.objects["swarm"])
+        if is_unreachable and any(each.get("AutoLockManagers") for each in settings):
+            cause += " Autolock is on, so this manager is locked if its Docker has restarted."
+            steps.insert(0, Fix.run(docker("swarm unlock"), f"Run it on {name}. It asks for the unlock key."))
+        return LiveFinding("node-down", Certainty.UNKNOWN, cause, outlook, tuple(details), steps=tuple(steps))
 
     def _with_data_on(self, node: Node) -> list[str]:
         name = self.present.names.get(node.id)

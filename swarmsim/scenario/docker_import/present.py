@@ -130,6 +130,8 @@ class PresentSwarm:
             "not fully known": [name for name, each in others.items() if each.remarks] + self._unreadable,
             "not known": ["a service that the dump lacks"] if self._has_unsaved_service else [],
         }
+        resting = {each.name.removeprefix(f"{stack}_") for each in self.services.values() if each.is_between_runs}
+        services = {name: now for name, now in services.items() if name not in resting}
         return describe_now(services, {**states, "down": self.down, "paused": self.paused})
 
     @property
@@ -377,6 +379,20 @@ class PresentService:
         follows_an_exit = has_ended or (slot[0] is not task and slot[slot.index(task) - 1].has_ended_by_itself)
         is_unplaced = task.error.startswith("no suitable node")
         return Activity.RESTARTING if is_delayed and follows_an_exit and not is_unplaced else Activity.WAITING
+
+    def waits_for_next_run(self, state: TaskNow, task: RealTask) -> bool:
+        """Return whether the task follows a periodic run, and is not overdue. As in a simulation, that is no outage."""
+        if state.activity is not Activity.RESTARTING or self.spec.ports:
+            return False
+        last = [each for each in self.slot_of(task) if each.has_ended_by_itself][-1:]
+        is_overdue = (self.age_of(task) or 0) > task.record.settings.restart_delay + _REACTION_TIME
+        return not is_overdue and any(each.is_periodic_run and each.kind is FailureKind.EXIT for each in last)
+
+    @property
+    def is_between_runs(self) -> bool:
+        """Whether some tasks wait for their next periodic run, and nothing else is wrong."""
+        others = tuple(state for state, task in self.holders if not self.waits_for_next_run(state, task))
+        return len(others) < len(self.holders) and not replace(self.now, tasks=others).is_wrong
 
     def is_abandoned(self, task: RealTask) -> bool:
         """Return whether a job's task failed a while ago, and the managers have neither replaced it nor given up."""

@@ -108,9 +108,17 @@ class RealTask:
         return 0 if check is None else first_verdict(check, _NEVER_READY).after
 
     @property
+    def is_periodic_run(self) -> bool:
+        return self.state == "complete" and self.record.settings.restart_delay >= LONG_DELAY
+
+    @property
+    def has_lost_container(self) -> bool:
+        """Whether its container was gone when the agent came back, as after a restart of Docker. That is no exit."""
+        return self.state == "failed" and self.error.startswith("No such container")
+
+    @property
     def has_crashed(self) -> bool:
-        is_periodic = self.state == "complete" and self.record.settings.restart_delay >= LONG_DELAY
-        if not self.has_ended_by_itself or is_periodic:
+        if not self.has_ended_by_itself or self.is_periodic_run or self.has_lost_container:
             return False
         return not self.kind.is_in_program or (self.lifetime or 0) <= SHORT_RUN + self.time_until_unhealthy
 
@@ -202,7 +210,8 @@ def slow_failures(slot: Sequence[RealTask]) -> list[RealTask]:
     """Return the failures right before the slot's newest task, if they repeat, as those of a memory leak do."""
     failures: list[RealTask] = []
     for task in reversed(slot[:-1]):
-        is_alike = task.state == "failed" and task.spec == slot[-1].spec and not task.has_lost_power
+        is_due_to_node = task.has_lost_power or task.has_lost_container
+        is_alike = task.state == "failed" and task.spec == slot[-1].spec and not is_due_to_node
         if not (is_alike and task.kind.is_in_program and task.lifetime is not None and task.lifetime <= _SLOW_RUN):
             break
         failures.insert(0, task)

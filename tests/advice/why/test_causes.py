@@ -347,7 +347,8 @@ def test_a_database_may_wait_for_the_node_with_its_older_copy(ask: Ask) -> None:
 
     ran = ask("why dump.json db --json")
 
-    assert ran.problem["next"][0]["text"].startswith("Bring w1 back")
+    [step] = [step for step in ran.problem["next"] if "Bring w1 back" in step["text"]]
+    assert [cost["rule"] for cost in step["costs"]] == ["empty-volume"]  # the newer copy stays behind
     assert "docker service rollback shop_db" not in ran.commands
 
 

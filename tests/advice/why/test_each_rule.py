@@ -78,6 +78,8 @@ STATES = {
     "update-paused": State([WATCHED, {**WATCHED, "image": "app:2"}], "40s", [{"at": "45s", "kill": "app.1"}]),
     "rolled-back": State([ROLLBACK, {**ROLLBACK, "image": "app:2", "x-sim": CRASHES}]),
     "data-left-behind": State([{**DATABASE, **on(), "x-sim": {"starts_on": ["w1"]}}], "70s", W1_OFF, WITH_WORKER),
+    "two-writers": State([{**DATABASE, **on(replicas=2)}]),
+    "split-data": State([{**DATABASE, **on(replicas=2)}], cluster=WITH_WORKER),
     "node-down": State([{}], "40s", W1_OFF, WITH_WORKER, subject="w1"),
     "no-quorum": State([{}], "1m", [{"at": "10s", "crash": "m2"}], {"managers": 2}),
     "locked": State([{}], edit=lock),

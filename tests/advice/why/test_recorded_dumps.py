@@ -1,0 +1,140 @@
+"""Dumps of Docker 29.7.2, and variants of them. Every image was busybox under another name; the password is made up."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from .conftest import Answer, Ask
+from .dumps import DATABASE, on, rewrite, save_dump
+
+
+def recorded(name: str, old: str = "", new: str = "") -> Any:
+    text = (Path(__file__).parent / "testdata" / "real" / f"{name}.json").read_text(encoding="utf-8")
+    assert old in text
+    return json.loads(text.replace(old, new))
+
+
+def why(ask: Ask, objects: Any, subject: str = "") -> Answer:
+    rewrite(objects)
+    return ask(f"why dump.json {subject} --json")
+
+
+def codes(answer: Answer) -> list[str]:
+    return [problem["code"] for service in answer.data["services"] for problem in service["problems"]]
+
+
+@pytest.mark.parametrize("mount", ["bind", "volume"])
+def test_the_node_with_the_data_comes_back_first_whatever_the_symptom(ask: Ask, mount: str) -> None:
+    objects = recorded("folder-on-dead-node")
+    if mount == "volume":
+        objects = recorded("folder-on-dead-node", '"bind","Source":"/var/lib/docs/mongo"', '"volume","Source":"docs"')
+        for task in objects["tasks"][:-1]:
+            task["Status"]["Err"] = "No such image: mongo:7.0"
+
+    ran = why(ask, objects, "docs")
+
+    assert "Its data is on w2 (which is down)" in ran.text
+    assert ran.problem["next"][0]["text"].startswith("Bring w2 back")
+    assert "create the folder" not in ran.text
+
+
+def test_a_drained_node_that_the_history_has_forgotten_is_the_likely_place_of_the_data(ask: Ask) -> None:
+    objects = recorded("folder-on-dead-node", '"State":"down"', '"State":"ready"')
+    objects["nodes"][2]["Spec"]["Availability"] = "drain"
+    objects["tasks"].pop()
+
+    ran = why(ask, objects, "docs")
+
+    assert "likely place of its data is w2" in ran.text
+    assert ran.commands[0] == "docker node update --availability active w2"
+    assert [cost["rule"] for cost in ran.problem["next"][-1]["costs"]] == ["empty-volume"]
+
+
+@pytest.mark.parametrize("state", ["running", "starting", "pending"])
+def test_a_paused_rollback_is_never_rolled_back(ask: Ask, state: str) -> None:
+    objects = recorded("paused-rollback")
+    objects["tasks"][0]["Status"]["State"] = state
+
+    ran = why(ask, objects, "back")
+
+    assert "docker service rollback back" not in ran.commands
+    assert "withdrawn (app:2)" in ran.problem["caution"]
+    assert ("without downtime" in ran.text) is (state == "running")
+    if state != "pending":
+        assert "docker service update back" in ran.commands
+        assert "Every replica will run app:1" in ran.text
+
+
+def test_a_restart_of_docker_is_no_exit_of_the_program(ask: Ask) -> None:
+    assert not codes(why(ask, recorded("engine-restart"), "api"))
+    assert "restarted on w3" in why(ask, recorded("engine-restart"), "once").text
+    assert codes(why(ask, recorded("engine-restart", "No such container", "task: non-zero exit"), "api")) == ["exit"]
+
+
+def test_a_program_that_ends_at_once_is_not_sent_into_a_restart_loop(ask: Ask) -> None:
+    ran = why(ask, recorded("exits-at-once"), "daemonizes")
+
+    assert "background" in ran.text
+    assert ran.commands == ["docker service logs --tail 50 daemonizes"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("", ""),
+        ('"State":"complete"', '"State":"failed"'),
+        ("T12:30:23", "T14:30:23"),
+        ('"EndpointSpec":{', '"EndpointSpec":{"Ports":[{"TargetPort":80,"PublishedPort":80}],'),
+    ],
+)
+def test_a_periodic_task_is_healthy_unless_it_fails_is_overdue_or_has_a_port(ask: Ask, old: str, new: str) -> None:
+    ran = why(ask, recorded("hourly", old, new))
+
+    assert bool(codes(ran)) == ("backup" in ran.data["now"]) == bool(old)
+
+
+@pytest.mark.parametrize(("tag", "is_cause"), [("17.1", True), ("15.1", True), ("16.4", False)])
+def test_a_crash_on_the_files_of_another_major_version_names_that_version(ask: Ask, tag: str, is_cause: bool) -> None:
+    ran = why(ask, recorded("major-upgrade", "postgres:17.1", f"postgres:{tag}"))
+
+    assert ("written by postgres:16.3" in ran.problem["cause"]) is is_cause
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        ("", "", ["split-data"]),
+        ('"Source":"split"', '"Source":"split","VolumeOptions":{"DriverConfig":{"Name":"nfs"}}', ["two-writers"]),
+        ('"Source":"split"', '"Source":"split-{{.Task.Slot}}"', []),
+    ],
+)
+def test_two_replicas_of_a_database_split_or_share_its_data(ask: Ask, old: str, new: str, expected: list[str]) -> None:
+    assert codes(why(ask, recorded("two-databases", old, new))) == expected
+
+
+@pytest.mark.parametrize(("node", "expected"), [("w1", ["two-writers"] * 2), ("w2", [])])
+def test_two_databases_share_a_local_volume_only_on_one_node(ask: Ask, node: str, expected: list[str]) -> None:
+    services = {"old": DATABASE | on("node.hostname == w1"), "new": DATABASE | on(f"node.hostname == {node}")}
+    backup = {"volumes": ["data:/backup"], "deploy": {"mode": "global"}}
+
+    assert codes(why(ask, save_dump({**services, "backup": backup}))) == expected
+
+
+def test_a_command_line_in_one_argument_is_named_without_its_text(ask: Ask) -> None:
+    ran = why(ask, recorded("one-string"), "sec1")
+
+    assert "one argument" in ran.problem["cause"]
+    assert "any password" in ran.text
+    assert "Tulip" not in ran.text
+    assert "one argument" not in why(ask, recorded("one-string", " --requirepass Tulip7Harbor"), "sec1").text
+
+
+@pytest.mark.parametrize("autolock", ["true", "false"])
+def test_a_lost_manager_may_be_locked_only_with_autolock(ask: Ask, autolock: str) -> None:
+    ran = why(ask, recorded("locked", '"AutoLockManagers": true', f'"AutoLockManagers": {autolock}'), "w3")
+
+    assert ("docker swarm unlock" in ran.text) is (autolock == "true")
