@@ -50,6 +50,7 @@ class KnownImage(NamedTuple):
     upgrade_source: str = ""  # needed for a policy that can give an error
     #: The release series, such as `[8, 4]`. Any other major version is one series.
     series: Sequence[Sequence[int]] = ()
+    optional_series: Sequence[Sequence[int]] = ()  # further series, which an upgrade may skip
     refuses_since: int = 0  # the first major version that notices a skipped series
     upgrade_advice: str = ""  # replaces the usual advice for a skipped series, or for an old tag without a version
     downgrade: str = ""  # why a downgrade fails, if it needs a dump
@@ -63,14 +64,25 @@ class KnownImage(NamedTuple):
 
 
 @cache
-def catalogue() -> tuple[KnownImage, ...]:
+def _tables() -> dict[str, Any]:
     import tomllib  # most commands never need it
     from importlib.resources import files  # in the browser, the package is an archive
 
+    return tomllib.loads(files(__package__).joinpath("catalogue.toml").read_text("utf-8"))
+
+
+def store_names(kinds: Sequence[str]) -> list[str]:
+    """Return the patterns in these lists of the table `stores`."""
+    return [name for kind in kinds for name in _tables()["stores"][kind]]
+
+
+@cache
+def catalogue() -> tuple[KnownImage, ...]:
     rows = []
-    for name, program in tomllib.loads(files(__package__).joinpath("catalogue.toml").read_text("utf-8")).items():
-        for image in program.pop("images"):
+    for name, program in _tables().items():
+        for image in program.get("images", ()):  # `stores` has none
             keys = program | image
+            del keys["images"]
             rows.append(KnownImage(name, **keys | {"role": Keeps(keys["role"])}))
     return tuple(rows)
 

@@ -20,14 +20,14 @@ catalogue, and only add evidence: a service that matches no rule is `unknown`.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
 from swarmsim.api.mounts import shared_data
 from swarmsim.api.specs import RestartCondition, UpdateOrder
-from swarmsim.scenario.catalogue import Keeps
+from swarmsim.scenario.catalogue import Keeps, store_names
 from swarmsim.world.sim.registry import repository
 from ..compose import origin
 from ..compose.findings import WorkloadRole
@@ -67,7 +67,7 @@ DESCRIPTIONS = {
 class _Keywords:
     """A pattern that is compiled on first use. Most commands need only a few, and all of them take 10 ms."""
 
-    def __init__(self, source: str) -> None:
+    def __init__(self, source: Callable[[], str]) -> None:
         self.source = source
 
     def __getattr__(self, method: str) -> Any:
@@ -75,27 +75,25 @@ class _Keywords:
 
     @cached_property
     def _compiled(self) -> re.Pattern[str]:
-        return re.compile(self.source, re.IGNORECASE)
+        return re.compile(self.source(), re.IGNORECASE)
 
 
-def _any_of(keywords: str) -> _Keywords:
-    """Return a pattern that matches any of the comma-separated keywords as a whole word. A space is any separator."""
-    choices = (word.strip().replace(" ", "[^a-z0-9]+") for word in keywords.split(","))
-    return _Keywords(rf"(?<![a-z])(?:{'|'.join(choices)})(?![a-z])")
+def _any_of(keywords: str = "", stores: Sequence[str] = ()) -> _Keywords:
+    """Return a pattern that matches any of the comma-separated keywords as a whole word. A space is any separator.
+
+    `stores` names lists of further keywords in the catalogue.
+    """
+
+    def source() -> str:
+        words = [*keywords.split(","), *store_names(stores)]
+        choices = [word.strip().replace(" ", "[^a-z0-9]+") for word in words if word]
+        return rf"(?<![a-z])(?:{'|'.join(choices)})(?![a-z])"
+
+    return _Keywords(source)
 
 
-#: Stores whose instances elect a leader or replicate to a majority.
-_CLUSTERED = (
-    "cassandra, cockroach(db)?, consul, elasticsearch, etcd, galera, kafka, minio, nats, opensearch, patroni, "
-    "rabbitmq, redpanda, scylla, spilo, vault, xtradb, zookeeper"
-)
-_CACHES = "dragonfly, keydb, memcached, nats, redis, valkey"
-_STORES = (
-    f"{_CLUSTERED}, {_CACHES}, activemq, arangodb, clickhouse, couchbase, couchdb, influxdb, mariadb, meilisearch, "
-    "mongo(db)?, mssql, mysql, neo4j, percona, percona distribution postgresql, percona server mongodb, pgvector, "
-    "postgis, postgres(ql)?, prometheus, qdrant, rethinkdb, solr, timescaledb, typesense, victoria metrics"
-)
-_CLUSTERED_WORD = _any_of(f"{_CLUSTERED}, sentinel, clickhouse keeper, emqx, rqlite, yugabyte(db)?")
+_ALL_STORES = ("clustered", "caches", "others")
+_CLUSTERED_WORD = _any_of("sentinel, clickhouse keeper, emqx, rqlite, yugabyte(db)?", stores=["clustered"])
 #: Settings that make a database replicate to a majority.
 _CLUSTER_SETTING = _any_of("wsrep cluster address, gcomm, group replication")
 #: Programs that promote a standby when the primary fails. The decision needs no majority of the copies.
@@ -106,12 +104,10 @@ _CLUSTER_NAME = re.compile(r"(?:\b(?:PATRONI_)?SCOPE=|_REPLICA_SET_NAME=|--replS
 _REPLICA_OF = re.compile(r"(?:\b(?:replicaof|slaveof) +|_(?:MASTER|PRIMARY)_HOST=)[\"']?([\w.-]+)")
 #: The parts in which the names of a primary and its standby differ.
 _REPLICA_NAME_PARTS = re.compile(r"master|primary|leader|slave|replica|standby|secondary|follower|arbiter|[-_.\d]")
-_CACHE_WORD, _STORE_WORD = _any_of(_CACHES), _any_of(_STORES)
+_CACHE_WORD, _STORE_WORD = _any_of(stores=["caches"]), _any_of(stores=_ALL_STORES)
+_VARIANT = r"[-_/](?:server|cluster|stack|swarm|ha|oss|repmgr|galera|alpine|native|\d+)"
 #: Matches the image of a store, such as `cp-kafka` or `mysql-server`, but not a tool such as `kafka-ui`.
-_STORE_IMAGE = re.compile(
-    rf"(?:[a-z0-9]+[-_/])?({_STORE_WORD.pattern})\d*"
-    r"(?:[-_/](?:server|cluster|stack|swarm|ha|oss|repmgr|galera|alpine|native|\d+))*"
-)
+_STORE_IMAGE = _Keywords(lambda: rf"(?:[a-z0-9]+[-_/])?({_STORE_WORD.source()})\d*(?:{_VARIANT})*")
 #: Stores that lock a file in their data folder, so that a second container on the same node cannot open it.
 _LOCKS_ITS_DATA = _any_of(
     "elasticsearch, etcd, kafka, mariadb, mongo(db)?, mysql, opensearch, percona(?!.*postgres), prometheus"
@@ -127,7 +123,7 @@ _OTHER_DATABASE = re.compile(r"(database|db)_+(type|url|host)", re.IGNORECASE)
 #: A variable with a cron schedule, such as `BACKUP_CRON=0 3 * * *` or `SCHEDULE=@daily`.
 _CRON_VARIABLE = re.compile(r"\w*(CRON|SCHEDULE)\w*=[\"']?(@\w+|([\d*/,?-]+ +){4}\S).*")
 _STORE_PASSWORD = re.compile(r"(?:POSTGRES\w*_PASSWORD|(?:MYSQL|MARIADB|MONGO_INITDB)_ROOT_PASSWORD)(?:_FILE)?")
-_DATABASE = _any_of(f"db, database, {_STORES}")
+_DATABASE = _any_of("db, database", stores=_ALL_STORES)
 #: Tools that often run from a store's image, but are not the store.
 _CLIENT = _any_of(r"\w*dump(all)?, backups?, restore, psql, cli, mongosh, mc, topics, exporter, sentinel, mongos")
 #: Matches "IMAGE COMMAND" if a store's own program runs as a client.

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from typing import Literal, NamedTuple
 
 from swarmsim.api.specs import ContainerSpec
-from swarmsim.scenario.catalogue import KnownImage, catalogue
+from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue
 from .images import Version, known_image, version_of
 
 #: Unlike a conversion of the files, this also works for a downgrade.
@@ -36,6 +36,12 @@ class VersionRisk(NamedTuple):
     @property
     def basis(self) -> Literal["catalogue", "not-known"]:
         return "catalogue" if self.is_certain else "not-known"
+
+
+def has_upgrade_policy(container: ContainerSpec) -> bool:
+    """Return whether the version matters even if the service is no store. A database's image is then only a client."""
+    image = known_image(container)
+    return bool(container.behaviour.upgrade or (image.upgrade_source and image.role is not Keeps.DATABASE))
 
 
 def version_risk(old: ContainerSpec, new: ContainerSpec) -> VersionRisk | None:
@@ -66,7 +72,8 @@ def dotted(numbers: Sequence[int]) -> str:
 
 def series_of(image: KnownImage, numbers: tuple[int, ...]) -> tuple[int, ...]:
     """Return a version's release series. A tag such as `8` is the last series of that version."""
-    own = [tuple(series) for series in image.series if len(series) > 1 and (series[0],) == numbers[:1]]
+    known = (*image.series, *image.optional_series)
+    own = [tuple(series) for series in known if len(series) > 1 and (series[0],) == numbers[:1]]
     if not own:
         return numbers[:1]
     return numbers[:2] if len(numbers) > 1 else max(own)

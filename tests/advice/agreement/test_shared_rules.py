@@ -228,7 +228,7 @@ def test_the_fix_of_a_stuck_update_says_how_to_replace_a_task_that_already_waits
     [
         ("redis:6.2", "/data", {"command": "redis-server --appendonly yes"}, "with the new command"),
         ("prom/prometheus:v3.1.0", "/prometheus", {"command": "--config.file=/p.yml"}, "with the new command"),
-        ("nextcloud:28", "/var/www/html", {"image": "nextcloud:30"}, "can open the old data"),
+        ("nextcloud:28", "/var/www/html", {"image": "nextcloud:29"}, "can open the old data"),
         ("postgres:16", "/var/lib/postgresql/data", {"image": "postgres:16-alpine"}, "can open the old data"),
         ("postgres:16.3", "/var/lib/postgresql/data", {"image": "postgres:16.6"}, ""),
         ("example/shop:1", "/uploads", {"image": "example/shop:2", "command": "serve"}, "can open the old data"),
