@@ -24,7 +24,7 @@ def folded_line(heading: str, others: Sequence[str], folded: Sequence[Finding]) 
     if not folded:
         return f"{heading}: no further findings."
     if folded[0].level == "note":
-        return f"{heading}: only {counts(folded)}: {join_and([finding.code for finding in folded], 4)}."
+        return f"{heading}: {counts(folded)} ({join_and([finding.code for finding in folded], 4)})."
     named = [finding for finding in folded if finding.level == "error"] or folded[:1]
     parts = [_summary(finding, others) for finding in named]
     if rest := [finding for finding in folded[len(named) :] if finding.level == "warning"]:

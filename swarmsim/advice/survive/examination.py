@@ -59,6 +59,11 @@ class Examination:
         reports = [
             Report(bench.before, self._surveyor.seeds, self._surveyor.policy, guess=guess) for bench in self._benches
         ]
+        for own in reports[1:]:
+            if own.shape is not Shape.SEVERAL and own.survey.ready_after is not None:
+                wanted = {case.prefix for case in self._surveyor.choose(own.survey.scenario, {})}
+                if wanted - {row.failure.prefix for row in own.survey.rows}:
+                    own.untried = f"node failures on {own.where} (use --managers 1 --workers {len(own.nodes) - 1})"
         return _linked(*reports)
 
     def spec_of(self, failure: str, **nodes: str) -> RunSpec:

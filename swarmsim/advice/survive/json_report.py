@@ -82,6 +82,7 @@ def report_as_json(report: Report) -> dict[str, Any]:
     data = _on_its_shape(main)
     data |= {"state": "FAIL" if report.exit_code else "PASS", "warnings": list(report.survey.scenario.warnings)}
     data |= {"shape": report.guess.as_json() if report.guess else None, "one_node": None, "one_manager": None}
+    data["not_checked"] += [own.untried for own in report.linked if own.untried]
     if report.linked and report.linked[-1].shape is Shape.ONE_MANAGER:
         one_manager = _on_its_shape(report.linked[-1])
         data["one_manager"] = {key: one_manager[key] for key in _ONE_NODE_KEYS}

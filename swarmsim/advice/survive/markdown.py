@@ -30,7 +30,8 @@ def _lines(report: Report) -> Iterator[str]:
     for text in [*report.why_not_up, *problems, *(f"Warning: {text}" for text in survey.scenario.warnings)]:
         yield from (f"> {escape(text)}", "")
     yield from findings_markdown.lines(findings(report))
-    yield from findings_markdown.folded_lines(report.other_nodes, findings(report, is_folded=True))
+    folded = findings(report, is_folded=True)
+    yield from findings_markdown.folded_lines(report.other_nodes if folded else report.fully_tried_nodes, folded)
     if report.not_checked:
         yield from (escape(report.not_checked), "")
     if rows := report.service_table():

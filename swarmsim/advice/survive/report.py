@@ -56,6 +56,7 @@ class Report:
     other: Report | None = field(default=None, repr=False, compare=False)  # the report on the other main shape
     #: The reports on all shapes, if several were tried: the likely one first, and one manager with workers last.
     linked: Sequence[Report] = field(default=(), repr=False, compare=False)
+    untried: str = ""  # a phrase for the failures that were left out, because this is a less likely shape
     with_override: Report | None = None  # the report of the stack with the override, without fixes
 
     # -- shapes --
@@ -82,6 +83,11 @@ class Report:
     @property
     def other_nodes(self) -> list[str]:
         return [report.where for report in self.linked[1:]]
+
+    @property
+    def fully_tried_nodes(self) -> list[str]:
+        """The `other_nodes` of which the report may say that they have no further findings."""
+        return [own.where for own in self.linked[1:] if not own.untried and not own.not_judged]
 
     @property
     def largest(self) -> Report:
@@ -174,7 +180,8 @@ class Report:
 
     @property
     def not_checked(self) -> str:
-        return not_checked(unchecked(self.survey.scenario, self.services))
+        untried = [own.untried for own in self.linked if own.untried]
+        return not_checked([*unchecked(self.survey.scenario, self.services), *untried])
 
     def names(self, finding: SurveyFinding, limit: int = 4) -> str:
         services = (symptom.problem.service for symptom in finding.symptoms)
@@ -378,8 +385,6 @@ class Report:
         if lossiest is not None and lossiest.lost:
             # The note reads "most requests lost: ...".
             notes.append(f"most {format_requests(lossiest)} ({lossiest.failure})")
-        if self.survey.rows and self.linked and self.linked[-1].shape is Shape.ONE_MANAGER:
-            notes.append(f"the loss of a node was not tried on {self.linked[-1].where}; --managers 1 tries it")
         if self.jobs and self.survey.rows:
             notes.append("jobs must complete when the stack is deployed; no failure is tried while they run")
         if one_off := self._never_restarted():

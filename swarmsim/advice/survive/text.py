@@ -79,7 +79,8 @@ def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[
 def _folded(report: Report, everything: bool) -> list[str]:
     if all(own.survey.ready_after is None and not own.survey.findings for own in report.linked[1:]):
         return []  # Docker refuses the stack on any nodes
-    return findings_text.folded_lines(report.other_nodes, findings(report, everything, is_folded=True), everything)
+    folded = findings(report, everything, is_folded=True)
+    return findings_text.folded_lines(report.other_nodes if folded else report.fully_tried_nodes, folded, everything)
 
 
 def _tables(report: Report, everything: bool, has_failures: bool) -> list[list[str]]:

@@ -263,3 +263,39 @@ def test_a_baseline_of_both_shapes_fails_only_for_what_is_new_on_one_node(surviv
 
 def test_run_keeps_the_default_cluster(survive: Survive) -> None:
     assert len(RunSpec(write("site.yml", {"web": {}})).load().nodes) == 6
+
+
+# ---- what is said about other nodes -------------------------------------------------------------------------
+
+
+@pytest.mark.usefixtures("without_fixes")
+@pytest.mark.parametrize(
+    ("services", "options", "where", "nodes", "is_cleared"),
+    [
+        ({"a": on("node.role == manager"), "b": on("node.role == worker")}, "", FOUR, (1, 3), False),
+        ({"a": on("node.role == manager"), "b": on("node.role == worker")}, UPDATE, FOUR, (1, 3), True),
+        ({"a": PROXY, "b": on("node.role == worker")}, UPDATE, FOUR, (1, 3), False),
+        ({"a": {"volumes": ["/mnt/ceph/a:/a:ro"]}}, UPDATE, "one node", (1, 0), True),
+        ({"a": {}}, UPDATE, SIX, (3, 3), True),
+        ({"a": DATABASE}, UPDATE, SIX, (3, 3), False),
+    ],
+)
+def test_what_is_said_about_other_nodes_agrees_with_a_run_on_them(
+    survive: Survive, services: dict[str, Any], options: str, where: str, nodes: tuple[int, int], is_cleared: bool
+) -> None:
+    given = "--managers {} --workers {}".format(*nodes)
+
+    said = survive(services, f"{options} --markdown out.md")
+    actual = survive(services, f"{options} {given}")
+
+    for text in (said.text, Path("out.md").read_text()):
+        assert (f"{where}: no further findings" in text) is is_cleared
+    if is_cleared:
+        assert actual.code == 0
+        assert actual.findings.keys() <= said.findings.keys()
+    else:
+        assert actual.code == 1
+        assert f"error if you have {where}" in said.text or f"(use {given})" in said.text
+    for key, finding in said.findings.items():
+        if where in finding["tried_on"]:
+            assert (key in actual.findings) is (finding["tried_on"][where] is not None), key
