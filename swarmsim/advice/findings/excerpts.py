@@ -35,7 +35,7 @@ _PAIRS = ("environment", "labels", "sysctls")
 _NAME_AND_VALUE = re.compile(r"([\w.-]+)=(.*)", re.DOTALL)
 #: Matches a value that is one variable, with or without a default.
 _ONE_VARIABLE = re.compile(r"\$\{(\w+)(:?[-?][^}]*)?\}")
-#: Matches text that needs no quotes inside `[...]` or `{...}`.
+#: Matches text that needs no quotes. Inside `[...]` or `{...}`, a variable still does; see `_in_flow`.
 _PLAIN = re.compile(r"(?!.*(: | #))[\w/.~$…]([\w/.~$…:=!@+* -]|(?<=\$)\{[^{},]*\})*(?<![ :])")
 _ABSENT: Any = object()
 
@@ -132,13 +132,20 @@ def format_value(path: KeyPath, value: Any) -> str:
         pair = _NAME_AND_VALUE.fullmatch(str(value)) if is_pair else None
         return f"{pair[1]}={_hide(pair[2])}" if pair else _hide(value)
     if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{key}: {format_value((*path, key), item)}" for key, item in value.items()) + "}"
+        pairs = (f"{key}: {_in_flow(format_value((*path, key), item))}" for key, item in value.items())
+        return "{" + ", ".join(pairs) + "}"
     if isinstance(value, list | tuple):
-        return "[" + ", ".join(format_value((*path, index), item) for index, item in enumerate(value)) + "]"
+        return "[" + ", ".join(_in_flow(format_value((*path, index), item)) for index, item in enumerate(value)) + "]"
     if not _is_harmless(path):
         return HIDDEN
     is_plain = isinstance(value, str) and _PLAIN.fullmatch(value) and resolve(value) == value
     return value if is_plain else json.dumps(value, ensure_ascii=False, default=str)
+
+
+def _in_flow(text: str) -> str:
+    """Quote a plain YAML value with `${NAME}`, whose braces are not allowed inside `[...]` or `{...}`."""
+    is_plain = not text.startswith(('"', "[", "{"))
+    return json.dumps(text, ensure_ascii=False) if is_plain and "{" in text else text
 
 
 def _is_harmless(path: KeyPath) -> bool:

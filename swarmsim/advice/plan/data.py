@@ -17,6 +17,7 @@ from swarmsim.scenario.workload.data_risks import (
     DataRisk,
     RiskKind,
     advice,
+    as_shared,
     data_risks,
     finds_its_data,
     first_mounts,
@@ -187,7 +188,7 @@ def _remarks(plan: Plan, risk: DataRisk) -> Iterator[str]:
     if risk.kind is RiskKind.OTHER_STORAGE and risk.new and is_relative(risk.new) and not is_relative(risk.old):
         yield f"A relative path starts from the folder of the stack file, {folder_of(plan.stack)}."
     if risk.kind.is_about_nodes and risk.is_certain and (risk.old.type == "bind" or "labels" not in risk.old.options):
-        yield f"If all nodes mount the same storage there, say so with x-sim: {{shared: [{risk.old.source}]}}."
+        yield f"If all nodes mount the same storage there, say so with {as_shared(risk.old.source)}."
 
 
 def _quotes(plan: Plan, name: str, risk: DataRisk) -> Iterator[Excerpt]:

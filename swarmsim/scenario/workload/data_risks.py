@@ -373,8 +373,17 @@ def _other_node(folder: Folder, mount: Mount, kept: Mount, old: DataLayout, new:
         yield risk._replace(reason=reason, doubt=doubt)
     elif kind:
         if looks_like_network_path(kept):
-            doubt = f"If all nodes mount the same storage there, say so with x-sim: {{shared: [{kept.source}]}}."
+            doubt = f"If all nodes mount the same storage there, say so with {as_shared(kept.source)}."
         yield risk._replace(kind=kind, reason=f"each node has its own copy of {place}, and {how}", doubt=doubt)
+
+
+def as_shared(*sources: str) -> str:
+    """Return the setting which declares that all nodes mount these volumes or host paths.
+
+    Each is quoted, because a report may put `${NAME}` into it. Escapes would keep the report from finding the value.
+    """
+    quote = "'" if re.search(r'["\\]', "".join(sources)) else '"'
+    return f"x-sim: {{shared: [{', '.join(quote + source + quote for source in sources)}]}}"
 
 
 def _move(old: Nodes, new: Nodes) -> tuple[RiskKind | None, str, str]:

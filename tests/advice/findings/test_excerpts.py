@@ -47,7 +47,7 @@ def stack(tmp_path, monkeypatch):
         (("deploy", "update_config", "order"), 14, "deploy:"),
         (("ports",), 3, "db:"),
         (("image",), 4, "image: postgres:${TAG:-16}"),
-        (("environment",), 5, "environment: [PASSWORD=…, USER=${NAME}, …]"),
+        (("environment",), 5, 'environment: [PASSWORD=…, "USER=${NAME}", …]'),
         (("environment", "USER"), 7, "- USER=${NAME}"),
         (("healthcheck",), 11, "healthcheck: {test: …, interval: 5s}"),
     ],

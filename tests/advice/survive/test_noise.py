@@ -67,7 +67,7 @@ def test_the_advice_for_a_pinned_service_depends_on_where_else_its_data_is(survi
     advice = {name: str(finding["fixes"]) for (cause, name), finding in out.findings.items() if cause == "pinned"}
     assert "fail over" in advice["primary"]
     assert "use shared storage, remove the constraint" in advice["billing"]
-    assert "shared: [/mnt/ceph/wiki]" in advice["wiki"]
+    assert 'shared: ["/mnt/ceph/wiki"]' in advice["wiki"]
     assert "standby needs" not in out.text
 
 

@@ -240,7 +240,7 @@ def test_possibly_shared_storage_is_not_pinned_automatically(source: str, code: 
     out = survive({"wiki": wiki}, f"{SMALL} --failure gone:w1 --failure gone:w2 --fix fix.yml", volumes=volumes)
 
     assert (out.code, override()) == (code, {})
-    assert f"x-sim: {{shared: [{source}]}}" in out.text
+    assert f'x-sim: {{shared: ["{source}"]}}' in out.text
     assert "local disk" in out.text
 
 

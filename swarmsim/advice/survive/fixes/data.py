@@ -12,7 +12,7 @@ from dataclasses import replace
 from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.workload.data_layout import data_layout
-from swarmsim.scenario.workload.data_risks import ONE_NODE_EACH, RiskKind, advice
+from swarmsim.scenario.workload.data_risks import ONE_NODE_EACH, RiskKind, advice, as_shared
 from swarmsim.scenario.workload.facts import SAFE_GRACE, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import Worth
@@ -119,7 +119,7 @@ def stale_writer(fixer: ServiceFixer) -> Iterator[Candidate]:
 def shared_setting(facts: ServiceFacts) -> str:
     """Return the setting which declares that all nodes mount the service's data."""
     sources = facts.data_sources or sorted(facts.local_storage)
-    return f"x-sim: {{shared: [{', '.join(source.removeprefix('volume ') for source in sources)}]}}"
+    return as_shared(*(source.removeprefix("volume ") for source in sources))
 
 
 def _pin(fixer: ServiceFixer, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Iterator[Candidate]:
