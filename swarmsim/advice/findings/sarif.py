@@ -65,5 +65,5 @@ def _location(excerpt: Excerpt) -> dict[str, Any]:
 
 
 def _escape(text: str) -> str:
-    """Escape `[text](target)`, which would become a link."""
-    return text.replace("](", "\\](")
+    """Escape `[text](target)`, which would become a link, and braces, which would be placeholders."""
+    return text.replace("](", "\\](").replace("{", "{{").replace("}", "}}")

@@ -29,12 +29,11 @@ def sarif(report: Report) -> dict[str, Any]:
 
 
 def _result(report: Report, symptom: Symptom) -> Finding:
-    """Describe one service, on the line that a fix changes or else on that of the service. Notes count as warnings."""
+    """Describe one service, on the line that a fix changes or else on that of the service."""
     service = symptom.problem.service
     stack = report.survey.scenario.stack.part_defining(service)
     fixes = (fix for remedy in report.remedies(symptom) for fix in remedy.fixes)
     where = next((fix.where for fix in fixes if fix.where and fix.service == service), None)
     where = where or origin.locate(stack, ("services", stack.short_name(service)))
     finding = as_finding(report, [symptom], everything=True)
-    excerpts = (Excerpt(where.file, where.line, ""),)
-    return replace(finding, level="error" if symptom.fails else "warning", excerpts=excerpts)
+    return replace(finding, excerpts=(Excerpt(where.file, where.line, ""),))

@@ -63,3 +63,9 @@ def test_a_sarif_result_without_an_excerpt_gets_the_default_location():
         ("a.yml", 1),
     ]
     assert [rule["id"] for rule in run["tool"]["driver"]["rules"]] == ["pinned"]
+
+
+def test_sarif_doubles_the_braces_in_a_message():
+    (run,) = sarif.log("swarmsim plan", [replace(ERROR, message="write {a: 1}")], Excerpt("a.yml", 0, ""))["runs"]
+
+    assert run["results"][0]["message"]["text"].startswith("write {{a: 1}}.")
