@@ -45,6 +45,7 @@ class Impact:
     stuck: str = ""  # the condition that the update waits for forever, if any
     why: str = ""  # the reason why the service has not recovered
     down_periods: tuple[tuple[Micros, Micros], ...] = field(default=(), compare=False)
+    total_degraded: Micros = field(default=0, compare=False)  # the sum of all times degraded
     no_route: str = ""  # the reason why clients had no route; if set, the times down are the times unreachable
 
     @property
@@ -128,9 +129,10 @@ def impacts(history: History) -> dict[str, Impact]:
         delay = 0 if crashing else _pending_delay(service, reasons)
         keeps_restarting = crashing and not _is_hopeless(service, reasons)
         recovers = downtime.recovered or bool(delay) or keeps_restarting
+        degraded = max(downtime.degraded, 0 if downtime.ends_down else delay)
         impact = Impact(
             down=max(downtime.down, delay if downtime.ends_down else 0),
-            degraded=max(downtime.degraded, 0 if downtime.ends_down else delay),
+            degraded=degraded,
             longest=max(downtime.longest, delay),
             lowest=worst.lowest if worst else 0,
             desired=worst.desired if worst else 0,
@@ -141,6 +143,7 @@ def impacts(history: History) -> dict[str, Impact]:
             stuck=watch().describe_update_wait(name) if service.update.now in UPDATE_IN_PROGRESS else "",
             why="" if recovers else _why_not_recovered(history, service, reasons),
             down_periods=downtime.down_periods,
+            total_degraded=max(downtime.total_degraded, degraded),
         )
         if impact:
             by_service[name] = impact

@@ -32,8 +32,8 @@ class Assumption(NamedTuple):
 
 def assumptions(plan: Plan, has_guess: bool = False) -> list[Assumption]:
     """Return all assumptions, the ones that matter most first. With `has_guess`, the report begins with the nodes."""
-    parts = (_resources, _starting_point, _images, _stack_name, _constraints, _nodes, _contents, _externals, _times)
-    others = (_variables, _tags, _order, _dependencies, _races, _manual_changes, _mounted_files)
+    parts = (_resources, _starting_point, _images, _stack_name, _constraints, _nodes, _contents, _externals)
+    others = (_host_paths, _times, _variables, _tags, _order, _dependencies, _races, _manual_changes, _mounted_files)
     wanted = (part for part in (*parts, *others) if not (has_guess and part is _nodes))
     return [assumption for part in wanted for assumption in part(plan)]
 
@@ -111,6 +111,17 @@ def _nodes(plan: Plan) -> Iterator[Assumption]:
         yield Assumption(text, can_fail=bool(changed), can_clear=("empty-volume", "update-stuck") if can_move else ())
 
 
+def _host_paths(plan: Plan) -> Iterator[Assumption]:
+    """Name the bind mounts of the tasks that may start on a node where the service has not used them yet."""
+    paths: list[str] = []
+    for name in filter(plan.is_simulated, plan.sent):
+        new = ServiceFacts(plan.after, name)
+        has_moved = name in plan.before.services and ServiceFacts(plan.before, name).eligible != new.eligible
+        paths += new.custom_host_paths if has_moved else new.assumed_host_paths
+    if shown := plan.hide_variables(join_and(paths)):
+        yield Assumption(f"The nodes of the new tasks have {shown}. A node without such a path rejects the task.")
+
+
 def _manual_changes(plan: Plan) -> Iterator[Assumption]:
     if plan.running.files is not None:
         yield Assumption("Nobody has changed the services by hand. --from-docker shows such changes.")
@@ -172,8 +183,7 @@ def _variables(plan: Plan) -> Iterator[Assumption]:
 
 
 def _dependencies(plan: Plan) -> Iterator[Assumption]:
-    down = [entry for entry, impact in plan.entry_points if impact]
-    if any(set(plan.down_behind(entry)).difference(entry.path[0].services) for entry in down):
+    if any(plan.guessed_behind(entry) for entry, impact in plan.entry_points if impact):
         text = "A service needs those that it names in the file. To correct that, write x-sim: {needs: [db]}."
         yield Assumption(text, can_fail=plan.options.max_downtime is not None, can_clear=("downtime",))
 

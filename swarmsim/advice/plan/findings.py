@@ -365,7 +365,8 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
         services = plan.down_behind(entry)
         if services and is_too_long(impact) and set(services).isdisjoint(too_long):
             message = f"{plan.hide_variables(entry.name)} is down for {format_seconds(impact.down)}, {above}"
-            why = f"It needs {join_and([*map(plan.short_name, services)], 6)}, which the deploy restarts or creates."
+            needs = "is assumed to need" if plan.guessed_behind(entry) else "needs"
+            why = f"It {needs} {join_and([*map(plan.short_name, services)], 6)}, which the deploy restarts or creates."
             quotes = [quote(plan, services[0])]
             yield finding(plan, "error", "downtime", message, services, quotes, details=[why], subject=entry.name)
 

@@ -25,6 +25,8 @@ from .spec_diff import COMPOSE_KEYS, Key
 _APPLIED_KEYS = {key.partition(".")[0] for key in COMPOSE_KEYS.values()} | {"dns_search", "env_file", "restart"}
 #: Matches the address in `127.0.0.1:80:80`, unless it stands for all addresses.
 _HOST_IP = re.compile(r"(?!0\.0\.0\.0|\[::\])((\d+\.){3}\d+|\[.*\]):")
+#: Matches the `spread` preferences that the scheduler reads (`tree` in SwarmKit's scheduler/nodeset.go).
+_LABEL = re.compile(r"(node|engine)\.labels\..", re.IGNORECASE)
 
 
 def ignored_findings(plan: Plan) -> Iterator[Finding]:
@@ -37,6 +39,7 @@ def ignored_findings(plan: Plan) -> Iterator[Finding]:
             yield from _host_ports(plan, name)
             yield from _edited_files(plan, name)
             yield from _kept_places(plan, name)
+    yield from _unread_preferences(plan)
     yield from _unsupported_keys(plan)
 
 
@@ -127,14 +130,25 @@ def _kept_places(plan: Plan, name: str) -> Iterator[Finding]:
     old, new = ServiceFacts(plan.before, name), ServiceFacts(plan.after, name)
     nodes = list(filter(None, plan.running.services[name].nodes))
     most = min(max(map(nodes.count, nodes), default=old.replicas or 0), new.size)  # on one node
+    is_spread = any(map(_LABEL.match, new.placement.preferences))
     matters = {
         "max_replicas_per_node": 0 < new.placement.max_replicas < most,
-        "preferences": bool(new.placement.preferences) and min(old.replicas or 0, len(new.eligible)) > 1,
+        "preferences": is_spread and min(old.replicas or 0, len(new.eligible)) > 1,
     }
     for key in (difference.key for difference in plan.changes[name].differences):
         if key[:2] == ("deploy", "placement") and matters.get(key[2]):
             message = Predicate("keeps its", "keep their", f"running tasks in place despite the new {key[2]}")
             yield _ignored(plan, message, name, ".".join(key), "Docker applies it only when it places a new task.")
+
+
+def _unread_preferences(plan: Plan) -> Iterator[Finding]:
+    for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
+        old = ServiceFacts(plan.before, name).placement.preferences if name in plan.before.services else ()
+        new = ServiceFacts(plan.after, name).placement.preferences
+        if unread := [text for text in new if text not in old and not _LABEL.match(text)]:
+            message = Predicate("has", "have", f"a preference without effect: {plan.hide_variables(join_and(unread))}")
+            why = "Docker never applies it, because `spread` works only with node.labels.* and engine.labels.*."
+            yield _ignored(plan, message, name, "deploy.placement.preferences", why, item="spread")
 
 
 def _addresses(stack: Stack | None, service: str) -> Iterator[tuple[Key, Any]]:

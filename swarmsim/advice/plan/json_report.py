@@ -9,6 +9,7 @@ unreachable only while it is down.
 - `services`: by name, each with its `action`, `requested` (the action if nothing were refused), `down`, `degraded`,
   `longest_unreachable`, `total_unreachable`, `hangs`, `why` and `changes`. A change has a `key`, `file`, `line`, `old`,
   `new`, `restarts` and `manual`. `down` and `degraded` are those of the worst seed, and `by_seed` has them for each.
+  Both are the longest continuous time. `total_degraded` is the sum of the times degraded, with its worst seed.
 - `times`, in each service of the new file: its `start` and `stop`. Each has a `source` (`given`, `measured` or
   `assumed`), the number of measured `tasks`, and its `shortest` and `longest` value. `until_ready` is false if the
   start lacks the time until the program answers, `with_stop` says that it includes the previous container's stop, and
@@ -100,12 +101,14 @@ def _rollout(report: Report) -> dict[str, Any]:
 
 def _service(report: Report, name: str) -> dict[str, Any]:
     plan, impact = report.plan, report.plan.impact(name)
+    total_degraded = max((each.total_degraded for each in plan.impacts_by_seed(name)), default=0)
     return {
         "action": str(plan.changes[name].action),
         "requested": str(plan.requested[name].action),
         "changes": list(map(_change, report.key_changes(name))),
         "down": _down(impact),
         "degraded": _degraded(impact),
+        "total_degraded": None if _degraded(impact) is None else _seconds(total_degraded),
         **unreachable_as_json(plan.impacts_by_seed(name)),
         "hangs": bool(plan.why_blocked(name)),
         "why": plan.why_blocked(name) or plan.changes[name].reason,

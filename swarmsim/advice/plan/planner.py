@@ -8,6 +8,7 @@ from functools import cached_property
 from swarmsim.advice.impact.ended_routes import EndedRoute, ended_routes
 from swarmsim.advice.impact.entry_points import EntryPoint, RequestPaths, path_impact
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.roles import roles
@@ -136,3 +137,10 @@ class Plan(Comparison):
         no_quorum = {group[0] for rollout in self.rollouts for group in rollout.quorums if len(group) == 1}
         running = self.running.services
         return [name for name in services if self.impact(name).down or name in no_quorum or name not in running]
+
+    def guessed_behind(self, entry: EntryPoint) -> list[str]:
+        """Return the services of `down_behind` that the entry point is only assumed to need."""
+        needs = {name: list(dict(spec.task.container.behaviour.needs)) for name, spec in self.after.services.items()}
+        own = entry.routed_service or entry.path[0].services[0]
+        certain = {*entry.path[0].services, own, *all_dependencies(needs, own)}
+        return [name for name in self.down_behind(entry) if name not in certain]

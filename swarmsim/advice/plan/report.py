@@ -237,8 +237,7 @@ class Report:
             has_failed = any(name in rollout.failed for rollout in plan.rollouts)
             return f"the new tasks {'fail' if has_failed else 'end'}, and it is rolled back"
         new = ServiceFacts(plan.after, name)
-        desired = len(new.eligible) if new.replicas is None else new.replicas
-        count = replaced_slots(plan, name) or desired
+        count = replaced_slots(plan, name) or new.size
         if change.action is Action.CREATED:
             return count_of(count, "container")
         if change.action is Action.UPDATED:
@@ -247,7 +246,7 @@ class Report:
         if change.reason:
             return change.reason
         if any(difference.restarts for difference in change.differences):
-            return f"{count_of(count, 'container')} {'restarts' if count == 1 else 'restart'}"
+            return _describe_restarts(count, ServiceFacts(plan.before, name).size, new.size)
         if not plan.running.services[name].nodes:
             return "it moves if its node does not meet the new constraints"
         if plan.excluded_nodes(name) == [""]:
@@ -310,6 +309,8 @@ class Report:
             down = [plan.short_name(name) for name in plan.down_behind(entry)]
             if impact and down:  # a job is meant to end, so it never counts as down
                 reason = f"because {join_and(down)} {'is' if len(set(down)) == 1 else 'are'} down"
+                if guessed := [plan.short_name(name) for name in plan.guessed_behind(entry)]:
+                    reason += f" (assuming that it needs {join_and(guessed)})"
                 rows.append([plan.hide_variables(entry.name), describe(impact, by_seed[entry.name]), reason])
         closed = (plan.hide_variables(f"port {port}") for port in plan.closed_ports)
         return [*([name, "closed", "because no service publishes it any more"] for name in closed), *rows]
@@ -320,19 +321,36 @@ class Report:
         return [[self.plan.short_name(name), *own.describe()] for name, own in times.items() if not own.is_all_assumed]
 
 
+def _describe_restarts(outdated: int, before: int, after: int) -> str:
+    """Count the containers that restart, and those that a new number of replicas adds or removes."""
+    count, difference = min(outdated, before, after), abs(after - before)
+    text = f"{count_of(count, 'container')} {'restarts' if count == 1 else 'restart'}"
+    if difference:
+        verb = "added" if after > before else "removed"
+        text += f", and {difference} {'is' if difference == 1 else 'are'} {verb}"
+    return text
+
+
 def _coarse_rank(impact: Impact) -> tuple[bool, int, int]:
     """Return a sort key in whole seconds, so that services with about the same times keep the order of the file."""
     return not impact.recovers, math.ceil(impact.down / SECOND), math.ceil(impact.degraded / SECOND)
 
 
 def describe(impact: Impact, by_seed: Sequence[Impact] = ()) -> str:
-    """Describe the worst impact, with the range of its time over the seeds."""
+    """Describe the worst impact, with the range of its times over the seeds."""
     if not impact.recovers:
         return "stays down" if impact.ends_down else "stays degraded"
-    if not impact.down and not impact.degraded:
-        return ""
-    state = "down" if impact.down else "degraded"
-    return f"{state} for {format_range(impact.times_among(by_seed))}"
+    seeds = [each for each in (impact, *by_seed) if each.recovers]
+    down = [(each.down, each.total_down) for each in seeds if each.down]
+    degraded = [(each.degraded, each.total_degraded) for each in seeds if each.degraded]
+    times = {"down": down, "degraded": degraded}
+    return "; ".join(f"{state} for {_describe_times(own)}" for state, own in times.items() if own)
+
+
+def _describe_times(by_seed: Sequence[tuple[int, int]]) -> str:
+    """Describe the longest and the total time of each seed. The two differ if there are several outages."""
+    longest, total = map(format_range, zip(*by_seed, strict=True))
+    return total if total == longest else f"{total} in total, {longest} at a time"
 
 
 # ---- the terminal -------------------------------------------------------------------------------------------

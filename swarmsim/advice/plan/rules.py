@@ -126,7 +126,7 @@ RULES: dict[RuleName, Rule] = {
             "the new spec has already failed on this swarm",
             "a global service loses all its nodes",
             "PostgreSQL gets another major version",
-            "MongoDB skips a release series, or MySQL skips one on its way to 8.0 or later",
+            "MongoDB or Nextcloud skips a release series, or MySQL skips one on its way to 8.0 or later",
             "a database's volume becomes read-only",
         ),
         warnings=(
@@ -231,6 +231,7 @@ RULES: dict[RuleName, Rule] = {
             "Docker keeps an image that was set by hand",
             "a file behind a bind mount differs from that in the revision or older folder, and nothing restarts",
             "`preferences` or `max_replicas_per_node` changes, which moves no running task",
+            "a new `spread` preference names no label, so Docker never applies it",
         ),
     ),
 }
