@@ -153,10 +153,13 @@ def _unread_preferences(plan: Plan) -> Iterator[Finding]:
 
 def _addresses(stack: Stack | None, service: str) -> Iterator[tuple[Key, Any]]:
     """Yield the IP addresses that Docker drops from a service's networks and ports."""
-    for data in origin.file_contents(stack) if stack else ():
+    if stack is None:
+        return
+    for data in origin.file_contents(stack):
         keys = (data.get("services") or {}).get(service) or {}
-        for name, own in keys["networks"].items() if isinstance(keys.get("networks"), Mapping) else ():
-            yield from ((("networks", name, key), own[key]) for key in own or () if key.endswith("_address"))
+        if isinstance(keys.get("networks"), Mapping):
+            for name, own in keys["networks"].items():
+                yield from ((("networks", name, key), own[key]) for key in own or () if key.endswith("_address"))
         yield from ((("ports",), match[0]) for port in keys.get("ports") or () if (match := _HOST_IP.match(str(port))))
 
 

@@ -431,7 +431,17 @@ def as_markdown(report: Report, everything: bool = False) -> str:
 
 
 def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
-    plan, names, escape = report.plan, report.changed_services(), markdown.escape
+    yield from _markdown_head(report)
+    yield from _markdown_services(report)
+    yield from _markdown_effects(report)
+    yield from markdown.lines(report.listed(everything=True))
+    yield from markdown.folded_lines(report.other_nodes, report.listed(everything=True, is_folded=True))
+    yield from _markdown_assumptions(report, everything)
+    yield f"again: {markdown.code(report.command)}"
+
+
+def _markdown_head(report: Report) -> Iterator[str]:
+    plan, escape = report.plan, markdown.escape
     yield from (f"## {escape(report.verdict)}", "", escape(report.title), "")
     if plan.running.now:
         yield from (escape(plan.running.now), "")
@@ -439,6 +449,10 @@ def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
         yield from (escape(capitalize_first(report.assumed_cluster)), "")
     for warning in report.warnings:
         yield from (f"> Warning: {escape(warning)}", "")
+
+
+def _markdown_services(report: Report) -> Iterator[str]:
+    plan, names, escape = report.plan, report.changed_services(), markdown.escape
     for name in names[:MAX_MARKDOWN_SERVICES]:
         yield f"- **{escape(plan.short_name(name))}** {escape(report.outcome(name))}"
         changes = report.key_changes(name)
@@ -450,14 +464,19 @@ def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
     if unchanged := [plan.short_name(name) for name in plan.changes if name not in names]:
         yield f"- unchanged: {escape(join_and(unchanged, MAX_MARKDOWN_SERVICES))}"
     yield ""
+
+
+def _markdown_effects(report: Report) -> Iterator[str]:
     if rows := report.entry_rows()[:MAX_MARKDOWN_SERVICES]:
         yield from (*markdown.table([["entry point", "effect", "reason"], *rows]), "")
     if rows := report.request_rows():
         yield from (*markdown.table([["requests", "result"], *rows]), "")
-    if rows := version_rows(plan)[:MAX_MARKDOWN_SERVICES]:
+    if rows := version_rows(report.plan)[:MAX_MARKDOWN_SERVICES]:
         yield from (*markdown.table([["service", "version at the end", "image", "reason"], *rows]), "")
-    yield from markdown.lines(report.listed(everything=True))
-    yield from markdown.folded_lines(report.other_nodes, report.listed(everything=True, is_folded=True))
+
+
+def _markdown_assumptions(report: Report, everything: bool) -> Iterator[str]:
+    escape = markdown.escape
     if report.unchecked:
         yield from (escape(not_checked(report.unchecked)), "")
     if rows := report.time_rows()[:MAX_MARKDOWN_SERVICES]:
@@ -469,4 +488,3 @@ def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
         yield from ("### Assumed", "", *(f"- {escape(sentence)}" for sentence in assumed), "")
     if others:
         yield from (escape(others), "")
-    yield f"again: {markdown.code(report.command)}"

@@ -302,45 +302,102 @@ def _check_start(setup: Setup, result: Result) -> None:
 
 
 def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
+    """Return `rollout`, which has only its seed and its refusals so far, with the results of the run."""
     start = next(recorded.at for recorded in history.trace.of(StepSent) if recorded.event.entry == _ENTRY)
     services = [history.services.by_name[s.name] for s in setup.new.services if s.name in history.services.by_name]
-    measured = impacts(history)
-    # A service that lacked tasks before the deploy, or is new, has no downtime that the deploy could be blamed for.
-    available = {s.name: history.replicas.of(s.name).counts[View.AVAILABLE] for s in services}
-    was_up = {s.name for s in services if 0 < s.desired.at(start) <= available[s.name].at(start)}
-    was_serving = {name for name, count in available.items() if count.at(start)}
-    new_services = [s for s in services if s.events[0].at >= start and available[s.name].now]
-    caused = {n: i for n, i in measured.items() if n in was_up or (n in was_serving and i.down)}
     specs = {spec.name: spec for spec in setup.new.services}
-    overlaps = two_writers(history, specs)
-    shared_before = {overlap.service for overlap in overlaps if overlap.since < start}
-    moves = (move for move in history.data.left_behind if move.recorded.at >= start)
-    quorums = {group: without_quorum(history, group, size, caused) for group, size in setup.groups.items()}
-    blocked = {s.name: why for s in services if (why := _why_blocked(history, s, measured.get(s.name, Impact())))}
-    broken = {*blocked, *(name for name, impact in measured.items() if impact.crashing or not impact.recovers)}
-    judged = (s for s in services if s.name not in setup.one_offs or _has_failed_task(history, specs[s.name], start))
-    waits = (exit_code_for(specs[s.name], s, s.name not in broken) for s in services)
-    rollout = replace(
-        rollout,
-        duration=max((_settled_at(service) - start for service in services), default=0),
-        impacts=caused,
-        started=tuple(s.name for s in services if any(history.tasks.by_id[t].created_at >= start for t in s.tasks)),
-        first_starts={s.name: _first_start(available[s.name], start) for s in new_services},
-        down_before=tuple(s.name for s in services if s.name not in was_serving),
-        quorums={group: impact for group, impact in quorums.items() if impact},
-        blocked=blocked,
-        unmet={s.name: why for s in services if (why := explain_for_service(history, s.name, history.end))},
-        failed={s.name: state for s in judged if (state := _failed_state(s, measured.get(s.name, Impact())))},
-        moves=tuple((service_of(move.name), move.old_node, move.node) for move in moves),
-        overlaps=tuple(overlap for overlap in overlaps if overlap.service not in shared_before),
-        rolled_back=tuple(s.name for s in services if s.update.now in _ROLLBACK_STATES),
-        paused=tuple(s.name for s in services if s.update.now in UPDATE_PAUSED),
-        old_tasks={s.name: _old_tasks(history, s, start) for s in services},
-        lacking={s.name: (available[s.name].now, s.desired.now) for s in services if _is_lacking(s, available[s.name])},
-        client_exit_code=1 if rollout.refusals else combined(waits),
-    )
+    deploy = _FinishedDeploy(history, start, services, specs, impacts(history))
+
+    rollout = deploy.with_outages(rollout)
+    rollout = deploy.with_failures(rollout, setup.one_offs)
+    rollout = deploy.with_end_states(rollout)
+    rollout = deploy.with_data_risks(rollout)
+
+    quorums = {group: without_quorum(history, group, size, rollout.impacts) for group, size in setup.groups.items()}
+    rollout = replace(rollout, quorums={group: impact for group, impact in quorums.items() if impact})
     paths: dict[tuple[str, str], ClientPath] = {(c.request, c.from_ or ""): c.path for c in setup.requests}
     return replace(rollout, requests=tuple(count_requests(history, paths, rollout.seen(with_new_services=True), {})))
+
+
+@dataclass(frozen=True)
+class _FinishedDeploy:
+    """The record of one simulated deploy. Each public method fills in some fields of a `Rollout`."""
+
+    history: History
+    start: Micros  # the time at which the deploy began
+    services: Sequence[ServiceHistory]  # those of the new file, except any that Docker refused to create
+    specs: Mapping[str, ServiceSpec]  # the new ones, by name
+    measured: Mapping[str, Impact]  # over the whole run, whether or not the deploy is to blame
+
+    def with_outages(self, rollout: Rollout) -> Rollout:
+        first_starts, down_before = {}, []
+        for service in self.services:
+            available = self._available(service.name)
+            is_new = service.events[0].at >= self.start
+            if is_new and available.now:
+                first_starts[service.name] = _first_start(available, self.start)
+            if not available.at(self.start):
+                down_before.append(service.name)
+        caused = {name: impact for name, impact in self.measured.items() if self._is_to_blame(name, impact)}
+        return replace(rollout, impacts=caused, first_starts=first_starts, down_before=tuple(down_before))
+
+    def _is_to_blame(self, name: str, impact: Impact) -> bool:
+        """A service that lacked some tasks before the deploy counts only if it goes down. One without any does not."""
+        if name not in self.specs:
+            return False
+        available = self._available(name).at(self.start)
+        desired = self.history.services.by_name[name].desired.at(self.start)
+        if 0 < desired <= available:
+            return True
+        return available > 0 and impact.down > 0
+
+    def with_failures(self, rollout: Rollout, one_offs: Sequence[str]) -> Rollout:
+        blocked, unmet, failed, exit_codes = {}, {}, {}, []
+        for service in self.services:
+            name = service.name
+            spec, impact = self.specs[name], self.measured.get(name, Impact())
+            if why := _why_blocked(self.history, service, impact):
+                blocked[name] = why
+            if why := explain_for_service(self.history, name, self.history.end):
+                unmet[name] = why
+            ends_as_meant = name in one_offs and not _has_failed_task(self.history, spec, self.start)
+            if not ends_as_meant and (state := _failed_state(service, impact)):
+                failed[name] = state
+            works = name not in blocked and impact.recovers and not impact.crashing
+            exit_codes.append(exit_code_for(spec, service, works))
+        exit_code = 1 if rollout.refusals else combined(exit_codes)
+        return replace(rollout, blocked=blocked, unmet=unmet, failed=failed, client_exit_code=exit_code)
+
+    def with_end_states(self, rollout: Rollout) -> Rollout:
+        started, lacking = [], {}
+        for service in self.services:
+            if any(self.history.tasks.by_id[task].created_at >= self.start for task in service.tasks):
+                started.append(service.name)
+            available = self._available(service.name)
+            if _is_lacking(service, available):
+                lacking[service.name] = (available.now, service.desired.now)
+        return replace(
+            rollout,
+            duration=max((_settled_at(service) - self.start for service in self.services), default=0),
+            started=tuple(started),
+            lacking=lacking,
+            rolled_back=tuple(service.name for service in self.services if service.update.now in _ROLLBACK_STATES),
+            paused=tuple(service.name for service in self.services if service.update.now in UPDATE_PAUSED),
+            old_tasks={service.name: _old_tasks(self.history, service, self.start) for service in self.services},
+        )
+
+    def with_data_risks(self, rollout: Rollout) -> Rollout:
+        moves = (move for move in self.history.data.left_behind if move.recorded.at >= self.start)
+        overlaps = two_writers(self.history, self.specs)
+        shared_before = {overlap.service for overlap in overlaps if overlap.since < self.start}
+        return replace(
+            rollout,
+            moves=tuple((service_of(move.name), move.old_node, move.node) for move in moves),
+            overlaps=tuple(overlap for overlap in overlaps if overlap.service not in shared_before),
+        )
+
+    def _available(self, name: str) -> StepFunction[int]:
+        return self.history.replicas.of(name).counts[View.AVAILABLE]
 
 
 def _is_lacking(service: ServiceHistory, available: StepFunction[int]) -> bool:

@@ -139,7 +139,9 @@ def undo_commands(plan: Plan) -> list[str]:
 
 
 def _to_undo(plan: Plan) -> Iterator[str]:
-    for name, version in end_versions(plan).items() if version_rows(plan) else ():
+    if not version_rows(plan):
+        return
+    for name, version in end_versions(plan).items():
         is_changed = version is not Version.OLD and roles(plan.after)[name].role is not WorkloadRole.JOB
         if plan.changes[name].action is Action.CREATED or (is_changed and not _fails_before(plan, name)):
             yield name

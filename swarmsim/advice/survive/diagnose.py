@@ -250,9 +250,8 @@ class _Diagnosis:
 
     def _permanent_cause(self, facts: ServiceFacts, impact: Impact) -> Cause:
         """Return the reason why the service or its update never returns to normal."""
-        history, service = self.history, self.history.services.by_name[facts.name]
-        reasons = {status.reason for status in final_statuses(history, facts.name)}
-        if not history.nodes.leader.now:
+        reasons = {status.reason for status in final_statuses(self.history, facts.name)}
+        if not self.history.nodes.leader.now:
             return Cause.NO_MANAGER
         if Reason.NO_ADDRESS in reasons:
             return Cause.NO_ADDRESS
@@ -260,6 +259,11 @@ class _Diagnosis:
             return Cause.UPDATE_STUCK
         if self.is_release:
             return self._release_cause(facts)
+        return self._missing_replica_cause(facts, impact, reasons)
+
+    def _missing_replica_cause(self, facts: ServiceFacts, impact: Impact, reasons: set[Reason]) -> Cause:
+        """Return the reason why replicas stay missing, although the swarm works and no update is to blame."""
+        history, service = self.history, self.history.services.by_name[facts.name]
         specs = list(self.scenario.services.values())
         if not self.failure and any(facts.name in peers for peers in deadlocked_services(specs)):
             return Cause.PEERS
@@ -415,7 +419,9 @@ class _Diagnosis:
 
     def rollbacks(self) -> Iterator[ServiceProblem]:
         """Yield the services that Swarm rolled back although their new image works. Only a one-off task is an error."""
-        for name, spec in self.scenario.services.items() if self.kind.replaces_containers else ():
+        if not self.kind.replaces_containers:
+            return
+        for name, spec in self.scenario.services.items():
             service = self.history.services.by_name.get(name)
             if service is not None and service.update.now is UpdateState.ROLLBACK_COMPLETED:
                 effect = Predicate("is", "are", "rolled back when you deploy a new image that works")

@@ -62,7 +62,10 @@ def unsafe_fixes(plan: Plan, fixes: Sequence[Candidate], merged: Mapping[str, Se
     for finding in filter(is_harm, all_findings(plan)):
         own = [fix for fix in candidates if plan.short_name(fix.service) in finding.services]
         restarting = [fix for fix in own if fix.restarts]
-        for fix in restarting or own or (candidates if finding.level == "error" else []):
+        blamed = restarting or own
+        if not blamed and finding.level == "error":
+            blamed = candidates
+        for fix in blamed:
             is_merge = not restarting and fix.is_written and fix.service in merged
             yield Unsafe(fix, _condition(finding, is_merge), is_merge, () if is_merge else (cost_of(finding),))
 

@@ -5,7 +5,7 @@ A *predicate* is a sentence without its subject, such as `does not come back if 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
@@ -184,25 +184,7 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
     detail = ""
     if wording.needs_detail or (everything and cause is not Cause.NO_ROLLBACK):
         detail = problem.detail
-    if problem.risk is not None and problem.risk.kind.is_about_nodes:
-        out.append(sentence(detail))
-        detail = ""
-        if problem.risk.place not in report.facts(service).local_volumes and not problem.doubt:
-            detail = f"this does not apply if all nodes mount the same storage at {problem.risk.place}"
-    elif cause is Cause.RESTART_POLICY:
-        out.append(_attempts_add_up(report.facts(service)))
-        if kind_of(symptom.trial.failure).fails_new_tasks:
-            out += _attempts_on_a_broken_node(report.facts(service), symptom.trial.failure.partition(":")[2])
-            detail = detail if everything else ""
-    elif cause is Cause.CLUSTER_DOWN:
-        if problem.subject == "update":
-            out.append("In an update, Swarm does not wait for a member to rejoin.")
-        detail = ""
-    elif cause is Cause.KILLED:
-        out.append(f"In the simulation, it is {problem.effect}.")
-    elif cause in (Cause.PORT_MOVES, Cause.QUORUM_IN_ZONE):
-        out.append(f"In the simulation, {problem.effect}.")
-    out.append(_detail_as_sentence(report, symptom, detail))
+    out += _particulars(report, symptom, detail, everything)
 
     within, impact = report.policy.within, symptom.impact
     if within is not None and is_timed(cause) and impact.recovers and impact.longest > within:
@@ -210,6 +192,30 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
     if not symptom.is_error:
         out.append(problem.doubt)
     return list(filter(None, out))
+
+
+def _particulars(report: Report, symptom: Symptom, detail: str, everything: bool) -> Iterator[str]:
+    """Yield the sentences that follow the general reason of a cause. Most causes end with the `detail`."""
+    problem, (cause, service) = symptom.problem, symptom.key
+    if problem.risk is not None and problem.risk.kind.is_about_nodes:
+        yield sentence(detail)
+        detail = ""
+        if problem.risk.place not in report.facts(service).local_volumes and not problem.doubt:
+            detail = f"this does not apply if all nodes mount the same storage at {problem.risk.place}"
+    elif cause is Cause.RESTART_POLICY:
+        yield _attempts_add_up(report.facts(service))
+        if kind_of(symptom.trial.failure).fails_new_tasks:
+            yield from _attempts_on_a_broken_node(report.facts(service), symptom.trial.failure.partition(":")[2])
+            detail = detail if everything else ""
+    elif cause is Cause.CLUSTER_DOWN:
+        if problem.subject == "update":
+            yield "In an update, Swarm does not wait for a member to rejoin."
+        detail = ""
+    elif cause is Cause.KILLED:
+        yield f"In the simulation, it is {problem.effect}."
+    elif cause in (Cause.PORT_MOVES, Cause.QUORUM_IN_ZONE):
+        yield f"In the simulation, {problem.effect}."
+    yield _detail_as_sentence(report, symptom, detail)
 
 
 def _detail_as_sentence(report: Report, symptom: Symptom, detail: str) -> str:

@@ -138,31 +138,73 @@ def _folders(container: ContainerSpec, role: ServiceRole, program: ProgramFolder
     mounts = data_mounts(container)
     if _is_declared(role, WorkloadRole.STATELESS):
         return tuple(Folder(mount.target, Worth.REPLACEABLE) for mount in mounts if mount.source)
-    is_stateful = _is_declared(role, WorkloadRole.STATEFUL)
-    if role.store == "cache" and program is None and not (is_stateful or is_persistent(container)):
-        is_off = _NO_SNAPSHOTS.search(" ".join(f"<{word}>" for word in (*container.command, *container.args)))
-        mounts = [mount for mount in mounts if mount.source and not is_off]
-    folders = []
     if program is not None:
-        for position, own in enumerate(program.all):
-            covering = mount_at(container.mounts, own.path)
-            mounts = [mount for mount in mounts if mount is not covering]
-            may_have_none = own.keeps in (Keeps.EMBEDDED, Keeps.USUALLY) and covering is None and not is_stateful
-            worth = Worth.UNKNOWN if may_have_none else Worth.IMPORTANT
-            if may_have_none and any(mount.source and mount.target == f"{own.path}/data" for mount in mounts):
-                worth = Worth.REPLACEABLE  # the user has chosen which parts of the folder to keep
-            folders.append(Folder(own.path, worth, True, position))
-    elif _has_only_backups(mounts, role) and not _has_tmpfs_for_data(container):
-        if is_stateful or role.store == "database" or (role.store and is_persistent(container)):
-            folders.append(Folder("", Worth.IMPORTANT))
-        elif role.embeds_database:
-            folders.append(Folder("", Worth.UNKNOWN))
+        return _folders_of_known_program(container, role, program)
+    if role.store == "cache" and not _must_keep_data(container, role):
+        mounts = _mounts_for_snapshots(container)
+    folders = _unlocated_folders(container, role, mounts)
     for mount in mounts:
-        worth = worth_by_name(mount, image_name(container))
-        if is_stateful or (role.store == "database" and program is None) or (role.store and worth is Worth.UNKNOWN):
-            worth = Worth.IMPORTANT
+        # Any of a database's mounts may be its data folder.
+        worth = Worth.IMPORTANT if role.store == "database" else _worth_of_mount(container, role, mount)
         folders.append(Folder(mount.target, worth))
     return tuple(folders)
+
+
+def _folders_of_known_program(
+    container: ContainerSpec, role: ServiceRole, program: ProgramFolder
+) -> tuple[Folder, ...]:
+    """Return the program's own folders, followed by the mounts that contain none of them."""
+    folders, other_mounts = [], data_mounts(container)
+    for position, own in enumerate(program.all):
+        covering = mount_at(container.mounts, own.path)
+        other_mounts = [mount for mount in other_mounts if mount is not covering]
+        worth = _worth_without_mount(own, role, other_mounts) if covering is None else Worth.IMPORTANT
+        folders.append(Folder(own.path, worth, is_programs=True, position=position))
+    folders += [Folder(mount.target, _worth_of_mount(container, role, mount)) for mount in other_mounts]
+    return tuple(folders)
+
+
+def _worth_without_mount(folder: ProgramFolder, role: ServiceRole, mounts: list[Mount]) -> Worth:
+    """Return the worth of a program's folder that no mount contains."""
+    may_have_no_data = folder.keeps in (Keeps.EMBEDDED, Keeps.USUALLY)
+    if _is_declared(role, WorkloadRole.STATEFUL) or not may_have_no_data:
+        return Worth.IMPORTANT
+    if any(mount.source and mount.target == f"{folder.path}/data" for mount in mounts):
+        return Worth.REPLACEABLE  # the user has chosen which parts of the folder to keep
+    return Worth.UNKNOWN
+
+
+def _worth_of_mount(container: ContainerSpec, role: ServiceRole, mount: Mount) -> Worth:
+    if _is_declared(role, WorkloadRole.STATEFUL):
+        return Worth.IMPORTANT
+    worth = worth_by_name(mount, image_name(container))
+    if role.store and worth is Worth.UNKNOWN:
+        return Worth.IMPORTANT
+    return worth
+
+
+def _must_keep_data(container: ContainerSpec, role: ServiceRole) -> bool:
+    if _is_declared(role, WorkloadRole.STATEFUL) or role.store == "database":
+        return True
+    return bool(role.store) and is_persistent(container)
+
+
+def _mounts_for_snapshots(container: ContainerSpec) -> list[Mount]:
+    """Return the named mounts of a cache, or none if its snapshots are turned off."""
+    if _NO_SNAPSHOTS.search(" ".join(f"<{word}>" for word in (*container.command, *container.args))):
+        return []
+    return [mount for mount in data_mounts(container) if mount.source]
+
+
+def _unlocated_folders(container: ContainerSpec, role: ServiceRole, mounts: list[Mount]) -> list[Folder]:
+    """Return a folder without a path if the service keeps data that none of its mounts can contain."""
+    if not _has_only_backups(mounts, role) or _has_tmpfs_for_data(container):
+        return []
+    if _must_keep_data(container, role):
+        return [Folder("", Worth.IMPORTANT)]
+    if role.embeds_database:
+        return [Folder("", Worth.UNKNOWN)]
+    return []
 
 
 def _has_only_backups(mounts: list[Mount], role: ServiceRole) -> bool:
