@@ -85,8 +85,8 @@ def _any_of(keywords: str = "", stores: Sequence[str] = ()) -> _Keywords:
     """
 
     def source() -> str:
-        words = [*keywords.split(","), *store_names(stores)]
-        choices = [word.strip().replace(" ", "[^a-z0-9]+") for word in words if word]
+        names = [*keywords.split(","), *store_names(stores)]
+        choices = [word.strip().replace(" ", "[^a-z0-9]+") for word in names if word]
         return rf"(?<![a-z])(?:{'|'.join(choices)})(?![a-z])"
 
     return _Keywords(source)

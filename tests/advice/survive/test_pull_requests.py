@@ -115,3 +115,13 @@ def test_services_with_the_same_finding_share_one_block(survive: Survive) -> Non
 
     assert len(out.findings) > 30 and len(out.headlines) <= 10
     assert "the worst 10 of 16 services" in out.text
+
+
+@pytest.mark.usefixtures("without_fixes")
+def test_a_note_stays_a_note_in_sarif(survive: Survive) -> None:
+    out = survive({"worker": {}}, "--managers 1 --workers 0 --all --sarif out.sarif")
+
+    (run,) = json.loads(Path("out.sarif").read_text())["runs"]
+    levels = sorted(result["level"] for result in run["results"])
+    assert "note" in levels
+    assert levels == sorted(line.partition("[")[0] for line in out.headlines)
