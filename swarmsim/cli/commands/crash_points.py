@@ -27,7 +27,10 @@ def with_crash_points(
         finished = list(reports)  # the processes of the plain runs end before those of the points start
         may_run = not any(record.ends_search for report in finished for record in report.runs)
         for report in finished:
-            for record in report.runs if report.state == "PASS" else ():
+            if report.state != "PASS":
+                yield report
+                continue
+            for record in report.runs:
                 if may_run:
                     started.append(record)
                     add_crash_points(record, max_points, out, jobs, progress)

@@ -17,14 +17,14 @@ import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.runner.batch.record import EXIT_FAILED, NamedRecord, exit_code, format_seeds, seeds_argument
+from swarmsim.runner.batch.record import NamedRecord, exit_code, format_seeds, seeds_argument
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import count_of, last_line, shell_path
 from .option_groups import FILE_OPTIONS, with_overrides
@@ -45,6 +45,7 @@ if TYPE_CHECKING:
     from swarmsim.tools.explore.component_counts import ComponentCounts
     from swarmsim.tools.explore.matrix import MatrixRun
     from swarmsim.tools.explore.search import GeneratedRun
+    from .explore_results import SearchResults
 
 #: The maximum number of failed matrix cases that are saved, each with the command that repeats it.
 MAX_MATRIX_FAILURES = 3
@@ -55,6 +56,31 @@ DEFAULT_SERVICES = {
 }
 RECOVERY_QUESTION = "does the swarm recover from this?"
 COMPARISON_QUESTION = "does the swarm recover, and end as it does with unmodified SwarmKit?"
+
+
+@dataclass(frozen=True)
+class _Options:
+    """The checked options, for all three modes: a script, the matrix and the search."""
+
+    seeds: list[int]
+    #: The value of `--for` as typed, and in seconds.
+    limit_text: str | None
+    limit_seconds: float | None
+    stops_at_first: bool
+    quiet: bool
+    shows_all: bool
+    jobs: int | None
+    dask: str | None
+    log: str | None
+    #: The folder for the scenarios that failed.
+    out: str
+    outputs: Outputs
+    #: The command that generates the same scenarios, without its seeds.
+    generating_command: str
+    #: That command with the options that change how a run is judged.
+    again: str
+    #: The value of `time.perf_counter` when the command began.
+    started: float
 
 
 @with_overrides(*FILE_OPTIONS, "missing", "without", "with_", "with_component")
@@ -104,13 +130,10 @@ def explore(
     reports when the exit code is misleading. A command cannot be combined with --matrix, --log, --dask, --compare or
     --strict, and --matrix cannot be combined with --json, --log, --strict, --first, --for or --compare.
     """
-    from swarmsim.analysis.checks.outcome import OutcomeTally
-    from swarmsim.analysis.checks.warnings import Unused, unused_in_all
-    from swarmsim.analysis.report.outcomes import tally_lines
     from swarmsim.scenario.run_spec import script_suffix
     from swarmsim.tools.explore.component_counts import ComponentCounts
-    from swarmsim.tools.explore.search import open_log, search, with_comparison
-    from swarmsim.tools.explore.situations import SituationCounts, unrelated_to
+    from swarmsim.tools.explore.search import with_comparison
+    from .explore_results import SearchResults
 
     if quiet:
         reject_options({"--all": all_}, "--quiet")
@@ -124,6 +147,7 @@ def explore(
         reject_options({"--matrix": matrix, "--log": log, "--dask": dask, **switches}, "a command")
     if matrix:
         reject_options({"--json": json_, "--log": log, "--for": for_, "--first": first, **switches}, "--matrix")
+
     base = _load_base(file, overrides, command)
     if base is not None and base.has_controller:
         raise SwarmsimError("`explore` takes no controller; use `swarmsim test` with --seeds or --crash-points")
@@ -134,110 +158,163 @@ def explore(
     ensure_writable(out)
     if not quiet:
         echo_assumed_cluster(base)
-    seconds = None if limit is None else limit / 1e6
-    again = " ".join([_command(file, overrides), *(flag for flag, is_set in switches.items() if is_set)])
+
+    generating_command = _command(file, overrides)
+    again = " ".join([generating_command, *(flag for flag, is_set in switches.items() if is_set)])
     search_again = f"{again}{' --matrix' if matrix else ''} --seeds {seeds_argument(seed_list)}"
     search_again += script_suffix(command or ())
     counts = ComponentCounts(base, _advice_if_untested(file, overrides, base), search_again)
+    options = _Options(
+        seeds=seed_list,
+        limit_text=for_,
+        limit_seconds=None if limit is None else limit / 1e6,
+        stops_at_first=first,
+        quiet=quiet,
+        shows_all=all_,
+        jobs=jobs,
+        dask=dask,
+        log=log,
+        out=out,
+        outputs=outputs,
+        generating_command=generating_command,
+        again=again,
+        started=started,
+    )
     if command and base is not None:
-        from .explore_script import explore_script
-
-        summary = explore_script(base, command, seed_list, jobs=jobs, limit=seconds, first=first, out=out, quiet=quiet)
-        if not summary.results:
-            raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
-        for result in summary.results:
-            counts.add(result.record.components)
-        untested = _report_components(counts, quiet, has_failed=bool(summary.exit_code))
-        if json_ is not None:
-            outputs.write_json("explore json", {**summary.to_json(), "components": counts.to_json()})
-        if junit is not None:
-            outputs.write_junit([*summary.test_cases(search_again), *untested])
-        verdict = counts.verdict if untested else summary.verdict
-        return _finish(verdict, summary.exit_code or exit_code(untested), len(summary.results), started)
+        return _run_script(base, command, options, counts, search_again)
     if file is not None and base is not None and not quiet:
         _report_ignored(file, base)
     if matrix:
         with runs_on(dask, jobs):
-            return _run_matrix(
-                base or _default_scenario(overrides),
-                seed_list,
-                jobs=jobs,
-                out=out,
-                started=started,
-                outputs=outputs,
-                quiet=quiet,
-                counts=counts,
-            )
-    base = with_comparison(base, compare)
-    run_log = None if log is None else open_log(log, base)
+            return _run_matrix(base or _default_scenario(overrides), options, counts)
+    return _run_search(with_comparison(base, compare), options, SearchResults(counts, strict))
+
+
+def _run_script(
+    base: Scenario, command: tuple[str, ...], options: _Options, counts: ComponentCounts, search_again: str
+) -> int:
+    """Run a deploy script under faults, write the reports, and return the exit code."""
+    from .explore_script import explore_script
+
+    summary = explore_script(
+        base,
+        command,
+        options.seeds,
+        jobs=options.jobs,
+        limit=options.limit_seconds,
+        first=options.stops_at_first,
+        out=options.out,
+        quiet=options.quiet,
+    )
+    _check_something_ran(len(summary.results), options)
+    for result in summary.results:
+        counts.add(result.record.components)
+    untested = _report_components(counts, options.quiet, has_failed=bool(summary.exit_code))
+    if "explore json" in options.outputs:
+        options.outputs.write_json("explore json", {**summary.to_json(), "components": counts.to_json()})
+    if "junit" in options.outputs:
+        options.outputs.write_junit([*summary.test_cases(search_again), *untested])
+    verdict = counts.verdict if untested else summary.verdict
+    return _finish(verdict, summary.exit_code or exit_code(untested), len(summary.results), options.started)
+
+
+def _run_search(base: Scenario | None, options: _Options, results: SearchResults) -> int:
+    """Run the generated scenarios, report on them, and return the exit code."""
+    from swarmsim.tools.explore.search import open_log
+
+    run_log = None if options.log is None else open_log(options.log, base)
     if run_log is not None and run_log.outdated:
         _report_outdated(run_log)
-    causes: dict[str, list[GeneratedRun]] = {}
-    unused_inputs: tuple[Unused, ...] | None = None  # the inputs that had no effect in any run so far
-    tally, situations = OutcomeTally(), SituationCounts()
-    test_cases = []
-    done = 0
-    with _listing_failures_if_interrupted(causes, again), runs_on(dask, jobs), progress_bar() as progress:
-        for record in search(base, seed_list, jobs, run_log, seconds):
-            done += 1
-            progress(done, len(seed_list))
-            tally.add(record.judgement, record.seed)
-            situations.add(record.situations)
-            counts.add(record.components)
-            if junit is not None:
-                test_cases.append(_test_case(record, strict, again))
-            if record.unused is not None:
-                unused_inputs = unused_in_all([unused_inputs, record.unused])
-            if record.fails(strict):
-                causes.setdefault(record.cause, []).append(record)
-                if len(causes[record.cause]) == 1 and not record.worker_died and not quiet:
-                    echo(f"seed {record.seed} fails ({record.cause}); again: {again} --seeds {record.seed}")
-                    sys.stdout.flush()
-                if first:
-                    break
-    if not done:
-        raise SwarmsimError(f"--for: nothing ran within {for_}; allow more time")
-    for unused in unused_inputs or ():
-        echo(unused.warning)
-    coverage = situations.lines(counts.acted, unrelated_to(base)) if all_ and not (first and causes) else []
-    for line in (
-        () if quiet else (*coverage, *tally_lines(tally, _command(file, overrides) if all_ or not causes else ""))
+    _run_seeds(base, options, run_log, results)
+    _check_something_ran(results.run_count, options)
+
+    _report_totals(base, options, results)
+    untested = _report_components(results.components, options.quiet, has_failed=bool(results.causes))
+    _report_failures(base, options, results)
+    if "explore json" in options.outputs:
+        options.outputs.write_json("explore json", results.to_json())
+    if "junit" in options.outputs:
+        options.outputs.write_junit([*results.test_cases, *untested])
+
+    if untested:
+        verdict, code = results.components.verdict, exit_code(untested)
+    else:
+        verdict, code = results.verdict()
+    new_runs = results.run_count
+    if run_log is not None and run_log.reused:
+        verdict += f" · {run_log.reused} taken from {options.log}"
+        new_runs -= run_log.reused
+    return _finish(verdict, code, new_runs, options.started)
+
+
+def _run_seeds(
+    base: Scenario | None, options: _Options, run_log: RunLog[GeneratedRun] | None, results: SearchResults
+) -> None:
+    """Add each seed's run to `results`, and announce the first failure of each cause at once."""
+    from swarmsim.tools.explore.search import search
+
+    with (
+        _listing_failures_if_interrupted(results.causes, options.again),
+        runs_on(options.dask, options.jobs),
+        progress_bar() as progress,
     ):
+        for record in search(base, options.seeds, options.jobs, run_log, options.limit_seconds):
+            progress(results.run_count + 1, len(options.seeds))
+            results.add(record)
+            if "junit" in options.outputs:
+                results.test_cases.append(_test_case(record, results.strict, options.again))
+            if not record.fails(results.strict):
+                continue
+            is_new_cause = len(results.causes[record.cause]) == 1
+            if is_new_cause and not record.worker_died and not options.quiet:
+                echo(f"seed {record.seed} fails ({record.cause}); again: {options.again} --seeds {record.seed}")
+                sys.stdout.flush()
+            if options.stops_at_first:
+                break
+
+
+def _check_something_ran(run_count: int, options: _Options) -> None:
+    if not run_count:
+        raise SwarmsimError(f"--for: nothing ran within {options.limit_text}; allow more time")
+
+
+def _report_totals(base: Scenario | None, options: _Options, results: SearchResults) -> None:
+    """Print the inputs that had no effect, the situations that no run reached, and how the runs ended."""
+    from swarmsim.tools.explore.situations import unrelated_to
+
+    for unused in results.unused_inputs or ():
+        echo(unused.warning)
+    if options.quiet:
+        return
+    has_stopped_early = options.stops_at_first and results.causes
+    if options.shows_all and not has_stopped_early:
+        for line in results.situations.lines(results.components.acted, unrelated_to(base)):
+            echo(line)
+    shows_reasons = options.shows_all or not results.causes
+    command = options.generating_command if shows_reasons else ""
+    for line in results.outcome_lines(command):
         echo(line)
-    untested = _report_components(counts, quiet, has_failed=bool(causes))
-    if base is not None and base.compares and causes and not quiet:
-        searched = f"{count_of(done, 'scenario')} compared with unmodified SwarmKit"
+
+
+def _report_failures(base: Scenario | None, options: _Options, results: SearchResults) -> None:
+    """Minimize and print one failure of each cause. The most frequent cause comes last."""
+    if base is not None and base.compares and results.causes and not options.quiet:
+        searched = f"{count_of(results.run_count, 'scenario')} compared with unmodified SwarmKit"
         echo(f"{searched}; minimizing what failed takes many more runs, which are not counted below")
-    for records in sorted(causes.values(), key=len):  # the most frequent cause comes last
+    for records in sorted(results.causes.values(), key=len):
         if records[0].worker_died:  # minimizing this failure would kill the main process too
             for failure in records:
-                echo("\n".join(failure.report(f"{again} --seeds {failure.seed}")))
+                echo("\n".join(failure.report(f"{options.again} --seeds {failure.seed}")))
         else:
-            with _listing_failures_if_interrupted(causes, again):
-                _report_cause(records, base, out)
-    failures = [failure for records in causes.values() for failure in records]
-    if json_ is not None:
-        unused_json = [item.to_json() for item in (*(unused_inputs or ()), *(counts.untested if untested else ()))]
-        listed = [failure.to_json() for failure in failures]
-        report = {**tally.to_json(), "situations": situations.to_json(), "unused": unused_json, "failures": listed}
-        outputs.write_json("explore json", {**report, "components": counts.to_json()})
-    if junit is not None:
-        outputs.write_junit([*test_cases, *untested])
-    code = exit_code(failures) or (EXIT_FAILED if failures else 0)  # with --strict, a run that passed can be a failure
-    scenarios = count_of(done, "generated scenario")
-    verdict = f"FAIL: {len(failures)} of {scenarios} failed" if failures else f"PASS: no violation in {scenarios}"
-    if untested:
-        verdict, code = counts.verdict, exit_code(untested)
-    if run_log is not None and run_log.reused:
-        verdict += f" · {run_log.reused} taken from {log}"
-        done -= run_log.reused
-    return _finish(verdict, code, done, started)
+            with _listing_failures_if_interrupted(results.causes, options.again):
+                _report_cause(records, base, options.out)
 
 
 def _report_components(counts: ComponentCounts, quiet: bool, has_failed: bool) -> list[NamedRecord]:
     """Print how often each component acted. If one that never did makes the search UNKNOWN, return that as a case."""
-    for line in () if quiet else counts.lines():
-        echo(line)
+    if not quiet:
+        for line in counts.lines():
+            echo(line)
     if has_failed or not counts.untested:
         return []
     case = counts.unknown_case()
@@ -304,49 +381,51 @@ def _report_outdated(log: RunLog[GeneratedRun]) -> None:
     echo(f"{log.path}: {results} ({failures}); they stay in the file but are not used")
 
 
-def _run_matrix(
-    base: Scenario,
-    seeds: list[int],
-    jobs: int | None,
-    out: str,
-    started: float,
-    outputs: Outputs,
-    quiet: bool,
-    counts: ComponentCounts,
-) -> int:
+def _run_matrix(base: Scenario, options: _Options, counts: ComponentCounts) -> int:
     """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
     from swarmsim.scenario.files.writer import as_file, relocate_paths
     from swarmsim.tools.explore.matrix import matrix
 
     rows: dict[str, dict[str, MatrixRun]] = {}
-    for cell in matrix(base, seeds, jobs, counts):
+    for cell in matrix(base, options.seeds, options.jobs, counts):
         rows.setdefault(cell.step, {})[cell.role] = cell
+    if not options.quiet:
+        for line in _matrix_table(rows):
+            echo(line.rstrip())
+    cells = [cell for row in rows.values() for cell in row.values()]
+    failed = [cell for cell in cells if cell.state != "PASS"]
+    untested = _report_components(counts, options.quiet, has_failed=bool(failed))
+    if "junit" in options.outputs:
+        test_cases = [replace(cell, reasons=cell.reasons or [_outcome(cell)]) for cell in cells]
+        options.outputs.write_junit([*test_cases, *untested])
+    failed.sort(key=lambda cell: cell.rank, reverse=True)
+    for cell in failed[:MAX_MATRIX_FAILURES]:
+        path = str(Path(options.out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
+        question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
+        keys = {**(cell.spec.keys or {}), "seed": cell.seed}
+        path = write_numbered(path, as_file(relocate_paths(keys, base.file, path), [question]))
+        command = f"swarmsim run {shell_path(path)}"
+        if cell.worker_died:
+            for line in cell.report(command):
+                echo(line)
+        else:
+            echo(f"{_outcome(cell)}; again: {command}")
+    if untested:
+        verdict = counts.verdict
+    elif failed:
+        verdict = f"FAIL: {len(failed)} of {count_of(len(cells), 'case')} did not recover"
+    else:
+        verdict = "PASS: all recovered"
+    return _finish(verdict, exit_code([*failed, *untested]), len(cells) * len(options.seeds), options.started)
+
+
+def _matrix_table(rows: dict[str, dict[str, MatrixRun]]) -> list[str]:
     roles = list(dict.fromkeys(role for row in rows.values() for role in row))
     table = [f"{'crash after':<20}" + "".join(f"{role:<12}" for role in roles)]
     for step, row in rows.items():
         shown = ["" if role not in row else _outcome(row[role]) for role in roles]
         table.append(f"{step:<20}" + "".join(f"{text:<12}" for text in shown))
-    for line in () if quiet else table:
-        echo(line.rstrip())
-    cells = [cell for row in rows.values() for cell in row.values()]
-    failed = [cell for cell in cells if cell.state != "PASS"]
-    untested = _report_components(counts, quiet, has_failed=bool(failed))
-    if "junit" in outputs:
-        outputs.write_junit([*(replace(cell, reasons=cell.reasons or [_outcome(cell)]) for cell in cells), *untested])
-    failed.sort(key=lambda cell: cell.rank, reverse=True)
-    for cell in failed[:MAX_MATRIX_FAILURES]:
-        path = str(Path(out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
-        question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
-        keys = {**(cell.spec.keys or {}), "seed": cell.seed}
-        path = write_numbered(path, as_file(relocate_paths(keys, base.file, path), [question]))
-        command = f"swarmsim run {shell_path(path)}"
-        for line in cell.report(command) if cell.worker_died else [f"{_outcome(cell)}; again: {command}"]:
-            echo(line)
-    cases = len(cells)
-    verdict = f"FAIL: {len(failed)} of {count_of(cases, 'case')} did not recover" if failed else "PASS: all recovered"
-    return _finish(
-        counts.verdict if untested else verdict, exit_code([*failed, *untested]), cases * len(seeds), started
-    )
+    return table
 
 
 def _finish(verdict: str, code: int, runs: int, started: float) -> int:

@@ -90,8 +90,9 @@ def explore_script(
             echo("warning: no successful deployment was seen, so only the report of this failure is tested")
         if base.budget.only:
             echo("warning: no faults on single writes are tried, because the file has `budget.only`")
-    for note in () if quiet else run.notes:
-        echo(note)
+    if not quiet:
+        for note in run.notes:
+            echo(note)
     if not results:
         cases = search.cases(seeds)
         causes: set[str] = set()

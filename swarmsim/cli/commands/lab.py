@@ -66,7 +66,6 @@ def check(
 ) -> int:
     """Score each stage of your solution, and explain what fails. This executes the file."""
     from swarmsim.lab.check import check as check_file
-    from swarmsim.lab.check import format_warning
     from swarmsim.lab.grades import format_deductions, format_points, score
     from swarmsim.lab.rubric import award_points, load_rubric
 
@@ -84,32 +83,11 @@ def check(
         for stage_name in stages:
             Outputs(outputs.paths | _stage_files(out, file, stage_name), force)  # raises before anything runs
     results = []
-    warned: set[str] = set()  # the rules whose warnings have been printed
-    first_stages: dict[str, str] = {}  # rule -> the first stage that broke it
+    printer = _StagePrinter(file, DEFAULT_FOLDER if out is None else out, force)
     for result in check_file(name, file, stages, seed_list, jobs, watch):
         results.append(result)
-        if quiet and result.state == "PASS" and not watch:
-            continue
-        echo(_headline(result))
-        rule = result.reasons[0] if result.reasons else None
-        if rule in first_stages:
-            echo(f"      as in {first_stages[rule]}: {rule}")
-        else:
-            if rule is not None:
-                first_stages[rule] = result.stage
-            for line in result.reasons:
-                echo(f"      {line}")
-            paths = _stage_files(DEFAULT_FOLDER if out is None else out, file, result.stage)
-            if result.page:
-                _write_stage_file("html", paths, result.page, "animation", force)
-            if result.log:
-                _write_stage_file("lab log", paths, result.log, "every call, and what you printed", force)
-        for line in result.again_lines():
-            echo(f"      {line}")
-        for broken in result.broken:
-            if broken.is_warning and broken.rule not in warned:
-                warned.add(broken.rule)
-                echo("\n".join(f"      {line}" for line in format_warning(broken)))
+        if not quiet or result.state != "PASS" or watch:
+            printer.print_stage(result)
     award_points(results, rubric)
     if any(result.skipped_breakpoint for result in results):
         echo("Your breakpoints were skipped. Add --debug to stop at them.")
@@ -122,6 +100,43 @@ def check(
     write_reports(outputs, name, {file: results})
     echo(f"score: {score(results)} of {len(stages)} stages")  # graders' scripts look for this line
     return finish(f"{score(results)} of {len(stages)} stages passed", score(results) == len(stages))
+
+
+class _StagePrinter:
+    """Prints the results of the stages. Each broken rule and each warning is explained only once."""
+
+    def __init__(self, file: str, folder: str, force: bool) -> None:
+        self._file, self._folder, self._force = file, folder, force
+        self._warned: set[str] = set()  # the rules whose warnings have been printed
+        self._first_stages: dict[str, str] = {}  # rule -> the first stage that broke it
+
+    def print_stage(self, result: StageResult) -> None:
+        from swarmsim.lab.check import format_warning
+
+        echo(_headline(result))
+        self._explain(result)
+        for line in result.again_lines():
+            echo(f"      {line}")
+        for broken in result.broken:
+            if broken.is_warning and broken.rule not in self._warned:
+                self._warned.add(broken.rule)
+                echo("\n".join(f"      {line}" for line in format_warning(broken)))
+
+    def _explain(self, result: StageResult) -> None:
+        """Print the reasons and write the stage's files, unless an earlier stage broke the same rule."""
+        if result.reasons:
+            rule = result.reasons[0]
+            if rule in self._first_stages:
+                echo(f"      as in {self._first_stages[rule]}: {rule}")
+                return
+            self._first_stages[rule] = result.stage
+        for line in result.reasons:
+            echo(f"      {line}")
+        paths = _stage_files(self._folder, self._file, result.stage)
+        if result.page:
+            _write_stage_file("html", paths, result.page, "animation", self._force)
+        if result.log:
+            _write_stage_file("lab log", paths, result.log, "every call, and what you printed", self._force)
 
 
 def _stage_files(folder: str, file: str, stage: str) -> dict[str, str]:

@@ -97,7 +97,7 @@ class CliCommand(TyperCommand):
         _write_sections(formatter, rows, last=STACK_HEADING)
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
-        """Parse the arguments. Reject `--fix --all`, where the parser would take `--all` as the name of a file."""
+        """Split off the command after `--`, report common mistakes, and parse the other arguments."""
         if ctx.resilient_parsing:  # the shell is completing an unfinished line
             return super().parse_args(ctx, args)
         if self.name in SCRIPT_COMMANDS and "--" in args and self._ends_in_command(ctx, args):
@@ -107,13 +107,11 @@ class CliCommand(TyperCommand):
         options = [param for param in self.get_params(ctx) if param.param_type_name == "option"]
         takes_value = {flag: not getattr(param, "is_flag", False) for param in options for flag in param.opts}
         own_args = list(takewhile(lambda arg: arg != "--", args))
-        for flag, value in pairwise(own_args):
-            is_option = value.startswith("--") or value.rstrip("0123456789") in takes_value  # such as -j or -j4
-            if takes_value.get(flag) and is_option:
-                ctx.fail(f"{flag} needs a value, but is followed by the option {value}")
+        _reject_option_as_value(ctx, own_args, takes_value)
         if self.name in SCRIPT_COMMANDS and "command" not in ctx.meta:
             _reject_script_without_separator(ctx, own_args, takes_value)
-            if any(_looks_like_command(arg, is_extra=False) for arg in args[len(own_args) + 1 :][:1]):
+            after_separator = args[len(own_args) + 1 :]
+            if after_separator and _looks_like_command(after_separator[0], is_extra=False):
                 raise SwarmsimError(f"a file is missing before --; write: {ctx.command_path} FILE -- COMMAND")
         if "-c" in takes_value:
             self._reject_further_files(ctx, args)
@@ -167,6 +165,14 @@ class CliCommand(TyperCommand):
         return [(option, values[option.name]) for option in single if len(set(values.get(option.name, ()))) > 1]
 
 
+def _reject_option_as_value(ctx: Any, args: list[str], takes_value: Mapping[str, bool]) -> None:
+    """Reject `--fix --all`, where the parser would take `--all` as the name of a file."""
+    for flag, value in pairwise(args):
+        is_option = value.startswith("--") or value.rstrip("0123456789") in takes_value  # such as -j or -j4
+        if takes_value.get(flag) and is_option:
+            ctx.fail(f"{flag} needs a value, but is followed by the option {value}")
+
+
 def _reject_script_without_separator(ctx: Any, args: list[str], takes_value: Mapping[str, bool]) -> None:
     """Suggest `--` if a script or a program stands where a scenario is expected."""
     from swarmsim.scenario.files.shipped import scenarios
@@ -174,21 +180,34 @@ def _reject_script_without_separator(ctx: Any, args: list[str], takes_value: Map
     has_file = False
     for index, (previous, arg) in enumerate(pairwise(["", *args])):
         if arg.startswith("-") and arg != "-":
-            if arg.partition("=")[0].rstrip("0123456789") not in takes_value or arg in ("-h", "--help"):
+            flag = arg.partition("=")[0].rstrip("0123456789")
+            if flag not in takes_value or arg in ("-h", "--help"):
                 return  # the parser reports an unknown option, or prints the help
-        elif not takes_value.get(previous):
-            is_extra = has_file and ctx.info_name != "test"
-            if _looks_like_command(arg, is_extra) and (is_extra or os.path.exists(arg) or arg not in scenarios()):
-                # swarmsim's options after the script stay swarmsim's. A program's arguments are all its own.
-                end = len(args)
-                if os.path.isfile(arg):
-                    end = next((i for i in range(index, end) if args[i].partition("=")[0] in takes_value), end)
-                program = os.path.join(os.curdir, arg) if os.path.isfile(arg) and os.sep not in arg else arg
-                file = [] if has_file or ctx.info_name == "serve" else ["FILE"]
-                corrected = [*file, *args[:index], *args[end:], "--", program, *args[index + 1 : end]]
+            continue
+        if takes_value.get(previous):
+            continue  # the value of an option
+        is_extra = has_file and ctx.info_name != "test"  # only `test` takes several files
+        if _looks_like_command(arg, is_extra):
+            is_shipped_scenario = not is_extra and not os.path.exists(arg) and arg in scenarios()
+            if not is_shipped_scenario:
+                corrected = _with_separator(args, index, takes_value)
+                if not has_file and ctx.info_name != "serve":
+                    corrected.insert(0, "FILE")
                 line = " ".join(map(shell_quote, corrected))
                 raise SwarmsimError(f"{arg}: a command to run goes after --; write: {ctx.command_path} {line}")
-            has_file = True
+        has_file = True
+
+
+def _with_separator(args: list[str], start: int, takes_value: Mapping[str, bool]) -> list[str]:
+    """Return the arguments with the command that begins at `start` moved behind `--`."""
+    program, end = args[start], len(args)
+    # swarmsim's options after a script stay swarmsim's. A program's arguments are all its own.
+    if os.path.isfile(program):
+        own_options = (i for i in range(start, len(args)) if args[i].partition("=")[0] in takes_value)
+        end = next(own_options, end)
+        if os.sep not in program:
+            program = os.path.join(os.curdir, program)
+    return [*args[:start], *args[end:], "--", program, *args[start + 1 : end]]
 
 
 def _looks_like_command(arg: str, is_extra: bool) -> bool:

@@ -27,6 +27,7 @@ from .times import parse_time
 from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
+    from swarmsim.advice.survive.baseline import Baseline
     from swarmsim.advice.survive.report import Report
     from swarmsim.scenario.compose.findings import Category
     from swarmsim.scenario.loader import Scenario
@@ -91,17 +92,15 @@ def survive(
 ) -> int:
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
     from swarmsim.advice.survive import text
-    from swarmsim.advice.survive.baseline import baseline_as_json, compare, read_baseline
+    from swarmsim.advice.survive.baseline import compare
     from swarmsim.advice.survive.examination import Examination, fold, select_failures
     from swarmsim.advice.survive.findings import Surveyor
     from swarmsim.advice.survive.json_report import report_as_json
     from swarmsim.advice.survive.markdown import markdown as as_markdown
     from swarmsim.advice.survive.sarif import sarif as as_sarif
     from swarmsim.advice.survive.trial import Policy
-    from swarmsim.scenario.files.file_kinds import is_stack
     from swarmsim.scenario.files.shipped import resolve_file
     from swarmsim.scenario.run_spec import RunSpec
-    from swarmsim.scenario.survival.failure_cases import cases_by_name, check_starting_state
 
     started = time.perf_counter()
     if quiet:
@@ -114,25 +113,12 @@ def survive(
     seed_list = parse_seeds("1..3" if seeds is None else seeds)
     policy = Policy(parse_time("--within", within), _parse_categories(fail_on), all_kinds_decide=bool(failure))
     scenario = spec.load()
-    if fix is not None and not is_stack(spec.file):
-        raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
-    warn_of_unused(overrides, [scenario])
-    if not is_stack(spec.file):
-        check_starting_state(scenario)
-    cases_by_name(scenario, failure or [])  # rejects unknown names before anything runs
+    _check_scenario(scenario, spec, file, failure or [], writes_fix=fix is not None)
     paths = {"junit": junit, "survive json": json_, "markdown": markdown, "survive html": html, "override": fix}
-    if update_baseline and baseline is None:
-        raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
-    if baseline is not None and not is_file_name(baseline):
-        raise SwarmsimError(f"--baseline is read as well as written, so it needs a file, not {baseline}")
-    old_baseline = None if baseline is None else read_baseline(baseline)
+    old_baseline = _load_baseline(baseline, update_baseline)
     write_baseline = baseline is not None and (old_baseline is None or update_baseline)
-    if baseline is not None and not write_baseline:
-        # As an input, the baseline cannot be replaced by an output.
-        note_input(baseline)
     outputs = Outputs({**paths, "sarif": sarif, "survive baseline": baseline if write_baseline else None}, force)
-    if html is not None and is_file_name(html):
-        _check_runs_folder(_runs_folder(html), failure or [], seed_list, force)
+    _check_runs_folder(html, failure or [], seed_list, force)
 
     with progress_bar() as progress:
         all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)
@@ -149,13 +135,9 @@ def survive(
         examination.find_remedies(report, everything=shows_all_fixes)
         if fix is not None:
             examination.write_override(report, fix)
-    if write_baseline and old_baseline is not None and report.survey.ready_after is None:
-        echo(f"warning: {baseline} was not updated, because the stack does not come up and no failure was tried")
-    elif write_baseline:
-        outputs.write_json("survive baseline", baseline_as_json(report))
-        echo(f"{baseline} written; from now on, only findings that are new or worse fail")
-        if old_baseline is not None and (dropped := old_baseline.not_tried_in(report)):
-            echo(f"warning: {baseline} no longer has the cases that this run did not try: {join_and(dropped, 3)}")
+
+    if baseline is not None and write_baseline:
+        _write_baseline(report, old_baseline, baseline, outputs)
     if fix is not None and report.with_override is not None:
         outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
     elapsed = time.perf_counter() - started
@@ -174,6 +156,47 @@ def survive(
     if html is not None:
         _write_html(report, outputs, examination.spec_of)
     return report.exit_code
+
+
+def _check_scenario(scenario: Scenario, spec: RunSpec, file: str, failures: list[str], writes_fix: bool) -> None:
+    """Check that the options fit the scenario. `file` is its name as the user typed it."""
+    from swarmsim.scenario.files.file_kinds import is_stack
+    from swarmsim.scenario.survival.failure_cases import cases_by_name, check_starting_state
+
+    if writes_fix and not is_stack(spec.file):
+        raise SwarmsimError(f"--fix writes an override for a stack file, and {file} is a scenario; leave it out")
+    warn_of_unused(spec.overrides, [scenario])
+    if not is_stack(spec.file):
+        check_starting_state(scenario)
+    cases_by_name(scenario, failures)  # rejects unknown names before anything runs
+
+
+def _load_baseline(path: str | None, update: bool) -> Baseline | None:
+    """Check `--baseline` and `--update-baseline`, and return the baseline if there is one yet."""
+    from swarmsim.advice.survive.baseline import read_baseline
+
+    if path is None:
+        if update:
+            raise SwarmsimError("--update-baseline needs --baseline; for example, write --baseline baseline.json")
+        return None
+    if not is_file_name(path):
+        raise SwarmsimError(f"--baseline is read as well as written, so it needs a file, not {path}")
+    baseline = read_baseline(path)
+    if baseline is not None and not update:
+        note_input(path)  # as an input, the baseline cannot be replaced by an output
+    return baseline
+
+
+def _write_baseline(report: Report, old: Baseline | None, path: str, outputs: Outputs) -> None:
+    from swarmsim.advice.survive.baseline import baseline_as_json
+
+    if old is not None and report.survey.ready_after is None:
+        echo(f"warning: {path} was not updated, because the stack does not come up and no failure was tried")
+        return
+    outputs.write_json("survive baseline", baseline_as_json(report))
+    echo(f"{path} written; from now on, only findings that are new or worse fail")
+    if old is not None and (dropped := old.not_tried_in(report)):
+        echo(f"warning: {path} no longer has the cases that this run did not try: {join_and(dropped, 3)}")
 
 
 def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
@@ -213,10 +236,13 @@ def _runs_folder(html: str) -> Path:
     return Path(f"{os.path.splitext(html)[0]}-runs")
 
 
-def _check_runs_folder(folder: Path, failures: list[str], seeds: list[int], force: bool) -> None:
+def _check_runs_folder(html: str | None, failures: list[str], seeds: list[int], force: bool) -> None:
     """Check every file that the page of a run could replace, because it is not known yet which runs get a page."""
     from swarmsim.scenario.survival.failure_cases import KINDS
 
+    if html is None or not is_file_name(html):
+        return
+    folder = _runs_folder(html)
     ensure_writable(str(folder))
     prefixes = ["start", *(failures or (kind.prefix for kind in KINDS))]
     names = "|".join(re.escape(safe_file_name(prefix)) for prefix in prefixes)
@@ -232,8 +258,9 @@ def _write_html(report: Report, outputs: Outputs, spec_of: Callable[[str], RunSp
 
     path = outputs.paths["survive html"]
     pages = {}
-    for trial in worst_runs(report) if is_file_name(path) else []:
-        page = _runs_folder(path) / f"{safe_file_name(trial.failure or 'start')}-{trial.seed}.html"
-        Outputs({"html": str(page)}, outputs.force).write("html", [page_of_run(spec_of(trial.failure), trial.seed)])
-        pages[trial.failure, trial.seed] = f"{page.parent.name}/{page.name}"
+    if is_file_name(path):
+        for trial in worst_runs(report):
+            page = _runs_folder(path) / f"{safe_file_name(trial.failure or 'start')}-{trial.seed}.html"
+            Outputs({"html": str(page)}, outputs.force).write("html", [page_of_run(spec_of(trial.failure), trial.seed)])
+            pages[trial.failure, trial.seed] = f"{page.parent.name}/{page.name}"
     outputs.write("survive html", [html(report, pages)])

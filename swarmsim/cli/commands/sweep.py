@@ -96,12 +96,14 @@ def sweep(
     if figure:
         write_figure(outputs, grid.plot())
     measures_shown = grid.shown_measures if all_ or measures or not grid.has_rates else []
+    measures_compared = [] if grid.has_rates else measures_shown
+    uptime_lines = _uptime_report(grid, all_) if grid.has_rates else ()
     for line in chain(
-        _uptime_report(grid, all_) if grid.has_rates else (),
+        uptime_lines,
         _report(grid, measures_shown, plan.has_clients, all_),
         _warnings(grid),
         *(record.report() for record in grid.died),
-        _answer(grid, [] if grid.has_rates else measures_shown),
+        _answer(grid, measures_compared),
     ):
         echo(line)
     if len(grid.seeds) < len(plan.seeds):
@@ -253,24 +255,29 @@ def _answer(grid: SweepGrid, shown: list[str]) -> Iterator[str]:
     """End on the result: how the variants compare in the main measure, and a run that did not pass."""
     yield ""
     measures = [measure for measure in shown if not grid.is_zero(measure)]
-    for measure in ["recovery"] if "recovery" in measures else measures[:1]:
-        pairs = zip(grid.rows[measure], grid.variants, strict=True)
-        medians = [(row.median.value, variant) for row, variant in pairs if not isnan(row.median.value)]
-        if not medians:
-            continue
-        (low, lowest), (high, highest) = (choose(medians, key=lambda pair: pair[0]) for choose in (min, max))
-        subject, number = f"The median of the {grid.title(measure)} is", _formatter(grid, measure)
-        if number(low) == number(high):
-            yield f"{subject} {number(low)}{' in every variant' if grid.axes else ''}."
-        else:
-            yield f"{subject} lowest with {_name(grid, lowest)}: {number(low)}."
-            yield f"It is highest with {_name(grid, highest)}: {number(high)}."
-            if not any(row.difference and row.difference.excludes_zero for row in grid.rows[measure]):
-                yield "These seeds do not prove that any variant differs from the first."
+    if measures:
+        main_measure = "recovery" if "recovery" in measures else measures[0]
+        yield from _compare_medians(grid, main_measure)
     passed = [has_passed for variant in grid.variants for has_passed in variant.passed]
     if not all(passed):
         yield f"{passed.count(False)} of {count_of(len(passed), 'run')} did not pass."
         yield f"again: {min(grid.pass_rates, key=lambda rate: rate.rate.value).again}"
+
+
+def _compare_medians(grid: SweepGrid, measure: str) -> Iterator[str]:
+    pairs = zip(grid.rows[measure], grid.variants, strict=True)
+    medians = [(row.median.value, variant) for row, variant in pairs if not isnan(row.median.value)]
+    if not medians:
+        return
+    (low, lowest), (high, highest) = (choose(medians, key=lambda pair: pair[0]) for choose in (min, max))
+    subject, number = f"The median of the {grid.title(measure)} is", _formatter(grid, measure)
+    if number(low) == number(high):
+        yield f"{subject} {number(low)}{' in every variant' if grid.axes else ''}."
+    else:
+        yield f"{subject} lowest with {_name(grid, lowest)}: {number(low)}."
+        yield f"It is highest with {_name(grid, highest)}: {number(high)}."
+        if not any(row.difference and row.difference.excludes_zero for row in grid.rows[measure]):
+            yield "These seeds do not prove that any variant differs from the first."
 
 
 def _name(grid: SweepGrid, variant: Variant) -> str:

@@ -105,15 +105,11 @@ def test(
     overrides = with_script_options(overrides, script, x_sim, allow_daemon, no_copy, controller)
     if script:
         reject_options({"--mutate": mutate, "--dask": dask}, "a command")
-    if not crash_points and (max_points is not None or out is not None):
-        raise SwarmsimError(f"{'--max-points' if max_points else '--out'} needs --crash-points")
-    if out is not None:
-        ensure_writable(out)
+    _check_crash_point_options(crash_points, max_points, out)
     seed_list = parse_seeds(seeds) if seeds is not None else None
     baseline_check = _BaselineCheck.from_options(baseline, seed_list, tolerance, update_baseline)
     baseline_to_write = baseline if baseline_check.writes else None
-    if baseline is not None and not baseline_check.writes:
-        note_input(baseline)
+
     names = names_by_path(paths, overrides)
     chosen = select_files(list(names))
     if not chosen.files:
@@ -124,10 +120,9 @@ def test(
     if not any(map(is_stack_file, chosen.files)):
         overrides.check_no_stack_options()
     warn_of_unused_in_files(overrides, chosen.files, has_clients=script is not None)
+
     started = time.perf_counter()
-    # An output that exists might be one of the inputs, which `Outputs` can refuse only if they are registered.
-    if any(path is not None and Path(path).is_file() for path in (junit, json_, baseline_to_write)):
-        _note_inputs(chosen.files, overrides)
+    _note_inputs(chosen.files, overrides, outputs=[junit, json_, baseline_to_write])
     outputs = Outputs({"baseline": baseline_to_write, "junit": junit, "test json": json_}, force)
     files = [names.get(file, file) for file in chosen.files]
     width = max(map(len, files)) + 2
@@ -161,26 +156,29 @@ def test(
             if not quiet or report.state not in ("PASS", "SKIPPED"):
                 _print_report(report, width)
             reports.append(report)
-    assumed = dict.fromkeys(record.assumed_cluster for report in reports for record in report.runs)
-    for sentence in () if quiet else filter(None, assumed):
-        echo(sentence)
-    for file in () if quiet else chosen.deployed:
-        echo(f"skipped because a scenario deploys it: {names.get(file, file)}")
-    baseline_check.finish(reports, outputs)
+
     records = [record for report in reports for record in report.runs]
+    if not quiet:
+        _print_notes(records, deployed=[names.get(file, file) for file in chosen.deployed])
+    baseline_check.finish(reports, outputs)
     code = exit_code(records)
-    for line in () if quiet else tally_lines(tally(records)):
-        echo(line)
-    for report in (report for report in reports if report.state in _SHOWN_AT_THE_END):
-        echo("\n".join(["", f"{report.file}, {report.head()}", *(f"  {line}".rstrip() for line in report.details())]))
-    if any(report.state in _SHOWN_AT_THE_END for report in reports):
-        echo("")
+    if not quiet:
+        for line in tally_lines(tally(records)):
+            echo(line)
+    _print_failures(reports)
     echo(summary(reports, time.perf_counter() - started, code))
     if junit is not None:
         outputs.write_junit(records)
     if json_ is not None:
         outputs.write("test json", [as_json(records)])
     return code
+
+
+def _check_crash_point_options(crash_points: bool, max_points: int | None, out: str | None) -> None:
+    if not crash_points and (max_points is not None or out is not None):
+        raise SwarmsimError(f"{'--max-points' if max_points else '--out'} needs --crash-points")
+    if out is not None:
+        ensure_writable(out)
 
 
 @contextmanager
@@ -241,6 +239,8 @@ class _BaselineCheck:
         if existing.seeds != seeds_text:
             instead = f"write --seeds {existing.seeds}" if existing.seeds else "omit --seeds"
             raise InputError(f"{path}: was recorded with different seeds; {instead}, or use --update-baseline")
+        if not update:
+            note_input(path)  # as an input, the baseline cannot be replaced by an output
         return cls(existing, fraction, update)
 
     def judge(self, report: FileReport, run_seeds: RunSeeds) -> None:
@@ -277,10 +277,13 @@ class _BaselineCheck:
             echo(f"warning: {text}")
 
 
-def _note_inputs(files: list[str], overrides: Overrides) -> None:
+def _note_inputs(files: list[str], overrides: Overrides, outputs: list[str | None]) -> None:
     """Register the inputs by loading the files here too, because normally only the worker processes read them."""
     from swarmsim.scenario.run_spec import RunSpec
 
+    # An output that exists might be one of the inputs, which `Outputs` can refuse only if they are registered.
+    if not any(path is not None and Path(path).is_file() for path in outputs):
+        return
     for path in overrides.files():
         note_input(path)
     for file in files:
@@ -290,5 +293,26 @@ def _note_inputs(files: list[str], overrides: Overrides) -> None:
 
 def _print_report(report: FileReport, width: int) -> None:
     echo(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
-    for line in [*([] if report.state in _SHOWN_AT_THE_END else report.details()), *report.warnings]:
+    if report.state not in _SHOWN_AT_THE_END:
+        for line in report.details():
+            echo(f"  {line}".rstrip())
+    for line in report.warnings:
         echo(f"  {line}".rstrip())
+
+
+def _print_notes(records: list[SuiteRun], deployed: list[str]) -> None:
+    """Print each cluster that was assumed, and the stack files that got no runs of their own."""
+    for sentence in dict.fromkeys(record.assumed_cluster for record in records):
+        if sentence:
+            echo(sentence)
+    for file in deployed:
+        echo(f"skipped because a scenario deploys it: {file}")
+
+
+def _print_failures(reports: list[FileReport]) -> None:
+    failed = [report for report in reports if report.state in _SHOWN_AT_THE_END]
+    for report in failed:
+        details = [f"  {line}".rstrip() for line in report.details()]
+        echo("\n".join(["", f"{report.file}, {report.head()}", *details]))
+    if failed:
+        echo("")

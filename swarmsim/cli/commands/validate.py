@@ -57,6 +57,7 @@ def validate(
         overrides.check_no_stack_options()
     for path in overrides.files():  # an invalid file may fail before these are read
         note_input(path)
+
     records, valid, stack_scenarios = [], {}, []
     for file in [*scenarios, *stacks]:
         spec = RunSpec.for_one_of_many_files(file, overrides)
@@ -73,6 +74,7 @@ def validate(
             record.state, record.reasons = "ERROR", str(error).splitlines()
     if len(valid) == len(records):
         warn_of_unused(overrides, stack_scenarios)
+
     outputs = Outputs({"validate json": json_, "junit": junit}, force)
     items = []
     for record in records:
@@ -82,9 +84,7 @@ def validate(
         if record.error:
             echo(record.error, file=sys.stderr)
         elif not quiet:
-            for warning in warnings:
-                echo(f"{file}: warning: {warning}")
-            echo(f"{file}: OK, {summary}" + (" (a stack file)" if file in stacks else ""))
+            _print_valid(file, summary, warnings, is_stack=file in stacks)
     if not quiet:
         echo_assumed_cluster(*stack_scenarios)
     code = exit_code(records)
@@ -94,6 +94,14 @@ def validate(
     if junit is not None:
         outputs.write_junit(records)
     return code
+
+
+def _print_valid(file: str, summary: str, warnings: list[str], is_stack: bool) -> None:
+    for warning in warnings:
+        echo(f"{file}: warning: {warning}")
+    if is_stack:
+        summary += " (a stack file)"
+    echo(f"{file}: OK, {summary}")
 
 
 def _check_deployment(scenario: Scenario) -> None:
