@@ -46,7 +46,6 @@ def creation_error(spec: TaskSpec, cpus: int) -> str:
 
 def _problems(spec: TaskSpec, cpus: int) -> Iterator[str]:
     container, options = spec.container, spec.container.options
-    limits = (spec.resources or ResourceRequirements()).limits
     if container.dir and not container.dir.startswith("/"):
         yield f"the working directory '{container.dir}' is invalid, it needs to be an absolute path"
     if container.stop_signal and not signal_number(container.stop_signal):
@@ -65,11 +64,16 @@ def _problems(spec: TaskSpec, cpus: int) -> Iterator[str]:
                 yield f'invalid {field}: unknown capability: "CAP_{name.removeprefix("CAP_")}"'
     if container.isolation in ("process", "hyperv"):
         yield f"invalid isolation '{container.isolation}' on linux"
+    yield from _resource_problems(spec, cpus)
+
+
+def _resource_problems(spec: TaskSpec, cpus: int) -> Iterator[str]:
+    limits = (spec.resources or ResourceRequirements()).limits
     if 0 < limits.memory_bytes < MIN_MEMORY:
         yield "Minimum memory limit allowed is 6MB"
     if limits.nano_cpus > cpus * 10**9:
         yield f"range of CPUs is from 0.01 to {cpus}.00, as there are only {cpus} CPUs available"
-    if abs(adjustment := int(options.get("oom_score_adj", 0))) > 1000:
+    if abs(adjustment := int(spec.container.options.get("oom_score_adj", 0))) > 1000:
         yield f"Invalid value {adjustment}, range for oom score adj is [-1000, 1000]"
 
 

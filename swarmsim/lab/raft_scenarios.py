@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from random import Random
 from typing import Any
 
 from swarmsim.api.values import parse_duration
@@ -39,23 +40,7 @@ def scenario(stage: str, seed: int) -> LabScenario:
     for at in sorted(random_source.randrange(0, 2500, 10) for _ in range(random_source.randint(6, 24))):
         verb = random_source.choice(STAGE_VERBS[stage])
         target = random_source.choice(("leader", "leader", "follower", random_source.choice(names)))
-        duration = {"for": f"{random_source.choice((50, 200, 400, 700, 1000))}ms"}
-        action: dict[str, Any]
-        if verb == "partition":
-            variants = [{key: random_source.choice(names)} for key in ("with", "from")]
-            action = {verb: target, **duration, **random_source.choice(({}, {}, *variants))}
-        elif verb == "crash":
-            action = {verb: random_source.choice((target, target, target, "all")), **duration}
-        elif verb == "propose":
-            action = {verb: "leader"}
-        elif verb in ("append", "get"):
-            action = {verb: random_source.choice("xxy"), "name": random_source.choice(CLIENTS)}
-        elif verb == "compact":
-            action = {verb: random_source.choice((target, "all"))}
-        elif verb == "resend":
-            action = {verb: "all"}
-        else:
-            action = {verb: "all", **duration}
+        action = _random_action(verb, target, names, random_source)
         timeline.append({"at": f"{at}ms", **action})
         isolates_leader = target == "leader" and verb in ("partition", "crash")
         if isolates_leader and stage != "elections" and random_source.random() < 0.6:
@@ -67,6 +52,31 @@ def scenario(stage: str, seed: int) -> LabScenario:
         timeline += [
             {"at": f"{random_source.randrange(0, 2500, 10)}ms", "crash": "leader"} for _ in range((size - 1) // 2)
         ]
+    _add_hazards_of_stage(timeline, stage, random_source)
+    timeline.sort(key=lambda action: parse_duration(action["at"]))
+    return {"cluster": {"managers": size}, "timeline": timeline}
+
+
+def _random_action(verb: str, target: str, names: list[str], random_source: Random) -> dict[str, Any]:
+    duration = {"for": f"{random_source.choice((50, 200, 400, 700, 1000))}ms"}
+    if verb == "partition":
+        variants = [{key: random_source.choice(names)} for key in ("with", "from")]
+        return {verb: target, **duration, **random_source.choice(({}, {}, *variants))}
+    if verb == "crash":
+        return {verb: random_source.choice((target, target, target, "all")), **duration}
+    if verb == "propose":
+        return {verb: "leader"}
+    if verb in ("append", "get"):
+        return {verb: random_source.choice("xxy"), "name": random_source.choice(CLIENTS)}
+    if verb == "compact":
+        return {verb: random_source.choice((target, "all"))}
+    if verb == "resend":
+        return {verb: "all"}
+    return {verb: "all", **duration}
+
+
+def _add_hazards_of_stage(timeline: list[dict[str, Any]], stage: str, random_source: Random) -> None:
+    """In some runs, add the conditions that reveal the typical mistakes of this stage."""
     # With `trim`, a follower's log can extend past the last entry of an AppendEntries that it accepts.
     if stage == "replication" and random_source.random() < 0.4:
         timeline.append({"at": f"{random_source.randrange(0, 1500, 10)}ms", "trim": "all", "for": "2000ms"})
@@ -79,5 +89,3 @@ def scenario(stage: str, seed: int) -> LabScenario:
                 action["value"] = EQUAL_VALUE
     if stage == "snapshots" and random_source.random() < 0.7:
         timeline.append({"at": "0ms", "limit": random_source.choice((1, 2, 3, 5))})
-    timeline.sort(key=lambda action: parse_duration(action["at"]))
-    return {"cluster": {"managers": size}, "timeline": timeline}

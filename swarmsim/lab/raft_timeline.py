@@ -115,14 +115,20 @@ class Timeline:
         if action.get("with") in cluster.names:
             nodes = sorted({*nodes, action["with"]})
         peers = [name for name in cluster.names if name not in nodes]
-        peers = [action["from"]] if action.get("from") in peers else peers
+        if action.get("from") in peers:
+            peers = [action["from"]]
         crash_kind = "power" if kind == "crash" else ""
         duration = parse_duration(action["for"]) if "for" in action else None
         permanent_crashes = [other for other in self.actions if "crash" in other and "for" not in other]
         if duration is None and 2 * len(permanent_crashes) >= len(cluster.names):
             return  # the scenario was shrunk to fewer servers, and a majority must remain
         text = _DESCRIPTIONS[kind].format(nodes=", ".join(nodes), peers=", ".join(peers))
-        cluster.note(text + (f", for {action['for']}" if duration else "" if until else ", for good"))
+        if duration:
+            cluster.note(f"{text}, for {action['for']}")
+        elif until:
+            cluster.note(text)
+        else:
+            cluster.note(f"{text}, for good")
         if kind not in ("crash", "partition", "mute", "deafen"):
             nodes = peers = cluster.names
         entry = f"{kind} {len(cluster.actions)}"
@@ -134,19 +140,7 @@ class Timeline:
             fault = fault._replace(direction=direction, share_ppm=round(share * ALL_PACKETS))
         seq = cluster.trace.record(fault, self.env.now, 0)
         rule = _LinkFault(fault, seq, rng.stream(cluster.seed, kind, action["at"]))
-        if crash_kind:
-            for name in nodes:
-                cluster.hosts[name].crash(crash_kind, seq)
-        elif kind == "trim":
-            cluster.trims = lambda: rule.random_source.random() < 0.5
-        elif kind == "strip":
-            cluster.trims = lambda: True
-        elif kind == "restart":
-            cluster.on_overwrite = self._restart
-        elif kind == "silence":
-            cluster.loses_answers = True
-        else:
-            cluster.network.install(rule)
+        self._start_effect(rule, seq)
         if duration is not None:
             yield self.env.timeout(duration)
         elif until is not None:
@@ -156,16 +150,37 @@ class Timeline:
         else:
             return
         seq = cluster.trace.record(FaultEnded(entry, kind, fault.nodes, crash_kind), self.env.now, seq)
-        if crash_kind:
-            for name in nodes:
+        yield from self._end_effect(rule, seq)
+
+    def _start_effect(self, rule: _LinkFault, seq: int) -> None:
+        cluster, fault = self.cluster, rule.fault
+        if fault.off:
+            for name in fault.nodes:
+                cluster.hosts[name].crash(fault.off, seq)
+        elif fault.kind == "trim":
+            cluster.trims = lambda: rule.random_source.random() < 0.5
+        elif fault.kind == "strip":
+            cluster.trims = lambda: True
+        elif fault.kind == "restart":
+            cluster.on_overwrite = self._restart
+        elif fault.kind == "silence":
+            cluster.loses_answers = True
+        else:
+            cluster.network.install(rule)
+
+    def _end_effect(self, rule: _LinkFault, seq: int) -> Process:
+        cluster, fault = self.cluster, rule.fault
+        if fault.off:
+            for name in fault.nodes:
                 cluster.hosts[name].start(seq)
-        elif kind in ("trim", "strip"):
+        elif fault.kind in ("trim", "strip"):
             cluster.trims = None
-        elif kind == "silence":
+        elif fault.kind == "silence":
             cluster.loses_answers = False
-        elif kind == "restart":
+        elif fault.kind == "restart":
             cluster.on_overwrite = None
             yield self.env.timeout(2 * POLL_INTERVAL)  # until the last server that was crashed is back
         else:
             cluster.network.remove(rule, seq)
-            yield self.env.timeout(MAX_DELAY.get(kind, 0))  # the fault is over when its last message has arrived
+            # The fault is over when its last message has arrived.
+            yield self.env.timeout(MAX_DELAY.get(fault.kind, 0))

@@ -76,8 +76,10 @@ def _before_steady(scenario: Scenario, history: History, passed: Sequence[Expect
 
 
 def _ended_before_exit(scenario: Scenario, history: History, passed: Sequence[Expectation]) -> Iterator[Unused]:
+    if scenario.duration is not None:
+        return
     counts = (e for e in passed if e.subject == "service" and e.aspect in ("running", "serving", "started"))
-    for e in counts if scenario.duration is None else ():
+    for e in counts:
         has_period = e.from_ is not None or e.aspect == "started"
         if not has_period or e.until is not None or e.nothing_happens:
             continue
@@ -121,28 +123,50 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
 
 
 def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[BoundExpectation]) -> Iterator[Unused]:
+    """Yield a warning for each fault that hit no watched node and touched no tested service."""
     of_services = [e for e in expectations if e.subject == "service"]
     if all(e.nothing_happens for e in of_services):
         return
-    tested = list(dict.fromkeys(name for e in of_services for name in e.names or history.services.by_name))
-    needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
-    needed = [other for name in tested for other in all_dependencies(needs, name)]
-    had_tasks = {name for name, service in history.services.by_name.items() if service.tasks or service.former_tasks}
-    names = [name for name in dict.fromkeys([*tested, *needed]) if name in had_tasks]
-    watched = {name for e in expectations if e.subject == "node" for name in e.names}
-    watched.update(name for name, node in history.nodes.by_name.items() if any(node.member.values))
-    watched.update(name for client in history.trace.of(ClientStarted) for name in client.event.nodes)
+    names = _tested_services(scenario, history, of_services)
+    if not names:
+        return
+    watched = _watched_nodes(history, expectations)
     entries = {entry.label: entry for entry in scenario.timeline}
     by_first_label: dict[str, list[TimelineAction]] = {}  # a repeated entry misses only if all its repetitions do
     for fault in _faults(history):
         label = _event(fault).entry
         if label in entries and entries[label].rate is None:
             by_first_label.setdefault(entries[label].repeats or label, []).append(fault)
-    for label, faults in by_first_label.items() if names else ():
-        hits_watched = any(not _event(f).tasks and not watched.isdisjoint(_event(f).hit_nodes) for f in faults)
-        if not hits_watched and not any(_touches(fault, names, history) for fault in faults):
-            reason = f"it {_describe_miss(faults[0], names, scenario, history)}; {_IF_INTENDED}"
-            yield Unused(TARGET, label, reason, entries[label].line)
+    for label, faults in by_first_label.items():
+        if any(_hits_host(fault, watched) for fault in faults):
+            continue
+        if any(_touches(fault, names, history) for fault in faults):
+            continue
+        reason = f"it {_describe_miss(faults[0], names, scenario, history)}; {_IF_INTENDED}"
+        yield Unused(TARGET, label, reason, entries[label].line)
+
+
+def _tested_services(scenario: Scenario, history: History, of_services: Sequence[BoundExpectation]) -> list[str]:
+    """Return the services that have an expectation, and those that they need. Leave out any that never had a task."""
+    tested = list(dict.fromkeys(name for e in of_services for name in e.names or history.services.by_name))
+    needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
+    needed = [other for name in tested for other in all_dependencies(needs, name)]
+    had_tasks = {name for name, service in history.services.by_name.items() if service.tasks or service.former_tasks}
+    return [name for name in dict.fromkeys([*tested, *needed]) if name in had_tasks]
+
+
+def _watched_nodes(history: History, expectations: Sequence[BoundExpectation]) -> set[str]:
+    """Return the nodes that an expectation names, the managers, and the nodes to which requests are sent."""
+    watched = {name for e in expectations if e.subject == "node" for name in e.names}
+    watched.update(name for name, node in history.nodes.by_name.items() if any(node.member.values))
+    watched.update(name for client in history.trace.of(ClientStarted) for name in client.event.nodes)
+    return watched
+
+
+def _hits_host(fault: TimelineAction, nodes: set[str]) -> bool:
+    """Return whether the fault hits one of these nodes itself, rather than a task on it."""
+    e = _event(fault)
+    return not e.tasks and not nodes.isdisjoint(e.hit_nodes)
 
 
 def _faults(history: History) -> list[TimelineAction]:

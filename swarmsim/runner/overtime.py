@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, ConvergenceBound, ScenarioBinding
 from swarmsim.analysis.checks.expectations.evaluation import evaluate
@@ -36,6 +36,13 @@ MAX_EXTENSIONS = 20
 ROUTE_CHECK_INTERVAL: Micros = 10_000_000
 
 
+class _Need(NamedTuple):
+    #: The times that the run must reach for an expectation to be decided.
+    deadlines: list[Micros]
+    #: Whether it also waits for gossip to restore a route, for which no time is known.
+    awaits_gossip: bool
+
+
 class Overtime:
     """The extension of a run. `until` is the earliest time at which the run may end."""
 
@@ -54,29 +61,39 @@ class Overtime:
         history = History(trace)
         times, awaits_gossip = [self.until], False
         for e in ScenarioBinding(scenario, history).expectations():
-            names = _services(e, scenario, history)
-            if e.within is not None and e.must_last and isinstance(e.expected, tuple):
-                times += self._lasting_deadlines(e, names, history, converged)
-            if e.property == "serving" and e.at_end and self._awaits_gossip(e.names, history):
-                awaits_gossip |= evaluate(e, history, now).state is FAIL
-            for part in [batch for _, batch in e.batches] or [e]:
-                if part.restored_within is None or part.missing:
-                    continue
-                if part.property != REACHABLE_WITHIN:
-                    times += self._recovery_deadlines(part, names, history, converged)
-                    if part.subject == "leader" or evaluate(part, history, now).state is FAIL:
-                        continue  # the routes cannot change this verdict
-                if self._awaits_gossip(part.names or names, history):
-                    awaits_gossip = True
-                else:
-                    reachable = replace(part, property=REACHABLE_WITHIN)
-                    times += self._recovery_deadlines(reachable, names, history, converged)
+            need = self._need_of(e, _services(e, scenario, history), history, now, converged)
+            times += need.deadlines
+            awaits_gossip |= need.awaits_gossip
         self.until = max(times)
-        if awaits_gossip and self.until <= now:
-            self.until = now + ROUTE_CHECK_INTERVAL
-        elif self.until > now:
+        if self.until > now:
             self._extensions += 1
+        elif awaits_gossip:
+            self.until = now + ROUTE_CHECK_INTERVAL
         return self.until > now
+
+    def _need_of(self, e: BoundExpectation, names: list[str], history: History, now: Micros, converged: bool) -> _Need:
+        """Return what an expectation about the services `names` still waits for."""
+        deadlines: list[Micros] = []
+        awaits_gossip = False
+        count_must_last = e.within is not None and e.must_last and isinstance(e.expected, tuple)
+        if count_must_last:
+            deadlines += self._lasting_deadlines(e, names, history, converged)
+        if e.property == "serving" and e.at_end and self._awaits_gossip(e.names, history):
+            awaits_gossip = evaluate(e, history, now).state is FAIL
+        parts = [batch for _, batch in e.batches] or [e]
+        for part in parts:
+            if part.restored_within is None or part.missing:
+                continue
+            if part.property != REACHABLE_WITHIN:
+                deadlines += self._recovery_deadlines(part, names, history, converged)
+                if part.subject == "leader" or evaluate(part, history, now).state is FAIL:
+                    continue  # the routes cannot change this verdict
+            if self._awaits_gossip(part.names or names, history):
+                awaits_gossip = True
+            else:
+                reachable = replace(part, property=REACHABLE_WITHIN)
+                deadlines += self._recovery_deadlines(reachable, names, history, converged)
+        return _Need(deadlines, awaits_gossip)
 
     def _awaits_gossip(self, names: Sequence[str], history: History) -> bool:
         """Return whether one of the services lacks a route that gossip may restore soon."""

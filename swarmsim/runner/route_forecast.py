@@ -6,6 +6,7 @@ digest. So gossip alone goes on after the end, and only its result is recorded.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 from swarmsim.analysis.history.routes import ClientRoutes
@@ -23,7 +24,7 @@ MAX_WAIT: Micros = 300_000_000
 
 def forecast_routes(cluster: Cluster) -> None:
     """Record a `RouteExpected` for each node with containers to which gossip will restore the route."""
-    trace, network, now = cluster.trace, cluster.network, cluster.env.now
+    trace, now = cluster.trace, cluster.env.now
     clients = ClientRoutes()
     if not any(trace.of(*ROUTE_EVENTS)):
         return
@@ -38,7 +39,7 @@ def forecast_routes(cluster: Cluster) -> None:
     waiting = dict.fromkeys(filter(awaits_gossip, tasks))
     if not waiting:
         return
-    expected: dict[str, Micros] = {}
+    expected: dict[str, Micros] = {}  # for each node, the time from now until its routes are back
 
     def on_event(recorded: Recorded) -> None:
         if type(recorded.event) in clients.routes.handlers:
@@ -47,6 +48,15 @@ def forecast_routes(cluster: Cluster) -> None:
                 del waiting[node]
                 expected[node] = recorded.at - now
 
+    _run_only_gossip(cluster, on_event, is_done=lambda: not waiting)
+    for node in tasks:
+        if node in expected:
+            trace.record(RouteExpected(node, expected[node]), now, 0)
+
+
+def _run_only_gossip(cluster: Cluster, on_event: Callable[[Recorded], None], is_done: Callable[[], bool]) -> None:
+    """Let gossip go on for at most `MAX_WAIT`. Its events go to `on_event`, and stay out of the run's trace."""
+    trace, network = cluster.trace, cluster.network
     drivers = [host.drivers["gossip"] for host in cluster.hosts.values() if "gossip" in host.drivers]
     timers = {id(driver.timeout_callbacks) for driver in drivers}
 
@@ -57,8 +67,5 @@ def forecast_routes(cluster: Cluster) -> None:
     later.listeners.append(on_event)
     for driver in drivers:
         driver.out.trace = later
-    cluster.env.look_ahead(is_gossip, now + MAX_WAIT, lambda: not waiting)
+    cluster.env.look_ahead(is_gossip, cluster.env.now + MAX_WAIT, is_done)
     network.trace = trace
-    for node in tasks:
-        if node in expected:
-            trace.record(RouteExpected(node, expected[node]), now, 0)

@@ -173,6 +173,14 @@ def _saw_earlier_state(state: EntryState, timeline: TimelineRunner) -> bool:
 
 def _unused_values(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has_requests: bool) -> Iterator[Unused]:
     """Yield a warning for each `x-sim` key that has an unused value, including the values from updates."""
+    for name, key in _unused_keys(scenario, timeline, acts, has_requests):
+        if key in measured_in_use(x_sim_settings(scenario.stack.part_defining(name), name)):
+            continue  # a measurement describes the service, and is no experiment that could have missed
+        yield Unused(X_SIM, f"services.{scenario.stack.short_name(name)}.x-sim.{key}", READ_BY[key][1])
+
+
+def _unused_keys(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has_requests: bool) -> list[tuple[str, str]]:
+    """Return the service and the `x-sim` key of each value that nothing in the run has read."""
     specs = [*scenario.services.values(), *timeline.sent_specs.services.values()]
     specs += [spec for stack in scenario.deploys.values() for spec in stack.services]
     declared = [(spec.name, spec.task.container) for spec in specs]
@@ -181,20 +189,22 @@ def _unused_values(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has
     jobs = {spec.name for spec in specs if isinstance(spec.mode, ReplicatedJob | GlobalJob)}
     unused_keys: dict[tuple[str, str], None] = {}
     for name, behaviour in behaviours:
-        for key in _KEYS:
-            value = getattr(behaviour, key)
-            is_job_default = key == "run" and value == (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME)
-            if is_job_default or value == getattr(DEFAULT_BEHAVIOUR, key):
-                continue  # both are defaults, so the user may not have written this value
+        for key, value in _written_values(behaviour):
             if key == "run" and name in jobs and name in acts:
                 continue  # a job needs a run time, and a long one is how a scenario keeps it running
             is_read = any(_reads(act, spec, key, value) for act, spec in acts.get(name, ()))
             if not is_read or (key == "proxy_refresh" and not has_requests):
                 unused_keys[name, key] = None
-    for name, key in unused_keys:
-        if key in measured_in_use(x_sim_settings(scenario.stack.part_defining(name), name)):
-            continue  # a measurement describes the service, and is no experiment that could have missed
-        yield Unused(X_SIM, f"services.{scenario.stack.short_name(name)}.x-sim.{key}", READ_BY[key][1])
+    return list(unused_keys)
+
+
+def _written_values(behaviour: ContainerBehaviour) -> Iterator[tuple[str, Any]]:
+    """Yield each `x-sim` key with its value. Leave out the defaults, because the user may not have written them."""
+    for key in _KEYS:
+        value = getattr(behaviour, key)
+        is_job_default = key == "run" and value == (DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME)
+        if not is_job_default and value != getattr(DEFAULT_BEHAVIOUR, key):
+            yield key, value
 
 
 def _reads(act: str, spec: ContainerSpec, key: str, value: Any) -> bool:

@@ -47,9 +47,10 @@ def _entries(scenario: Scenario, history: History) -> Iterator[Unused]:
     for client in history.clients:
         if not client.sent and (entry := entries.get(client.event.entry)):
             yield Unused(TARGET, entry.label, "it sent no request", entry.line)
-    for action in history.entries.actions if scenario.by_invariants else ():
-        if action.error and (entry := entries.get(action.label)) and not getattr(entry.action, "refused", None):
-            yield Unused(COMMAND, entry.label, "it may have had no effect", entry.line)
+    if scenario.by_invariants:
+        for action in history.entries.actions:
+            if action.error and (entry := entries.get(action.label)) and not getattr(entry.action, "refused", None):
+                yield Unused(COMMAND, entry.label, "it may have had no effect", entry.line)
 
 
 def _ingress_typos(scenario: Scenario) -> Iterator[Unused]:

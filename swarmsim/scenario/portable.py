@@ -116,31 +116,58 @@ def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> Scenari
     data, hide = deepcopy(data), _placeholders()
     files = [content for owner, _ in stack_owners(data) for content in as_list(owner.get("content") or [])]
     files.append({key: data[key] for key in COMPOSE_KEYS if key in data})
-    timeline = written_entries(data).values()
+    timeline = list(written_entries(data).values())
     for content in files:
-        for key in [key for key in content if str(key).startswith("x-") and key != TIMES_SECTION]:
-            del content[key]  # the anchors in it have been copied to where they are used
-    changes = [entry if "update" in entry else entry.get("service") for entry in timeline]
-    files.append({"services": dict(enumerate(change for change in changes if isinstance(change, dict)))})
+        _remove_extensions(content)
+    files.append(_service_changes(timeline))
     uses = [use for content in files for use in uses_in(content, (), "", lambda path: 0)]
     for content in files:
-        for section in ("services", "networks", "volumes", "secrets", "configs"):
-            bodies = content.get(section) or {}
-            for body in (body for body in bodies.values() if isinstance(body, dict)):
-                body |= {key: _without_secrets(key, value, hide) for key, value in body.items()}
+        _hide_in_objects(content, hide)
     for owner, _ in stack_owners(data):
         if owner.get("set"):
             owner["set"] = {path: _setting(path, value, hide) for path, value in owner["set"].items()}
-    for entry in (entry for entry in timeline if "api" in entry and entry.get("body")):
-        with suppress(ValueError):  # Docker refuses a body that is no JSON
-            body = json.loads(entry["body"]) if isinstance(entry["body"], str) else entry["body"]
-            entry["body"] = _without_secrets("body", body, hide)
+    for entry in timeline:
+        if "api" in entry and entry.get("body"):
+            _hide_in_request(entry, hide)
     for owner in (data, *timeline):
         if owner.get("env"):
             owner["env"] = {
                 name: _variable(name, value, uses, hide, keeps_variables) for name, value in owner["env"].items()
             }
     return data
+
+
+def _remove_extensions(content: Keys) -> None:
+    """Remove a stack file's `x-` sections. The anchors in them have been copied to where they are used."""
+    for key in list(content):
+        if str(key).startswith("x-") and key != TIMES_SECTION:
+            del content[key]
+
+
+def _service_changes(timeline: list[Keys]) -> Keys:
+    """Return the service keys in the timeline's entries as a stack file. Changing that file changes the entries."""
+    changes = []
+    for entry in timeline:
+        change = entry if "update" in entry else entry.get("service")
+        if isinstance(change, dict):
+            changes.append(change)
+    return {"services": dict(enumerate(changes))}
+
+
+def _hide_in_objects(content: Keys, hide: Callable[[str, Any], str]) -> None:
+    """Replace the secrets in each service and other object of a stack file."""
+    for section in ("services", "networks", "volumes", "secrets", "configs"):
+        bodies = content.get(section) or {}
+        for body in bodies.values():
+            if isinstance(body, dict):
+                body |= {key: _without_secrets(key, value, hide) for key, value in body.items()}
+
+
+def _hide_in_request(entry: Keys, hide: Callable[[str, Any], str]) -> None:
+    """Replace the secrets in the body of an `api` step."""
+    with suppress(ValueError):  # Docker refuses a body that is no JSON
+        body = json.loads(entry["body"]) if isinstance(entry["body"], str) else entry["body"]
+        entry["body"] = _without_secrets("body", body, hide)
 
 
 def _placeholders() -> Callable[[str, Any], str]:
@@ -159,7 +186,8 @@ def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> A
     """Return the value of one key of a service or of another object."""
     key = _API_KEYS.get(key, key)
     if key in _COMMAND_KEYS and value:
-        arguments = [str(item) for item in (value.split() if isinstance(value, str) else value)]
+        items = value.split() if isinstance(value, str) else value
+        arguments = [str(item) for item in items]
         kept = arguments[:1] if key == "test" and arguments[:1] in (["CMD"], ["CMD-SHELL"], ["NONE"]) else []
         kept += [item for item in arguments if _SIMULATED_ARGUMENT.fullmatch(item)]
         if kept == arguments:

@@ -154,8 +154,9 @@ class Partitions:
         self._active: dict[str, FaultyLinks] = {}  # by timeline entry, or by the use of an old address
         self._hosts: dict[str, None] = {}
         self._managers: set[str] = set()
-        for recorded in () if trace is None else trace.of(*self.EVENTS):
-            self.on_event(recorded)
+        if trace is not None:
+            for recorded in trace.of(*self.EVENTS):
+                self.on_event(recorded)
 
     def at(self, time: Micros) -> NetworkState:
         """Return the state at the end of the microsecond `time`."""

@@ -11,6 +11,7 @@ import math
 from collections.abc import Generator, Mapping
 from dataclasses import field, replace
 from functools import partial
+from random import Random
 from typing import Any
 
 import simpy
@@ -254,6 +255,7 @@ class Cluster:
         managers = tuple(host.name for host in spec.hosts if host.role == "manager" and host.name not in spare)
         workers = tuple(host.name for host in spec.hosts if host.role != "manager")
         self.founder = managers[0]
+
         form_rng = rng.stream(self.seed, "form")
         out = RecordingOutbox(Address("", "form"))
         out.rng = form_rng
@@ -266,6 +268,7 @@ class Cluster:
         if leader and not spec.only:  # an established leader's next quorum check can be due at any tick
             raw = group[leader]
             raw.election_elapsed = rng.stream(self.seed, "quorum check").randrange(raw.config.election_tick)
+
         trace_outbox = RecordingOutbox(Address("", "form"))
         trace_outbox.emit = lambda event: self.trace.record(event, 0, trace_outbox.cause)  # type: ignore[method-assign]
         heartbeat, has_gossip = spec.swarm.heartbeat_period, spec.gossip and not spec.only
@@ -274,6 +277,12 @@ class Cluster:
             self._preform_raft(managers, group)
             return
         self.store_recorder.record_initial_state(trace_outbox, store)
+        self._boot_preformed_nodes(store, group, managers, leader, form_rng)
+
+    def _boot_preformed_nodes(
+        self, store: MemoryStore, group: Mapping[str, RawNode], managers: tuple[str, ...], leader: str, form_rng: Random
+    ) -> None:
+        """Start each node as a member of the swarm, with its certificate and an open session."""
         swarm = store.cluster
         assert swarm is not None, "a store without a cluster object"
         ids = {name: new_id(form_rng) for name in self.names}
@@ -282,8 +291,10 @@ class Cluster:
         on_ingress = tuple(name for name in self.names if store.nodes[name].attachments)
         for name, node in self.nodes.items():
             formed = PreformedNode(store.nodes[name], sessions, leader, group.get(name), on_ingress, swarm.network_keys)
-            role = NodeRole.MANAGER if name in managers else NodeRole.WORKER
-            raft_id = managers.index(name) + 1 if name in managers else 0
+            if name in managers:
+                role, raft_id = NodeRole.MANAGER, managers.index(name) + 1
+            else:
+                role, raft_id = NodeRole.WORKER, 0
             certificate = store.nodes[name].certificate
             identity = Identity(name, role, managers, raft_id, root=certificate.issuer).with_certificate(certificate)
             if role is NodeRole.MANAGER and swarm.unlock_key:

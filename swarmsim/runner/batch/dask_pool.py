@@ -195,8 +195,9 @@ def _prepare(context: _PoolContext) -> None:
     """Reload and verify the user's code. A worker outlives the command, so its imports may be out of date."""
     unload_user_modules()
     for hashes in context.fingerprints:
-        for name in hashes.modules if isinstance(hashes, Fingerprint) else ():
-            sys.modules.pop(name, None)
+        if isinstance(hashes, Fingerprint):
+            for name in hashes.modules:
+                sys.modules.pop(name, None)
     invalidate_caches()
     if context.piped_input is not None:
         set_standard_input(context.piped_input)

@@ -183,8 +183,10 @@ class ImportedNodes:
 
     def has_unsupported_node(self, platforms: Sequence[Platform]) -> bool:
         """Return True if some node cannot run an image that was built for these platforms."""
+        if not platforms:
+            return False
         supported = {(p.os, _ARCHITECTURES.get(p.architecture, p.architecture)) for p in platforms}
-        for node in self._nodes.values() if platforms else ():
+        for node in self._nodes.values():
             platform = node["Description"].get("Platform", {})
             os, architecture = platform.get("OS", "linux"), platform.get("Architecture", "x86_64")
             if not {(os, _ARCHITECTURES.get(architecture, architecture)), (os, "")} & supported:  # "" matches any

@@ -88,64 +88,71 @@ def relocate_paths(data: ScenarioData, source: str, target: str | None, same_dig
     become `FOLDER/./PATH`, of which the trace records only `PATH`. Without a `target`, paths become absolute, so that
     the file can be saved anywhere.
     """
-    folder = os.path.dirname(source)
-
-    def from_target(path: str) -> str:
-        if target is None:
-            return Path(os.path.abspath(path)).as_posix()
-        return relative_path(path, os.path.realpath(Path(target).parent))
-
-    def relocate(value: Any, in_trace: bool) -> Any:
-        """Rewrite a path or a list of paths. With `in_trace`, the part that the trace records stays the same."""
-        if isinstance(value, list):
-            return [relocate(item, in_trace) for item in value]
-        if not isinstance(value, str) or value == STANDARD_INPUT or os.path.isabs(value) or value.startswith("$"):
-            return value
-        if not in_trace:
-            return from_target(os.path.join(folder, value))
-        # The path may have been relocated before, and then already has the form FOLDER/./PATH.
-        old_prefix, _, traced_path = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
-        prefix = from_target(os.path.realpath(os.path.join(folder, old_prefix)))
-        # The trace drops everything up to the first `/./`, so a path that has its own `/./` needs even the prefix ".".
-        return traced_path if prefix == "." and FOLDER_END not in traced_path else f"{prefix}{FOLDER_END}{traced_path}"
-
-    def relocate_key(key: str, body: Any, in_trace: bool = False) -> Any:
-        if not isinstance(body, Mapping) or key not in body or "content" in body:
-            return body
-        return {**body, key: relocate(body[key], in_trace)}
-
-    def relocate_stack(item: Any) -> Any:
-        # `relocate` handles an item that is a path, and `relocate_key` handles one that is a mapping with `file`.
-        return relocate_key("file", relocate(item, same_digest), same_digest)
-
-    def relocate_entry(item: Any) -> Any:
-        if "do" in item:
-            return {**item, "do": [relocate_entry(step) for step in item["do"]]}
-        item = relocate_key("deploy", item, same_digest)
-        return {**item, "service": relocate_key("env_file", item["service"])} if "service" in item else item
-
-    def relocate_component(name: Any) -> Any:
-        """Put the folder before a module that the new file would not find beside it or in the working directory."""
-        if not isinstance(name, str):
-            return name
-        prefix, _, plain = name.rpartition("/")
-        home = Path(folder, prefix).resolve()
-        package = home / re.split("[.:]", plain)[0]
-        if home == Path.cwd() or not (package.is_dir() or package.with_suffix(".py").is_file()):
-            return plain
-        return f"{from_target(str(home))}/{plain}".removeprefix("./")
+    relocator = _Relocator(os.path.dirname(source), target, same_digest)
 
     result = dict(data)
     if "stack" in result:
-        result["stack"] = relocate_stack(result["stack"])
+        result["stack"] = relocator.relocate_stack(result["stack"])
     for key, relocate_item in (
-        ("stacks", relocate_stack),
-        ("timeline", relocate_entry),
-        ("components", relocate_component),
+        ("stacks", relocator.relocate_stack),
+        ("timeline", relocator.relocate_entry),
+        ("components", relocator.relocate_component),
     ):
         if result.get(key):
             result[key] = [relocate_item(item) for item in result[key]]
     for section, key in (("services", "env_file"), ("secrets", "file"), ("configs", "file")):
         if result.get(section):
-            result[section] = {name: relocate_key(key, body) for name, body in result[section].items()}
+            result[section] = {name: relocator.relocate_key(key, body) for name, body in result[section].items()}
     return result
+
+
+class _Relocator:
+    """Rewrites paths that are relative to `folder`, with a method for each kind of value that can hold one."""
+
+    def __init__(self, folder: str, target: str | None, same_digest: bool) -> None:
+        self.folder, self.target, self.same_digest = folder, target, same_digest
+
+    def from_target(self, path: str) -> str:
+        if self.target is None:
+            return Path(os.path.abspath(path)).as_posix()
+        return relative_path(path, os.path.realpath(Path(self.target).parent))
+
+    def relocate(self, value: Any, in_trace: bool) -> Any:
+        """Rewrite a path or a list of paths. With `in_trace`, the part that the trace records stays the same."""
+        if isinstance(value, list):
+            return [self.relocate(item, in_trace) for item in value]
+        if not isinstance(value, str) or value == STANDARD_INPUT or os.path.isabs(value) or value.startswith("$"):
+            return value
+        if not in_trace:
+            return self.from_target(os.path.join(self.folder, value))
+        # The path may have been relocated before, and then already has the form FOLDER/./PATH.
+        old_prefix, _, traced_path = value.partition(FOLDER_END) if FOLDER_END in value else ("", "", value)
+        prefix = self.from_target(os.path.realpath(os.path.join(self.folder, old_prefix)))
+        # The trace drops everything up to the first `/./`, so a path that has its own `/./` needs even the prefix ".".
+        return traced_path if prefix == "." and FOLDER_END not in traced_path else f"{prefix}{FOLDER_END}{traced_path}"
+
+    def relocate_key(self, key: str, body: Any, in_trace: bool = False) -> Any:
+        if not isinstance(body, Mapping) or key not in body or "content" in body:
+            return body
+        return {**body, key: self.relocate(body[key], in_trace)}
+
+    def relocate_stack(self, item: Any) -> Any:
+        # `relocate` handles an item that is a path, and `relocate_key` handles one that is a mapping with `file`.
+        return self.relocate_key("file", self.relocate(item, self.same_digest), self.same_digest)
+
+    def relocate_entry(self, item: Any) -> Any:
+        if "do" in item:
+            return {**item, "do": [self.relocate_entry(step) for step in item["do"]]}
+        item = self.relocate_key("deploy", item, self.same_digest)
+        return {**item, "service": self.relocate_key("env_file", item["service"])} if "service" in item else item
+
+    def relocate_component(self, name: Any) -> Any:
+        """Put the folder before a module that the new file would not find beside it or in the working directory."""
+        if not isinstance(name, str):
+            return name
+        prefix, _, plain = name.rpartition("/")
+        home = Path(self.folder, prefix).resolve()
+        package = home / re.split("[.:]", plain)[0]
+        if home == Path.cwd() or not (package.is_dir() or package.with_suffix(".py").is_file()):
+            return plain
+        return f"{self.from_target(str(home))}/{plain}".removeprefix("./")

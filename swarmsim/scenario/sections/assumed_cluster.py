@@ -214,7 +214,8 @@ def name_nodes(services: Sequence[ServiceSpec], sizes: ClusterSize) -> AssumedCl
 def _default_names(size: int | Sequence[str] | None, letter: str) -> list[str]:
     if isinstance(size, Sequence):
         return list(size)
-    return [f"{letter}{i + 1}" for i in range(NODES_PER_ROLE if size is None else size)]
+    count = NODES_PER_ROLE if size is None else size
+    return [f"{letter}{i + 1}" for i in range(count)]
 
 
 def _assign_names(names: list[str], missing: Sequence[str], *, fixed: bool) -> None:

@@ -67,15 +67,24 @@ def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft
             results += _read_runbook(index, item, problems) or [None]
         else:
             results.append(read_draft(index, item, problems))
-    valid = [d for d in results if d is not None]
-    verb_counts = Counter(d.verb for d in valid if not isinstance(d.name, time_refs.OptionEntryName))
-    repeated_verbs = {verb for verb, number in verb_counts.items() if number > 1}
+    valid = [draft for draft in results if draft is not None]
+    _assign_labels(valid)
+    return [copy for draft in valid for copy in expand_repetitions(draft)], len(valid) == len(results)
+
+
+def _assign_labels(drafts: list[EntryDraft]) -> None:
+    """Label each entry with its name, or else with its verb. A verb that several entries use is numbered: `crash 2`."""
+    verb_counts = Counter(draft.verb for draft in drafts if not isinstance(draft.name, time_refs.OptionEntryName))
     ordinals: Counter[str] = Counter()
-    for draft in valid:
+    for draft in drafts:
         ordinals[draft.verb] += 1
         draft.ordinal = ordinals[draft.verb]
-        draft.label = draft.name or (f"{draft.verb} {draft.ordinal}" if draft.verb in repeated_verbs else draft.verb)
-    return [copy for draft in valid for copy in expand_repetitions(draft)], len(valid) == len(results)
+        if draft.name:
+            draft.label = draft.name
+        elif verb_counts[draft.verb] > 1:
+            draft.label = f"{draft.verb} {draft.ordinal}"
+        else:
+            draft.label = draft.verb
 
 
 def _read_runbook(index: int, data: Mapping[Any, Any], problems: ProblemCollector) -> list[EntryDraft]:

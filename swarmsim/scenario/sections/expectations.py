@@ -88,7 +88,8 @@ def _parse_event_condition(data: Mapping[Any, Any], path: KeyPath, problems: Pro
 def _impossible_value(field_type: Any, value: str) -> str:
     """Return an error if an event's field of this type can never have the value, and otherwise ""."""
     allowed: list[str] = []
-    for kind in get_args(field_type) if isinstance(field_type, UnionType) else (field_type,):
+    alternatives = get_args(field_type) if isinstance(field_type, UnionType) else (field_type,)
+    for kind in alternatives:
         if kind is int and re.fullmatch(r"-?\d+", value):
             return ""
         if kind is bool or kind is NoneType:
@@ -148,12 +149,14 @@ def upgraded_expectations(expect: list[Any], text: str) -> list[Any]:
 def _parse_expectation(
     index: int, data: Any, known: KnownNames | None, path: KeyPath, problems: ProblemCollector, check_anchors: bool
 ) -> Expectation | None:
+    """Find an expectation's subject, validate its keys, and resolve its names. Record each mistake in `problems`."""
     if not isinstance(data, Mapping):
         text = f"an expectation must be a mapping, not {describe_value(data)}; write - {{service: web, running: 3}}"
         problems.add(path, text)
         return None
     if _has_mistaken_key(data, path, problems):
         return None
+
     # A recovery covers all services if no key is a subject or looks like a misspelled one.
     recovery_key = next((key for key in RECOVERY_KEYS if key in data), "")
     covers_all = recovery_key and not any(closest_match(str(key), SUBJECTS) for key in data)
@@ -163,10 +166,13 @@ def _parse_expectation(
     problems_before = len(problems.collected)
     if recovery_key and not _accepts_recovery(recovery_key, data, subject, path, problems):
         return None
-    model_class, where = (AllServices, f"`{recovery_key}`") if covers_all else (SUBJECTS[subject], f"`{subject}`")
-    model = problems.validate(model_class, dict(data), path, where)
+    if covers_all:
+        model: Any = problems.validate(AllServices, dict(data), path, f"`{recovery_key}`")
+    else:
+        model = problems.validate(SUBJECTS[subject], dict(data), path, f"`{subject}`")
     if model is None:
         return None
+
     aspect = _find_aspect(model, subject, path, problems)
     _check_timing(model, subject, aspect, path, problems)
     target = _expected_target(model, subject, known, path, problems) if known and not covers_all else None
@@ -177,17 +183,14 @@ def _parse_expectation(
         return None
     _check_period(model, path, problems)
     after = getattr(model, "after", None)
-    if recovery_key and known and check_anchors and after and after.anchor in known.entries.runbooks:
-        hint = f"remove `after` to judge every outage, or name a step, or write after: {after.anchor}.end"
-        problems.add((*path, "after"), f"`after: {after.anchor}` would judge only the runbook's first step; {hint}")
-    from_ = getattr(model, "from_", None)
-    if aspect == "uptime" and from_ is None:
-        from_ = TimeRef(STEADY)
+    batches = None
+    if known and check_anchors and after:
+        if recovery_key:
+            _check_recovery_anchor(after, known.entries, path, problems)
+        # An unknown anchor adds no problem if an earlier expectation on the same line has it too.
+        batches = problems.check_key((*path, "after"), known.entries.batches, after)
+
     reached_within = getattr(model, "reached_within", None)
-    # An unknown anchor adds no problem if an earlier expectation on the same line has it too.
-    batches = (
-        problems.check_key((*path, "after"), known.entries.batches, after) if known and check_anchors and after else ()
-    )
     return Expectation(
         index=index,
         line=problems.line(path),
@@ -200,7 +203,7 @@ def _parse_expectation(
         error=getattr(model, "error", None) or "",
         within=_within_range(getattr(model, "within", None) or reached_within),
         after=after,
-        from_=from_,
+        from_=_period_start(model, aspect),
         until=getattr(model, "until", None),
         nothing_happens=getattr(model, "nothing_happens", False),
         must_last=reached_within is None,
@@ -361,6 +364,20 @@ def _check_period(model: Any, path: KeyPath, problems: ProblemCollector) -> None
         return
     if start.low >= stop.low:
         problems.add(path, f"`from: {start}` must be earlier than `until: {stop}`")
+
+
+def _check_recovery_anchor(after: TimeRef, resolver: AnchorResolver, path: KeyPath, problems: ProblemCollector) -> None:
+    if after.anchor in resolver.runbooks:
+        hint = f"remove `after` to judge every outage, or name a step, or write after: {after.anchor}.end"
+        problems.add((*path, "after"), f"`after: {after.anchor}` would judge only the runbook's first step; {hint}")
+
+
+def _period_start(model: Any, aspect: str) -> TimeRef | None:
+    """Return the value of `from`. For `uptime`, the default is `steady`."""
+    start: TimeRef | None = getattr(model, "from_", None)
+    if start is None and aspect == "uptime":
+        return TimeRef(STEADY)
+    return start
 
 
 def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath, problems: ProblemCollector) -> Any:

@@ -248,7 +248,8 @@ def prune_services(client: StackClient, stack: Any) -> ApiCalls:
 def remove_all(client: StackClient, kind: str, objects: Iterable[Any], request: Any = m.RemoveService) -> ApiCalls:
     """Remove the objects one at a time, services in name order. Return whether any removal failed."""
     failed = False
-    for obj in sorted(objects, key=lambda o: o.name) if kind == "service" else objects:
+    ordered = sorted(objects, key=lambda o: o.name) if kind == "service" else objects
+    for obj in ordered:
         client.announce("REMOVE", kind, obj.name)
         try:
             yield from client.send(request(obj.id))
@@ -302,7 +303,8 @@ def _deploy_files(client: StackClient, stack: Any, kind: str, get: Any, update: 
 
     An existing object is updated even if it belongs to another stack. An update can change only the labels.
     """
-    for spec in stack.secrets if kind == "secret" else stack.configs:
+    specs = stack.secrets if kind == "secret" else stack.configs
+    for spec in specs:
         if spec.name in stack.external[kind]:
             continue
         existing = yield from client.find(get(spec.name))

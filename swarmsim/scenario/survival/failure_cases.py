@@ -231,7 +231,9 @@ def _drain(scenario: Scenario) -> Iterator[FailureCase]:
 
 def _isolate(scenario: Scenario) -> Iterator[FailureCase]:
     at = start_time(scenario)
-    for node in scenario.nodes if len(scenario.nodes) > 1 else ():
+    if len(scenario.nodes) <= 1:
+        return
+    for node in scenario.nodes:
         entry = {"at": at, "partition": node, "for": "1m"}
         yield FailureCase(f"isolate:{node}", f"{node} partitioned for 1 min", (entry,))
 

@@ -56,9 +56,10 @@ class Overlays:
 def networks_of(task: Task) -> list[str]:
     """Return the task's overlay networks. Ingress comes first, if the task publishes a port on it."""
     networks = [attachment.network_id for attachment in task.networks if attachment.addresses]
-    for port in task.endpoint.ports if task.endpoint and networks else ():
-        if port.publish_mode is PublishMode.INGRESS:
-            return [INGRESS, *networks[1:]]
+    if task.endpoint and networks:
+        for port in task.endpoint.ports:
+            if port.publish_mode is PublishMode.INGRESS:
+                return [INGRESS, *networks[1:]]
     return networks
 
 
@@ -83,7 +84,9 @@ def leave_unused(task: Task, running: Iterable[Task], overlays: Overlays) -> Non
     """Leave the networks of a stopped task that none of the `running` tasks is on."""
     unused = dict.fromkeys(networks_of(task))
     unused.pop(INGRESS, None)
-    for other in running if unused else ():
+    if not unused:
+        return
+    for other in running:
         for attachment in other.networks:
             unused.pop(attachment.network_id, None)
         if not unused:

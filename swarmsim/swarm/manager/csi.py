@@ -72,7 +72,9 @@ class CsiManager(Machine):
 
     def _register_node(self, node: Node) -> None:
         """Record the node's ID for each driver. IDs of drivers that it no longer reports are kept (`handleNode`)."""
-        for info in node.description.csi if node.description is not None else ():
+        if node.description is None:
+            return
+        for info in node.description.csi:
             self._csi_node_ids.setdefault(info.plugin, {})[node.id] = info.node_id
 
     # -- processing one volume --

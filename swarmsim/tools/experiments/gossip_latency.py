@@ -70,7 +70,8 @@ def propagation_time(nodes: int, change: str, in_step: bool, seed: int) -> float
     removed = change == "row deleted"
     cluster.send(writer, RemoveEndpoint("task", NETWORK) if removed else AddEndpoint(endpoint))
     cluster.run(LIMIT)
-    arrivals = [r.at for r in cluster.trace.of(EndpointDropped if removed else EndpointLearned) if r.at >= changed_at]
+    arrival_event = EndpointDropped if removed else EndpointLearned
+    arrivals = [r.at for r in cluster.trace.of(arrival_event) if r.at >= changed_at]
     assert len(arrivals) == nodes, f"{len(arrivals)} of {nodes} nodes know"
     return (max(arrivals) - changed_at) / SECOND
 

@@ -181,7 +181,9 @@ def links_left(scenario: Scenario) -> list[tuple[str, str]]:
 
 def _pairs(partition: Any, names: Sequence[str]) -> list[frozenset[str]]:
     peers = names if partition.peers == "nodes" else partition.peers
-    return [frozenset((partition.partition, peer)) for peer in ([peers] if isinstance(peers, str) else peers)]
+    if isinstance(peers, str):
+        peers = [peers]
+    return [frozenset((partition.partition, peer)) for peer in peers]
 
 
 def _cell(results: Sequence[LivenessResult], expected: str) -> str:

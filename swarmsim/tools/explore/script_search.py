@@ -138,7 +138,8 @@ class ScriptSearch:
         reductions = FEWER_ENTRIES if cause == HANG_VIOLATION else (*FEWER_ENTRIES, with_rounded_times)
         small, _ = minimize(data, fails, reductions=reductions)
         results = []
-        for candidate in [small] if small == data else [small, data]:
+        candidates = [small] if small == data else [small, data]
+        for candidate in candidates:
             runs = [self._run(candidate) for _ in range(REPEATS)]
             failed = [run for run in runs if cause_of(run) == cause]
             results.append(ConfirmedFailure(candidate, failed, len({run.result.digest for run in runs}) == 1))

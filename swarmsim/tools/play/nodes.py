@@ -103,7 +103,9 @@ def with_nodes(scenario: Scenario, rows: Sequence[Row]) -> Scenario:
     nodes: dict[str, dict[str, Any]] = {}
     for selector, keys in (scenario.data["cluster"].get("nodes") or {}).items():
         others = {key: value for key, value in keys.items() if key not in given}
-        for name in set(known.name_or_range(selector)) & {*managers, *workers} if others else ():
+        if not others:
+            continue
+        for name in set(known.name_or_range(selector)) & {*managers, *workers}:
             nodes[name] = nodes.get(name, {}) | others
     for name, keys in node_settings(rows, HostConfig("", "worker").merged_with(scenario.cluster.defaults)).items():
         nodes[name] = nodes.get(name, {}) | keys

@@ -204,7 +204,9 @@ def _lasting_harm(result: Result) -> Iterator[str]:
 def _broken_services(result: Result) -> Iterator[str]:
     """Yield the services that fail a check, lack replicas or completions at the end, or are stuck in an update."""
     for name, service in result.history.services.by_name.items():
-        problems = (p for v in result.standard_verdicts for p in v.violations + (v.tolerated if service.is_job else ()))
+        problems = [problem for verdict in result.standard_verdicts for problem in verdict.violations]
+        if service.is_job:
+            problems += [problem for verdict in result.standard_verdicts for problem in verdict.tolerated]
         lacks_replicas = not result.history.downtime[name].recovered and not _has_done_its_work(result.history, name)
         if lacks_replicas or service.update.now in _UNFINISHED or any(p.service == name for p in problems):
             yield name

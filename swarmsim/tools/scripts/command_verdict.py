@@ -95,14 +95,16 @@ class Judge:
             yield violation("no-request", "exited with code 0, although no request of it reached the swarm")
         for name, kind, text in problems:
             yield violation("false-success", "exited with code 0, but {text}", service=name, variant=kind, text=text)
-        for name, progress in done.unfinished.items() if done.has_waited or not self.as_test else ():
-            if name not in (problem.service for problem in problems):
-                text = "exited with code 0 before the new version of {service} ran: it had {progress}"
-                yield violation("early-success", text, service=name, progress=progress)
-        for name in done.stopped_services if done.has_changed_nodes else ():
-            if Fact("service", name) in done.state.final and not done.state.is_at_zero(name):
-                text = "left {service} without a running container"
-                yield violation("left-broken", text, service=name, variant="service")
+        if done.has_waited or not self.as_test:
+            for name, progress in done.unfinished.items():
+                if name not in (problem.service for problem in problems):
+                    text = "exited with code 0 before the new version of {service} ran: it had {progress}"
+                    yield violation("early-success", text, service=name, progress=progress)
+        if done.has_changed_nodes:
+            for name in done.stopped_services:
+                if Fact("service", name) in done.state.final and not done.state.is_at_zero(name):
+                    text = "left {service} without a running container"
+                    yield violation("left-broken", text, service=name, variant="service")
 
     def _empty_success(self) -> list[Violation]:
         done = self.done
@@ -142,7 +144,9 @@ class Judge:
         """Return the command's deployments that failed. Without a goal to compare with, a refused one counts too."""
         deployments = self.done.deployments
         problems = list(deployments.failures(self.done.ended_at, with_removed=not self.as_test))
-        for write in self.done.log.refused if self.goal is None else ():
+        if self.goal is not None:
+            return problems
+        for write in self.done.log.refused:
             is_missing = write.action == "create" and write.name not in deployments.latest and not self.as_test
             is_deployment = write.kind == "service" and (is_missing or write.action == "update")
             if is_deployment and write.name not in deployments.current:
@@ -154,16 +158,18 @@ class Judge:
             return
         skipped = goal.step_targets ^ self.done.step_targets  # if a fault stops a step, the command is not to blame
         seen = {goal.general_name("service", name) for name in self.done.deployments.current}
-        for fact, text in differences(self.done.state, goal.state, goal.patterns) if goal.state else ():
-            if fact.name not in skipped:
-                seen.add(fact.name)
-                yield Problem(fact.name if fact.kind == "service" else "", "not-deployed", text)
-        failed = {(write.kind, write.name) for write in self.done.log.writes if write.error}
-        for kind, name in goal.stops - self.done.stops if goal.state else ():
-            if (kind, name) in failed:
-                seen.add(name)
-                action = "drained" if kind == "node" else "scaled to 0"
-                yield Problem("", "not-deployed", f"{kind} {name} is not {action} at a step where it is without faults")
+        if goal.state:
+            for fact, text in differences(self.done.state, goal.state, goal.patterns):
+                if fact.name not in skipped:
+                    seen.add(fact.name)
+                    yield Problem(fact.name if fact.kind == "service" else "", "not-deployed", text)
+            failed = {(write.kind, write.name) for write in self.done.log.writes if write.error}
+            for kind, name in goal.stops - self.done.stops:
+                if (kind, name) in failed:
+                    seen.add(name)
+                    action = "drained" if kind == "node" else "scaled to 0"
+                    text = f"{kind} {name} is not {action} at a step where it is without faults"
+                    yield Problem("", "not-deployed", text)
         for name in goal.deployed:
             if goal.general_name("service", name) not in seen and name not in skipped:
                 text = f"service {name} is never created, updated or scaled; without faults it is"

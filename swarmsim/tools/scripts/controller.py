@@ -27,7 +27,9 @@ SETTLING_STEPS = [5_000_000 * 2**doublings for doublings in range(7)]
 
 def check_scenario(scenario: Scenario) -> None:
     """Refuse what a controller would be blamed for: a live simulation does not repair its drawn failures at the end."""
-    for e in scenario.expect if scenario.has_rates else ():
+    if not scenario.has_rates:
+        return
+    for e in scenario.expect:
         if e.aspect != "uptime" and not (e.after or e.from_ or e.until or e.restored_within or e.waived):
             raise SwarmsimError(
                 f"`{e.text}` is about the end of the run, but with a controller the failures of `mtbf` go on until "

@@ -51,7 +51,8 @@ class Guard:
     def __init__(self, server: Server, folder: Path) -> None:
         self.server, self.folder = server, folder
         config = server.simulation.scenario.command
-        self._allowed = [absolute_url(url) for url in (config.allowed_daemons if config else ())]
+        allowed_daemons = config.allowed_daemons if config else ()
+        self._allowed = [absolute_url(url) for url in allowed_daemons]
         self._listed_host_count = 0
         self._list_daemons()
         server.pacer.after_advance.append(self._list_daemons)

@@ -94,7 +94,9 @@ def _environment(pid: str) -> bytes:
     """Return a process's variables. They read as empty during `exec`, so try again for as long as it is busy."""
     file = Path("/proc", pid, "environ")
     variables = file.read_bytes()
-    for _ in range(0 if variables else 50):
+    if variables:
+        return variables
+    for _ in range(50):
         process = processes.read_process(int(pid))
         variables = file.read_bytes()
         if variables or process is None or not {"R", "D"} & set(process.states):  # running, or waiting for the disk

@@ -63,7 +63,8 @@ def read_facts(server: ServerState, only: tuple[str, str] | None = None) -> froz
     """Describe all objects of the swarm, or `only` the one with this kind and name."""
     store, facts = server.simulation.cluster.store(), set[Fact]()
     for kind in ("service", "node", "network", "secret", "config", "swarm"):
-        for item in getattr(store, "clusters" if kind == "swarm" else f"{kind}s").values():
+        table = "clusters" if kind == "swarm" else f"{kind}s"
+        for item in getattr(store, table).values():
             name = item.hostname if kind == "node" else item.spec.name
             if only in (None, (kind, name)):
                 data = {**_as_json(server, kind, item), "Name": None}

@@ -38,7 +38,8 @@ _ADDED_FIELDS: dict[type[writes.Write], tuple[tuple[int, str], ...]] = {
 def _find_field(data: Any, path: str) -> list[tuple[dict[str, Any], str]]:
     """Return each object that has the field at the dotted `path`, with its key. Ignore case, and search list items."""
     name, _, rest = path.partition(".")
-    owners = [item for item in (data if isinstance(data, list) else [data]) if isinstance(item, dict)]
+    items = data if isinstance(data, list) else [data]
+    owners = [item for item in items if isinstance(item, dict)]
     matches = [(owner, key) for owner in owners for key in owner if key.lower() == name.lower()]
     return [match for owner, key in matches for match in _find_field(owner[key], rest)] if rest else matches
 

@@ -117,7 +117,8 @@ class Baseline:
         counts_vacancies = file in self.with_vacant_nodes
         never = not_recovered(runs, "not_recovered" if counts_vacancies else "desired_not_recovered")
         by_old_method = longest_outages(runs, self._method(file))
-        for service, (new, run) in longest_outages(runs, "outages" if counts_vacancies else "desired_outages").items():
+        method = "outages" if counts_vacancies else "desired_outages"
+        for service, (new, run) in longest_outages(runs, method).items():
             old = self.by_file[file].get(service)
             used_to_recover = service not in self.never_recovered.get(file, ())
             if old is None or (service not in never and not used_to_recover):

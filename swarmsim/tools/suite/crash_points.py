@@ -94,10 +94,11 @@ def try_points(
     report.total, report.untried = len(points), list(_untried_writes(logic, commits, ended_at))
     chosen = [points[at] for at in choose_points({at: point.rank for at, point in points.items()}, max_points)]
     cases = [(point, how) for point in chosen for how in target.interruptions(point)]
-    for point, label in _entries_to_miss(chosen, reference, undisturbed) if logic else ():
-        cases.append((point, {**target.interruptions(point)[0], "away_until": label}))
-        if reference.program and point.rank != OWN:  # a restart would also clear a stale cache
-            cases.append((point, {"effect": "freeze", "away_until": label}))
+    if logic:
+        for point, label in _entries_to_miss(chosen, reference, undisturbed):
+            cases.append((point, {**target.interruptions(point)[0], "away_until": label}))
+            if reference.program and point.rank != OWN:  # a restart would also clear a stale cache
+                cases.append((point, {"effect": "freeze", "away_until": label}))
     interruptions = [Interruption(how, report.seed, point.name) for point, how in cases]
     base, judge = RunSpec(scenario.file, keys=report.keys), partial(_judge, target, undisturbed)
     for done, effect in enumerate(run_interrupted(base, interruptions, judge, jobs)):

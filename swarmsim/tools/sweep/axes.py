@@ -59,7 +59,12 @@ class Axis(NamedTuple):
         return Setting(self.path, part if isinstance(part, str) else next(part.texts()))
 
     def settings(self) -> list[Setting]:
-        texts = (text for part in self.parts for text in ([part] if isinstance(part, str) else part.texts()))
+        texts: list[str] = []
+        for part in self.parts:
+            if isinstance(part, str):
+                texts.append(part)
+            else:
+                texts.extend(part.texts())
         return [Setting(self.path, text) for text in dict.fromkeys(texts)]
 
 

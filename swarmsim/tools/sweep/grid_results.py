@@ -249,9 +249,10 @@ class SweepGrid:
             }
             for n, variant in enumerate(self.variants)
         ]
-        for n, data in enumerate(variants if self.has_rates else ()):
-            uptimes = {name: rows[n] for name, rows in self.uptimes.items()}
-            data.update(managers_uptime=uptimes.pop(LEADER), uptime=uptimes)
+        if self.has_rates:
+            for n, data in enumerate(variants):
+                uptimes = {name: rows[n] for name, rows in self.uptimes.items()}
+                data.update(managers_uptime=uptimes.pop(LEADER), uptime=uptimes)
         return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": to_json_data(variants)}
 
     def plot(self, path: str | None = None) -> Picture:

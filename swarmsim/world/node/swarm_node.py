@@ -75,8 +75,10 @@ class SwarmNode:
         host.boot = self.boot
         host.on_crash.append(self._on_engine_end)
         host.trace_for = self._trace_for
-        sleepers = ("raft", "agent", "dispatcher")  # the machines that skip heartbeats while nothing can fail
-        for name in (*sleepers, "gossip") if context.gossip_peers else sleepers:
+        sleepers = ["raft", "agent", "dispatcher"]  # the machines that skip heartbeats while nothing can fail
+        if context.gossip_peers:
+            sleepers.append("gossip")
+        for name in sleepers:
             host.network.sleepers[Address(host.name, name)] = None
 
     def _on_engine_end(self, crash_kind: str, cause: int) -> None:

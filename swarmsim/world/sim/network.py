@@ -366,15 +366,8 @@ class Network:
             loses_all_acks = self.needs_acks and self._link_settings(link.dst, link.src)[1] >= 1
             if loss >= 1 or loses_all_acks:
                 return None  # this loss lasts for the whole run, so there is no point in stalling the message
-        needs_acks = stream and self.needs_acks
         for rule in self.rules:
-            if not _matches_port(rule, link.port, stream):
-                continue
-            # A rule for a port applies to the direction in which the connection was opened, even for a reply.
-            src, dst = (link.dst, link.src) if rule.port and transport is REPLY else (link.src, link.dst)
-            verdict = rule.verdict(src, dst, stream, self.env.now)
-            if verdict is None and needs_acks and not rule.port and rule.blocks(dst, src):
-                verdict = rule.verdict(dst, src, stream, self.env.now)  # no acknowledgement comes back
+            verdict = self._verdict_of(rule, link, transport, stream)
             if verdict is None:
                 continue
             action, value = verdict
@@ -382,11 +375,7 @@ class Network:
             if action == "drop":
                 rule.effect_count += 1 if is_noticed else 0
                 self._mark_blocked(link, rule, value)
-                if self._is_call_to_manager(link, packet):
-                    self.env.process(self._retransmit_call(link, packet))
-                elif stream and link.port != PORT_GOSSIP:  # gossip repeats a blocked attempt by itself
-                    pushed = packet.kind == MESSAGE and packet.dst.machine in SESSION_ENDS
-                    link.stall(self.env.now, (packet, transport), pushed)
+                self._retry_blocked(link, packet, transport, stream)
                 return None
             if action == "delay":
                 extra += value
@@ -402,15 +391,49 @@ class Network:
             link.blocked = self._blocks_any_traffic(link)
         if loss and stream:
             return extra + _retransmit_delay(link, loss, loss_rules)
-        for copy_delay in copy_delays:  # each copy is lost independently
-            if not loss or link.passes(loss):
-                self._schedule_arrival(packet.copy(), delay + extra + copy_delay)
+        if copy_delays:
+            self._send_copies(link, packet, delay + extra, copy_delays, loss)
         if loss and not link.passes(loss):
-            for rule in loss_rules:
-                rule.effect_count += 1
-            self.trace.note("datagram lost", self.env.now, link.src, link.dst)
+            self._record_lost_datagram(link, loss_rules)
             return None
         return extra
+
+    def _verdict_of(
+        self, rule: NetworkRule, link: NetworkLink, transport: Transport, stream: bool
+    ) -> tuple[str, Any] | None:
+        """Return what one rule does to a packet on this link, or None if it lets the packet pass."""
+        src, dst = link.src, link.dst
+        if rule.port:
+            if not _matches_port(rule, link.port, stream):
+                return None
+            if transport is REPLY:  # a rule for a port applies to the direction in which the connection was opened
+                src, dst = dst, src
+            return rule.verdict(src, dst, stream, self.env.now)
+        verdict = rule.verdict(src, dst, stream, self.env.now)
+        if verdict is None and stream and self.needs_acks and rule.blocks(dst, src):
+            return rule.verdict(dst, src, stream, self.env.now)  # no acknowledgement comes back
+        return verdict
+
+    def _retry_blocked(self, link: NetworkLink, packet: Packet, transport: Transport, stream: bool) -> None:
+        """Arrange for a dropped packet to be sent again, if TCP would do that."""
+        if self._is_call_to_manager(link, packet):
+            self.env.process(self._retransmit_call(link, packet))
+        elif stream and link.port != PORT_GOSSIP:  # gossip repeats a blocked attempt by itself
+            pushed = packet.kind == MESSAGE and packet.dst.machine in SESSION_ENDS
+            link.stall(self.env.now, (packet, transport), pushed)
+
+    def _send_copies(
+        self, link: NetworkLink, packet: Packet, delay: Micros, copy_delays: list[Micros], loss: float
+    ) -> None:
+        """Send the duplicates of a datagram. Each copy is lost independently."""
+        for copy_delay in copy_delays:
+            if not loss or link.passes(loss):
+                self._schedule_arrival(packet.copy(), delay + copy_delay)
+
+    def _record_lost_datagram(self, link: NetworkLink, loss_rules: list[NetworkRule]) -> None:
+        for rule in loss_rules:
+            rule.effect_count += 1
+        self.trace.note("datagram lost", self.env.now, link.src, link.dst)
 
     def _is_call_to_manager(self, link: NetworkLink, packet: Packet) -> bool:
         return self.backs_off and packet.kind == CALL and link.port == PORT_CONTROL and not _is_for_peer(packet)
@@ -419,7 +442,8 @@ class Network:
         """Resend a blocked call at the first retransmission that gets through, if its caller is still waiting."""
         assert self.guard is not None, "a call to a manager without a swarm"
         first_sent_at = self.env.now
-        for offset in SYN_TIMES[1:] if self.guard.must_dial(packet) else RESEND_TIMES:
+        offsets = SYN_TIMES[1:] if self.guard.must_dial(packet) else RESEND_TIMES
+        for offset in offsets:
             yield simpy.Timeout(self.env, first_sent_at + offset - self.env.now)
             caller = self.hosts[link.src].drivers.get(packet.src.machine)
             if caller is None or not caller.is_awaiting(packet.body.id) or self.env.now >= packet.body.deadline:
@@ -628,8 +652,9 @@ class Network:
 def _retransmit_delay(link: NetworkLink, loss: float, loss_rules: Sequence[NetworkRule]) -> Micros:
     """Draw a stream message's retransmission delay, and credit it to the rules that lose packets."""
     extra = link.draw_retransmit_delay(loss)
-    for rule in loss_rules if extra else ():
-        rule.effect_count += 1
+    if extra:
+        for rule in loss_rules:
+            rule.effect_count += 1
     return extra
 
 

@@ -516,7 +516,8 @@ class PruneNetworksWrite(Write):
         daemon.check_up()
         view = (yield from daemon.await_view()) if daemon.is_manager else None
         removed = []
-        for network in [*daemon.node.engine.networks.values(), *(local.swarm_networks(daemon, view) if view else ())]:
+        swarm_networks = local.swarm_networks(daemon, view) if view else ()
+        for network in [*daemon.node.engine.networks.values(), *swarm_networks]:
             is_too_new = network.created_at >= self.before
             if network.spec.ingress or is_too_new or not self.filters.allows_prune(network.spec.labels):
                 continue

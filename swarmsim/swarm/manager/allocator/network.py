@@ -318,7 +318,8 @@ class NetworkAllocator:
         if held is None:
             return False
         freed = False
-        for network_id in list(held) if networks is None else list(networks):
+        network_ids = list(held) if networks is None else list(networks)
+        for network_id in network_ids:
             address = held.pop(network_id, None)
             pools = self.networks.get(network_id)
             if address is not None and pools is not None:
@@ -429,8 +430,9 @@ class NetworkAllocator:
 
     def restore_service(self, service: Service) -> None:
         """Reserve the service's addresses and ports as recorded in the store."""
-        for network_id, address in service.endpoint.virtual_ips if service.endpoint is not None else ():
-            self.restore_address(("service", service.id), network_id, address)
+        if service.endpoint is not None:
+            for network_id, address in service.endpoint.virtual_ips:
+                self.restore_address(("service", service.id), network_id, address)
         self.ports.restore(service)
 
     def restore_address(self, owner: Owner, network_id: str, address: str) -> None:

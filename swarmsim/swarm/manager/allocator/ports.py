@@ -104,7 +104,9 @@ class PortAllocator:
 
     def restore(self, service: Service) -> None:
         """Reserve the service's ports as recorded in the store. If two services have a number, the first one wins."""
-        for port in service.endpoint.ports if service.endpoint is not None else ():
+        if service.endpoint is None:
+            return
+        for port in service.endpoint.ports:
             if port.publish_mode is PublishMode.INGRESS and port.published_port:
                 space = self._spaces[port.protocol]
                 if port.published_port not in space.owners:

@@ -93,4 +93,5 @@ def _check_unused(rules: FileRules, name: str, tx: Any) -> None:
 
 def _references(rules: FileRules, service: Service) -> list[str]:
     container = service.spec.task.container
-    return [r.name for r in (container.secrets if rules is SECRETS else container.configs)]
+    references = container.secrets if rules is SECRETS else container.configs
+    return [r.name for r in references]

@@ -110,9 +110,8 @@ class RaftNode(ReadyLoop):
     def on_message(self, src: Address, message: Any, out: Outbox) -> Handler:
         if type(message) is Disturbed:
             self._disturbed_at = out.now
-            if self._skipping_since is None:
-                return None
-            if message.node in self._absent.values() or not out.quiet(*self.members()):
+            is_skipping = self._skipping_since is not None
+            if is_skipping and (message.node in self._absent.values() or not out.quiet(*self.members())):
                 self._wake(out)
             return None
         if type(message) is SkipHeartbeats:

@@ -83,9 +83,10 @@ class ChurnGenerator(RolloutGenerator):
         self._try_add(now + self.random_time(25_000, 70_000), {"crash": "leader", "for": self._capped(20_000)}, file)
         # Several replicas stay on paused nodes, which tempts a component to move them all at once.
         now += 120_000
-        for node in self.setup.workers[:2] if self._allowed_verbs(["activate"]) else ():
-            if self._try_add(now, {"pause": node}, file):
-                self._try_add(now + 40_000, {"activate": node}, file)
+        if self._allowed_verbs(["activate"]):
+            for node in self.setup.workers[:2]:
+                if self._try_add(now, {"pause": node}, file):
+                    self._try_add(now + 40_000, {"activate": node}, file)
 
 
 class StaleLeaderGenerator(PhaseGenerator):

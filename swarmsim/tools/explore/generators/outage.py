@@ -86,7 +86,9 @@ class OutageGenerator(SequenceGenerator):
 
     def _add_random(self, verbs: Sequence[Verb], now: int, file: str, node: str = "", duration: int = 0) -> None:
         """Add an entry with one of these verbs. If given, `node` and `duration` replace the random values."""
-        for _ in range(MAX_TRIES if verbs else 0):
+        if not verbs:
+            return
+        for _ in range(MAX_TRIES):
             verb = self.rng.choice(verbs)
             entry = self.random_entry(verb)
             entry |= {verb.verb: node} if node else {}

@@ -85,9 +85,10 @@ class Repairs:
         if result.outcome is Outcome.VIOLATION or any(finding.name not in REPAIRABLE for finding in findings):
             return None
         stuck = group_pairs((finding.problem.service, finding.name) for finding in findings)
-        for service in result.cluster.store().services.values() if stuck else ():
-            if _keeps_failing(service.spec.task) and not is_job(service) and not self._is_users(service.name):
-                stuck.setdefault(service.name, [EXITING])  # it is between two exits, and would be stuck next time
+        if stuck:
+            for service in result.cluster.store().services.values():
+                if _keeps_failing(service.spec.task) and not is_job(service) and not self._is_users(service.name):
+                    stuck.setdefault(service.name, [EXITING])  # it is between two exits, and would be stuck next time
         commands = self._commands(result, stuck)
         if not commands:
             return None

@@ -26,7 +26,8 @@ NETWORK, SECRET = f"{EXTRA}-net", f"{EXTRA}-key"
 def nested(path: str, *values: object) -> list[YamlDict]:
     """Nest each value under a dotted path of Compose keys, such as `deploy.replicas`."""
     key, _, rest = path.partition(".")
-    return [{key: value} for value in (nested(rest, *values) if rest else values)]
+    inner_values = nested(rest, *values) if rest else values
+    return [{key: value} for value in inner_values]
 
 
 #: Optional settings of a service: the probability of including each one, and its possible values.

@@ -170,10 +170,11 @@ async def prune_images(call: DaemonRequest) -> Any:
     include_tagged = filters.boolean("dangling") is False
     removed = []
     used_digests = {image_of(container).digest for container in call.local.containers()}
-    for entry in images_of(call.local.engine) if created_before(call, filters) and filters.allows_prune({}) else ():
-        if entry.digest not in used_digests and (include_tagged or not entry.tags):
-            with suppress(EngineError):  # a task has started to use it
-                removed += await _remove(call, entry.id, {"force": "1"})
+    if created_before(call, filters) and filters.allows_prune({}):
+        for entry in images_of(call.local.engine):
+            if entry.digest not in used_digests and (include_tagged or not entry.tags):
+                with suppress(EngineError):  # a task has started to use it
+                    removed += await _remove(call, entry.id, {"force": "1"})
     call.local.events.publish("image", "prune", "", {"reclaimed": "0"})
     return {"ImagesDeleted": removed or None, "SpaceReclaimed": 0}
 

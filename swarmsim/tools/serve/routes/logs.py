@@ -110,8 +110,10 @@ def _stream_logs(
 
     def select(events: Iterable[Recorded]) -> list[tuple[Recorded, Container]]:
         """Return the events to log. A log is unavailable while its host is down, and is deleted with its container."""
+        if not flag(call.query, "stdout"):
+            return []
         selected = []
-        for recorded in events if flag(call.query, "stdout") else ():
+        for recorded in events:
             event = recorded.event
             if type(event) in _LOGGED_EVENTS and cluster.hosts[event.node].up and is_recent(recorded.at):
                 container = cluster.engines[event.node].containers.get(event.task)

@@ -128,7 +128,9 @@ def _attachment_fields(call: DaemonRequest, network: Network) -> dict[str, Any]:
         if not (member.identity and member.host.up):
             continue
         node = cluster.store_recorder.last_recorded(Node, member.identity.node_id)
-        for attachment in node.attachments if node else ():
+        if node is None:
+            continue
+        for attachment in node.attachments:
             if attachment.network_id == network.id and attachment.addresses:
                 address_by_host[name] = attachment.addresses[0]
     if call.daemon.name not in address_by_host:
