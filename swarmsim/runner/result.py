@@ -150,9 +150,13 @@ class Result:
 
         if self.command_verdict is not None:
             return [self.command_verdict]
-        if self.scenario.command is None or not (self.scenario.command.run or self.scenario.has_controller):
+        config = self.scenario.command
+        if config is None:
             return []
-        advice = f"was not run; to run it, add{script_suffix(self.scenario.command.run or ['COMMAND'])}"
+        has_untried_point = config.crash_point and not any(entry.live for entry in self.scenario.timeline)
+        if not (config.run or config.controller or has_untried_point):
+            return []
+        advice = f"was not run; to run it, add{script_suffix(config.run or ['COMMAND'])}"
         return [Verdict(COMMAND_VERDICT, UNKNOWN, advice)]
 
     @cached_property

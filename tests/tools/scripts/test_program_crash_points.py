@@ -120,3 +120,10 @@ def test_no_run_starts_after_the_guard_has_refused_another_daemon(cli: Any, tmp_
 
     assert try_program(cli, script)["state"] == "FAIL"
     assert (folder / "tries").read_text() == "\n"
+
+
+def test_a_point_does_not_pass_without_its_program(cli: Any) -> None:
+    point = {"effect": "kill", "after_write": "own update of service web"}
+    Path("point.yaml").write_text(json.dumps(SWARM | {"command": {"crash_point": point}}))
+
+    assert cli("test point.yaml")[1].splitlines()[-1].startswith("UNKNOWN")
