@@ -186,7 +186,8 @@ class SweepPlan:
         results = ParallelMap(work, items, on_crash, jobs, cached, loaders=self._loaders, code=self._code, pool=pool)
         progress(0, total)
         records = []
-        for done, record in enumerate(log.save_new(results) if log else results, 1):
+        saved_results = log.save_new(results) if log else results
+        for done, record in enumerate(saved_results, 1):
             if record.worker_died and raises:
                 raise RuntimeError("\n".join(record.report(self.variants[record.variant].again(record.seed))))
             records.append(record)
