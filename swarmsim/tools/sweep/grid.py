@@ -186,8 +186,8 @@ class SweepPlan:
         results = ParallelMap(work, items, on_crash, jobs, cached, loaders=self._loaders, code=self._code, pool=pool)
         progress(0, total)
         records = []
-        saved_results = log.save_new(results) if log else results
-        for done, record in enumerate(saved_results, 1):
+        # The generator has no name, so that an exception closes it, and with it the workers, at once.
+        for done, record in enumerate(log.save_new(results) if log else results, 1):
             if record.worker_died and raises:
                 raise RuntimeError("\n".join(record.report(self.variants[record.variant].again(record.seed))))
             records.append(record)
