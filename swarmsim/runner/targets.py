@@ -51,6 +51,7 @@ def resolve_nodes(
 
 
 def _resolve(part: Any, cluster: Cluster, rng: Random, targets: Targets) -> tuple[Sequence[str], bool]:
+    """Return the nodes that one part of a selector stands for now, and whether they were chosen at random."""
     match part:
         case NodeNames(names):
             check_joined(names, cluster)

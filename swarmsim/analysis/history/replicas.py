@@ -444,14 +444,15 @@ class Replicas:
         e: ev.TaskChanged = recorded.event
         task = self._note(recorded)
         if task.id in self._former:
-            return
+            return  # its service was removed, and the replicas of that name now belong to a new service
         replica = self._replica(task)
         if e.service in self._global:
             self._note_global(e.service, recorded)
         if e.action == "CREATE":
             replica.newest = task
-            spec = self.versions.get((e.service, e.template)) if e.now is TaskState.COMPLETE else None
-            if spec is not None and finishes_with_code_0(spec):  # it finished before the run began
+        if e.action == "CREATE" and e.now is TaskState.COMPLETE:  # it finished before the run began
+            spec = self.versions.get((e.service, e.template))
+            if spec is not None and finishes_with_code_0(spec):
                 replica.finished = task
         if should_run(e):
             replica.desired[task.id] = task

@@ -43,6 +43,11 @@ class _Access(NamedTuple):
     clients: list[str]  # one node of each side for which a port is open
 
 
+def _disturbs_running_hosts(fault: events.FaultStarted) -> bool:
+    """Return whether a fault lasts, affects hosts instead of containers or links, and leaves their engines running."""
+    return not (fault.at_once or fault.tasks or fault.peers or fault.off)
+
+
 class ClientRoutes:
     """The client's routes after the latest event. Pass every event of a class in `routes.handlers` to `on_event`."""
 
@@ -60,24 +65,32 @@ class ClientRoutes:
         self.routes.on_event(recorded)
         e, kind = recorded.event, type(recorded.event)
         if kind in (events.AddressesLearned, events.AddressesDropped):
-            return (e.node, e.peer) if self.routes.may_be_missing or kind is events.AddressesLearned else ()
+            if self.routes.may_be_missing or kind is events.AddressesLearned:
+                return (e.node, e.peer)
+            return ()
         if kind is events.SwarmReady:
             self._nodes = dict.fromkeys(reversed((*e.managers, *e.workers)))
         elif kind is events.GossipStarted:
             self._nodes[e.node] = None
         elif kind in (events.HostCrashed, events.NodeLeft):
             self._nodes.pop(e.node, None)
-        elif kind is events.FaultStarted and not (e.at_once or e.tasks or e.off or e.peers):
+        elif kind is events.FaultStarted and _disturbs_running_hosts(e):
             self._host_faults[e.entry] = e.nodes
         elif kind is events.FaultEnded:
             self._host_faults.pop(e.entry, None)
         elif kind not in Partitions.EVENTS:
             return ()
-        clients = self._working[:2]
+
+        earlier_clients = self._working[:2]  # the second is the client for the tasks that run on the first
         self._choose_clients(recorded.at)
         if kind in (events.GossipStarted, events.HostCrashed) and not self.routes.partitions.now.blocks:
-            return (e.node,) if len(clients) == 2 and clients == self._working[:2] else None
-        return None if self.routes.may_be_missing or kind in (events.FaultEnded, events.OldAddressUsed) else ()
+            # Without a partition, a node that comes or goes matters to other nodes only if the clients change.
+            has_same_clients = len(earlier_clients) == 2 and earlier_clients == self._working[:2]
+            return (e.node,) if has_same_clients else None
+        may_restore_routes = kind in (events.FaultEnded, events.OldAddressUsed)
+        if self.routes.may_be_missing or may_restore_routes:
+            return None
+        return ()  # all routes were there before the event, and still are
 
     def _choose_clients(self, at: Micros) -> None:
         # Faults that begin in one microsecond are simultaneous, so each starts from the order before the first.

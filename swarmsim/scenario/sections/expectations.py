@@ -157,9 +157,8 @@ def _parse_expectation(
     if _has_mistaken_key(data, path, problems):
         return None
 
-    # A recovery covers all services if no key is a subject or looks like a misspelled one.
     recovery_key = next((key for key in RECOVERY_KEYS if key in data), "")
-    covers_all = recovery_key and not any(closest_match(str(key), SUBJECTS) for key in data)
+    covers_all = bool(recovery_key) and not _has_subject(data)  # `{restored_within: 30s}` is about all services
     subject = "service" if covers_all else _find_subject(data, path, problems)
     if subject is None:
         return None
@@ -187,7 +186,8 @@ def _parse_expectation(
     if known and check_anchors and after:
         if recovery_key:
             _check_recovery_anchor(after, known.entries, path, problems)
-        # An unknown anchor adds no problem if an earlier expectation on the same line has it too.
+        # The anchor can still be unknown here: the collector drops a problem that it already has for this line, so
+        # the count above misses it. `check_key` then catches the error that `batches` raises.
         batches = problems.check_key((*path, "after"), known.entries.batches, after)
 
     reached_within = getattr(model, "reached_within", None)
@@ -211,6 +211,11 @@ def _parse_expectation(
         nodes=nodes,
         per=getattr(model, "per", None) or "",
     )
+
+
+def _has_subject(data: Mapping[Any, Any]) -> bool:
+    """Return whether a key is a subject, such as `service`, or looks like a misspelled one."""
+    return any(closest_match(str(key), SUBJECTS) for key in data)
 
 
 def _has_mistaken_key(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> bool:
