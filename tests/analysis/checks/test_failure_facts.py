@@ -13,7 +13,14 @@ from swarmsim.analysis.checks.expectations.placement import deciding_placement, 
 from swarmsim.analysis.history import View
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.states import Availability, UpdateState
-from swarmsim.trace.events import RestartScheduled, SteadyReached, TaskNotPlaced, TaskPlaced
+from swarmsim.trace.events import (
+    ContainerBoots,
+    ContainerHealthChanged,
+    RestartScheduled,
+    SteadyReached,
+    TaskNotPlaced,
+    TaskPlaced,
+)
 from tests.analysis.checks.story import S, Story, us
 
 A, B = (("zone", "a"),), (("zone", "b"),)
@@ -258,3 +265,20 @@ def test_a_restart_during_a_paused_update_is_said_to_get_the_new_spec(
 
     assert [part for part in parts if part not in text] == []
     assert text.count("paused") + text.count("its replacement got") == len(parts)
+
+
+@pytest.mark.parametrize(("checked_task", "is_blamed"), [("t1", True), ("t2", False)])
+def test_a_missing_health_check_is_that_of_the_task_that_does_not_listen(checked_task: str, is_blamed: bool) -> None:
+    healthy = ContainerHealthChanged("w1", checked_task, "web.1", "web", "healthy")
+    story = Story().service().at(1).running()
+    if checked_task == "t1":
+        story.add(healthy)
+    story.at(10).exits().task("t1", S.FAILED, desired=S.SHUTDOWN).task("t2")
+    story.add(ContainerBoots("w1", "t2", "web.1", us(10))).runs("t2")
+    if checked_task == "t2":
+        story.add(healthy)
+
+    text = " ".join(explain_outage(History(story.end(100)), "web", Period(us(10), us(20)), View.AVAILABLE))
+
+    assert "not accepting connections" in text
+    assert ("Without a health check" in text) == is_blamed

@@ -182,6 +182,7 @@ def _explain_phase(
 ) -> Iterator[str]:
     """Yield a sentence for the phase, and then any that explain it. `further` has its entries not named yet."""
     reason = phase.status.reason
+    # Several entries together can cost the quorum, so that sentence repeats those that were already named.
     entries = phase.entries if reason is Reason.NO_LEADER else further
     yield f"{capitalize_first(describe_blocker(phase._replace(entries=entries), in_full=bool(further)))}."
     if reason is Reason.NO_LEADER:
@@ -197,14 +198,16 @@ def _explain_phase(
         yield "A global service's replica is never moved to another node."
     elif reason is Reason.HANGING:
         yield from _explain_hang(history, phase.status.event)
-    elif reason is Reason.NOT_LISTENING and not _events_in(
-        history, ContainerHealthChanged, service, Period(0, phase.at)
-    ):
+    elif reason is Reason.NOT_LISTENING and not _has_health_check(history, phase.status.event.event.task):
         yield "Without a health check, Swarm takes it for ready."
     elif reason is Reason.NOT_RESTARTED and (task := history.tasks.by_id.get(phase.status.event.event.task)):
         yield from [f'The last task ended with "{shorten_error(task.last.error)}".'] if task.last.error else []
     elif reason is Reason.NEED_UNMET:
         yield from _explain_need(history, phase.status.event.event.needs, phase.at)
+
+
+def _has_health_check(history: History, task: str) -> bool:
+    return any(recorded.event.task == task for recorded in history.trace.of(ContainerHealthChanged))
 
 
 def _explain_hang(history: History, failing: Recorded) -> Iterator[str]:
