@@ -154,6 +154,8 @@ class ElectionMonitor(RunMonitor):
         # Restore the flag, because the node's next pre-vote records no event if it succeeds immediately.
         if had_pre_vote:
             self._pre_voting[e.node] = None
+        # Every member tries to campaign while it applies the leader's removal, and Raft must refuse. A single
+        # candidate at that moment proves nothing, because its election timer may have run out.
         if change := self._applying.get((e.node, recorded.at)):
             rival = self._early_candidates.setdefault(change, e.node)
             if rival != e.node:

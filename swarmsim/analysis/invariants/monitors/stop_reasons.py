@@ -203,23 +203,26 @@ class StopReasonMonitor(RunMonitor):
         elif (
             new_task is not None and task.state is old.desired_state is TaskState.RUNNING and task.spec != new_task.spec
         ):
-            node = self._view.nodes.get(task.node_id)
-            if task.slot or node is None:
-                changed_at = self._changed_at.get(task.node_id, -MAX_WRITE_DELAY)
-            else:  # any write of a node makes the global orchestrator replace the outdated tasks on it
-                changed_at = node.updated_at
-            must_stay = not _is_unavailable(node) and changed_at < new_task.created_at - MAX_WRITE_DELAY
-            if service.spec.task != new_task.spec:  # a rollback keeps the only task that is current
-                others = (self._view.tasks[id] for id in self._in_slot[slot] - {task.id})
-                is_current = _has_spec(task, service)
-                must_stay = must_stay and is_current and all(other.spec != task.spec for other in others)
-            elif service.spec_version != new_task.spec_version:
-                must_stay = False  # another updater has taken over, and keeps the replacement that has the right spec
             stored = self._view.tasks.get(new_task.id)
             has_failed = stored is not None and stored.state > TaskState.RUNNING
-            if task.desired_state is TaskState.SHUTDOWN and must_stay and has_failed:
+            if task.desired_state is TaskState.SHUTDOWN and has_failed and self._must_stay(task, new_task, service):
                 template = "the old {name} was stopped, though the new one failed to start, despite start-first"
                 self.report("start-first-ignored", template, task)
+
+    def _must_stay(self, task: Task, new_task: Task, service: Service) -> bool:
+        """Return whether nothing but the start of `new_task` is a reason to stop the running `task`."""
+        node = self._view.nodes.get(task.node_id)
+        if task.slot or node is None:
+            changed_at = self._changed_at.get(task.node_id, -MAX_WRITE_DELAY)
+        else:  # any write of a node makes the global orchestrator replace the outdated tasks on it
+            changed_at = node.updated_at
+        if _is_unavailable(node) or changed_at >= new_task.created_at - MAX_WRITE_DELAY:
+            return False
+        if service.spec.task != new_task.spec:  # a rollback keeps the only task that is current
+            others = (self._view.tasks[id] for id in self._in_slot[slot_key(task)] - {task.id})
+            return _has_spec(task, service) and all(other.spec != task.spec for other in others)
+        # With another version, another updater has taken over, and keeps the replacement that has the right spec.
+        return service.spec_version == new_task.spec_version
 
     def _on_task_added(self, task: Task, slot: set[str], is_created: bool) -> None:
         """Note the reasons to stop a newly created or assigned task. It may still have the previous spec."""
