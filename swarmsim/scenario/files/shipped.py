@@ -20,7 +20,7 @@ FOLDER = CLONE if (CLONE / "pyproject.toml").is_file() and (CLONE / "scenarios")
 EXAMPLES = {
     "scenarios": (".yaml", ".yml", ".txt", ".md"),
     "notebooks": (".ipynb",),
-    "examples": (".py", ".sh", ".yml", ""),
+    "examples": (".py", ".sh", ".yaml", ".yml", ""),
 }
 
 
