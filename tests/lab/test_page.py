@@ -42,7 +42,7 @@ def test_the_report_prefers_the_most_frequent_rule_that_a_call_breaks():
     failures = [LabFailure(without_call, "")] * 3 + [LabFailure(rule, "", 0, call) for rule in (rare, common, common)]
     tally = check._Tally()
     for seed, failure in enumerate(failures):
-        tally.add(seed, LabOutcome(failure, [], broken=[failure]))
+        tally.add(seed, LabOutcome(failure, [], broken=[failure]), counts=True)
 
     assert tally.most_helpful_rule() is common
 

@@ -42,6 +42,7 @@ BEYOND_THE_WITNESS = {
 }
 LEFT_OUT = {
     "expectation: violates": "it inverts the verdict of a check, and reads no replica",
+    "expectation: convergence services": "it only limits a waiver to some services; saved tests exercise it",
     **dict.fromkeys(
         ("entry: mtbf", "entry: mttr", "entry: together"), "test_rates.py compares them with plain entries"
     ),
