@@ -31,6 +31,7 @@ class ExaminedSwarm:
         self._hostnames = Counter(node.hostname for node in present.nodes.values())
         self._states = dict.fromkeys(present.paused, "paused") | dict.fromkeys(present.drained, "drained")
         self._states |= dict.fromkeys(present.down, "down")
+        self._roles: dict[str, ServiceRole] = {}  # by service, because each takes an import
         #: The nodes that accept no task, by name.
         self.unavailable = {name: present.nodes[id] for id, name in present.names.items() if name in self._states}
 
@@ -42,10 +43,13 @@ class ExaminedSwarm:
         return Scenario.from_data(importer.scenario_keys(), "the swarm")
 
     def role_of(self, service: PresentService) -> ServiceRole:
-        try:
-            return roles(self.scenario_with({service.name}))[service.name]
-        except SwarmsimError:
-            return ServiceRole(WorkloadRole.UNKNOWN, "it cannot be imported")
+        name = service.name
+        if name not in self._roles:
+            try:
+                self._roles[name] = roles(self.scenario_with({name}))[name]
+            except SwarmsimError:
+                self._roles[name] = ServiceRole(WorkloadRole.UNKNOWN, "it cannot be imported")
+        return self._roles[name]
 
     def reference(self, node: Node) -> str:
         """Return how a command names the node. A host that has joined twice is there twice, under one name."""

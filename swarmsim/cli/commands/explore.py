@@ -280,6 +280,7 @@ def _check_something_ran(run_count: int, options: _Options) -> None:
 
 def _report_totals(base: Scenario | None, options: _Options, results: SearchResults) -> None:
     """Print the inputs that had no effect, the situations that no run reached, and how the runs ended."""
+    from swarmsim.analysis.report.outcomes import tally_lines
     from swarmsim.tools.explore.situations import unrelated_to
 
     for unused in results.unused_inputs or ():
@@ -292,7 +293,7 @@ def _report_totals(base: Scenario | None, options: _Options, results: SearchResu
             echo(line)
     shows_reasons = options.shows_all or not results.causes
     command = options.generating_command if shows_reasons else ""
-    for line in results.outcome_lines(command):
+    for line in tally_lines(results.tally, command):
         echo(line)
 
 

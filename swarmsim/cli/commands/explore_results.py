@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Any
 
 from swarmsim.analysis.checks.outcome import OutcomeTally
 from swarmsim.analysis.checks.warnings import Unused, unused_in_all
-from swarmsim.analysis.report.outcomes import tally_lines
 from swarmsim.runner.batch.record import EXIT_FAILED, NamedRecord, exit_code
 from swarmsim.text import count_of
 from swarmsim.tools.explore.component_counts import ComponentCounts
@@ -43,9 +41,6 @@ class SearchResults:
 
     def failures(self) -> list[GeneratedRun]:
         return [failure for records in self.causes.values() for failure in records]
-
-    def outcome_lines(self, command: str) -> Iterable[str]:
-        return tally_lines(self.tally, command)
 
     def verdict(self) -> tuple[str, int]:
         """Return the verdict for the last line, and the exit code."""

@@ -52,9 +52,8 @@ class PointGroup:
     def again(self) -> str:
         if not self.saved_as:
             return ""
-        if command := (self.keys.get("command") or {}).get(
-            "run"
-        ):  # `test` uses a copy of the folder, as the search did
+        command = (self.keys.get("command") or {}).get("run")
+        if command:  # `test` uses a copy of the folder, as the search did
             return f"swarmsim test {shell_path(self.saved_as)}{script_suffix(command)}"
         return f"swarmsim run {shell_path(self.saved_as)}"
 

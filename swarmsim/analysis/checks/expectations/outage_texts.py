@@ -207,7 +207,7 @@ def _explain_phase(
 
 
 def _has_health_check(history: History, task: str) -> bool:
-    return any(recorded.event.task == task for recorded in history.trace.of(ContainerHealthChanged))
+    return ContainerHealthChanged in history.replicas.tasks[task].latest
 
 
 def _explain_hang(history: History, failing: Recorded) -> Iterator[str]:
