@@ -16,7 +16,7 @@ from swarmsim.scenario.workload.data_risks import data_risks, masked_reason
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, share_files
-from swarmsim.scenario.workload.versions import has_upgrade_policy, version_risk
+from swarmsim.scenario.workload.versions import minds_version, version_risk
 from swarmsim.scenario.workload.writers import minds_two_writers
 from swarmsim.text import Predicate
 from .findings.finding import Basis, Cost, Finding, Fix
@@ -117,8 +117,7 @@ def _data_costs(restart: Restart, hide: Callable[[str], str]) -> Iterator[Cost]:
             text = f"{name} {risk.effect} ({masked_reason(risk, hide)}), so {advice}"
             yield Cost("empty-volume", (name,), text, Basis(risk.basis))
     if new is not None and share_files(data_mounts(old.container), new.container.mounts):
-        minds_version = role.store or has_upgrade_policy(new.container)
-        if minds_version and (version := version_risk(old.container, new.container)):
+        if minds_version(role, new.container) and (version := version_risk(old.container, new.container)):
             text = f"{name} may not start on the files that it has written ({version.reason.removesuffix('.')})"
             yield Cost("no-start", (name,), text, Basis(version.basis))
         if restart.stopped and starts_first and minds_two_writers(role):

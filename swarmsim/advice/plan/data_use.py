@@ -16,7 +16,7 @@ from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, advice, da
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, files_at, mount_at, share_files
-from swarmsim.scenario.workload.versions import VersionRisk, has_upgrade_policy, version_risk
+from swarmsim.scenario.workload.versions import VersionRisk, minds_version, version_risk
 from swarmsim.text import Predicate, capitalize_first
 from .locations import about
 from .planner import Plan
@@ -41,8 +41,9 @@ def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Find
 
 def risk_of_version(plan: Plan, old: ServiceFacts, name: str) -> VersionRisk | None:
     new = ServiceFacts(plan.after, name).container
-    is_store = roles(plan.with_data)[old.name].store
-    return version_risk(old.container, new) if is_store or has_upgrade_policy(new) else None
+    if not minds_version(roles(plan.with_data)[old.name], new):
+        return None
+    return version_risk(old.container, new)
 
 
 def misses_old_files(plan: Plan, old: ServiceFacts, risk: DataRisk) -> bool:

@@ -83,7 +83,7 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
 def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
     role = roles(plan.after)[new.name]
     has_one_per_slot = any(".Task.Slot" in mount.source for mount in data_mounts(new.container))  # meant to be scaled
-    is_single = role.store == "database" and not (role.group or has_one_per_slot)
+    is_single = role.is_single_database and not has_one_per_slot
     if old.replicas != 1 or (new.replicas or 0) < 2:
         return
     report = partial(about, plan, new.name, key="deploy.replicas", subject="replicas")
@@ -115,7 +115,7 @@ def _two_writers(plan: Plan) -> Iterator[Finding]:
         cause = _cause(plan, new, overlap)
         if cause is None:
             continue
-        was_single = role.store == "database" and not role.group and ServiceFacts(plan.before, name).replicas == 1
+        was_single = role.is_single_database and ServiceFacts(plan.before, name).replicas == 1
         if cause is WriterCause.REPLICAS and was_single:
             continue  # `_second_copy` reports it
         data = describe_sources(plan, list(map(label_of, mounts)))

@@ -15,7 +15,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.workload.facts import looks_like_network_path
 from swarmsim.scenario.workload.images import program_folder
 from swarmsim.scenario.workload.storage import data_mounts, mount_at, share_files
-from swarmsim.scenario.workload.versions import version_risk
+from swarmsim.scenario.workload.versions import minds_version, version_risk
 from swarmsim.text import join_and
 from .diagnosis import Certainty, LiveFinding
 from .pending import make_available
@@ -67,7 +67,7 @@ def _with_version(swarm: ExaminedSwarm, service: PresentService, problem: LiveFi
             continue
         old, new = writer.task.container, service.specs[name].task.container
         risk = version_risk(old, new)
-        if risk and share_files(data_mounts(old), new.mounts) and swarm.role_of(service).store:
+        if risk and share_files(data_mounts(old), new.mounts) and minds_version(swarm.role_of(service), new):
             cause = f"Its data was probably written by {old.image.partition('@')[0]}. {risk.reason}"
             if problem.code in ("exit", "unhealthy"):
                 return problem.leading_to(problem.code, Certainty.LIKELY, cause)
@@ -94,7 +94,7 @@ def _writer_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[
         outlook = "They can corrupt it, unless the first one locks the files. In that case the others fail."
         text = "Back up the data. Then run one container on each volume, and update it with the order stop-first."
         yield LiveFinding("two-writers", Certainty.LIKELY, cause, outlook, steps=(Fix(text, costs=costs),))
-    if min(copies, service.now.running) > 1 and (role := swarm.role_of(service)).store == "database" and not role.group:
+    if min(copies, service.now.running) > 1 and swarm.role_of(service).is_single_database:
         cause = f"It is a separate database on each of {join_and(sorted(set(nodes)), 6)}, with its own volume."
         outlook = "Connections to its name are spread over the copies, which diverge. Swarm replicates no data."
         text = "Unless you intend this, back up and merge the copies. Then run one replica, pinned to its node."

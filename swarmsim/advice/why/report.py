@@ -80,7 +80,7 @@ def answer(inspected: InspectedObjects, subject: str | None) -> Answer:
     if not inspected.objects["node"] and (problem := manager_problem(inspected.infos)):
         return Answer("Now: not known, because this manager cannot answer.", swarm=problem)
     swarm = ExaminedSwarm(inspected, present := read_present(inspected))
-    nodes, now = list(swarm.node_problems()), present.describe()
+    nodes = list(swarm.node_problems())
     if subject is None:
         diagnoses = [diagnose(swarm, service) for service in present.services.values()]
         wrong = sorted((each for each in diagnoses if each.problems), key=lambda each: each.service.name)
@@ -89,7 +89,7 @@ def answer(inspected: InspectedObjects, subject: str | None) -> Answer:
         wrong.sort(key=_severity, reverse=True)
         others = sum(not each.problems and not each.service.remarks for each in diagnoses) if present.has_tasks else 0
         return Answer(
-            now,
+            present.describe(with_data_at_risk=_with_data_at_risk(wrong)),
             is_overview=True,
             services=wrong,
             nodes=nodes,
@@ -101,13 +101,21 @@ def answer(inspected: InspectedObjects, subject: str | None) -> Answer:
     if service is None and (named := [node for node in swarm.store.nodes.values() if node.hostname == subject]):
         own = [pair for pair in nodes if pair[0] == subject]
         note = f"The managers get the heartbeats of {subject}. {_AVAILABILITIES[named[0].spec.availability]}"
-        return Answer(now, nodes=own, note="" if own else note)
+        return Answer(present.describe(), nodes=own, note="" if own else note)
     if service is None:
         names = [*present.services, *(each.short_name for each in present.services.values())]
         hint = suggest(subject, names, f"the services are {format_names(list(present.services)) or 'none'}")
         raise SwarmsimError(f"there is no service `{subject}`; {hint}")
     remarks = service.remarks if present.has_tasks else present.remarks
-    return Answer(now, services=[_in_depth(swarm, diagnose(swarm, service))], remarks=remarks)
+    diagnoses = [_in_depth(swarm, diagnose(swarm, service))]
+    now = present.describe(with_data_at_risk=_with_data_at_risk(diagnoses))
+    return Answer(now, services=diagnoses, remarks=remarks)
+
+
+def _with_data_at_risk(diagnoses: Sequence[Diagnosis]) -> list[str]:
+    """Return the services whose data is split or written twice, which the states of their tasks do not show."""
+    codes = ("data-left-behind", "two-writers", "split-data")
+    return [each.service.name for each in diagnoses if any(problem.code in codes for problem in each.problems)]
 
 
 def _is_finished_one_off(service: PresentService) -> bool:

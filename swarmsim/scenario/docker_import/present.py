@@ -112,7 +112,7 @@ class PresentSwarm:
     def is_down(self, node_id: str) -> bool:
         return node_id in self.nodes and self.nodes[node_id].status.state is NodeState.DOWN
 
-    def describe(self, stack: str = "") -> str:
+    def describe(self, stack: str = "", with_data_at_risk: Sequence[str] = ()) -> str:
         """Return the sentence with which a report begins. The services of `stack` lose its name."""
         lacking = "" if self.services or self._unreadable else "services"
         if not self.has_tasks and any(service.desired for service in self.services.values()):
@@ -127,6 +127,7 @@ class PresentSwarm:
         states = {
             "possibly failing": [name for name, each in others.items() if each.doubtful or each.unexplained],
             "without a node": [name for name, each in others.items() if each.has_no_node],
+            "running with data at risk": [name for name, each in others.items() if each.name in with_data_at_risk],
             "not fully known": [name for name, each in others.items() if each.remarks] + self._unreadable,
             "not known": ["a service that the dump lacks"] if self._has_unsaved_service else [],
         }

@@ -191,6 +191,11 @@ class ServiceRole(NamedTuple):
         return bool(self.store or self.embeds_database or (self.declared and self.role is not WorkloadRole.STATELESS))
 
     @property
+    def is_single_database(self) -> bool:
+        """Whether it is a database that is not part of a cluster, so that nothing copies data between its replicas."""
+        return self.store == "database" and not self.group
+
+    @property
     def title(self) -> str:
         return f"probably {self.role}" if self.probable else str(self.role)
 

@@ -16,6 +16,7 @@ from typing import Literal, NamedTuple
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue
 from .images import Version, known_image, version_of
+from .roles import ServiceRole
 
 #: Unlike a conversion of the files, this also works for a downgrade.
 TAKE_A_DUMP = (
@@ -38,10 +39,13 @@ class VersionRisk(NamedTuple):
         return "catalogue" if self.is_certain else "not-known"
 
 
-def has_upgrade_policy(container: ContainerSpec) -> bool:
-    """Return whether the version matters even if the service is no store. A database's image is then only a client."""
+def minds_version(role: ServiceRole, container: ContainerSpec) -> bool:
+    """Return whether it matters to a service which version wrote its files."""
+    if role.store or container.behaviour.upgrade:
+        return True
+    # A service that has a database's image, but is no store, is only a client.
     image = known_image(container)
-    return bool(container.behaviour.upgrade or (image.upgrade_source and image.role is not Keeps.DATABASE))
+    return bool(image.upgrade_source) and image.role is not Keeps.DATABASE
 
 
 def version_risk(old: ContainerSpec, new: ContainerSpec) -> VersionRisk | None:

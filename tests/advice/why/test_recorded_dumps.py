@@ -104,6 +104,14 @@ def test_a_crash_on_the_files_of_another_major_version_names_that_version(ask: A
     assert ("written by postgres:16.3" in ran.problem["cause"]) is is_cause
 
 
+@pytest.mark.parametrize(("tag", "is_cause"), [("30", True), ("29", False)])
+def test_the_version_also_matters_for_a_program_that_is_no_store(ask: Ask, tag: str, is_cause: bool) -> None:
+    text = json.dumps(recorded("major-upgrade", "/var/lib/postgresql/data", "/var/www/html"))
+    text = text.replace("postgres:16.3", "nextcloud:28").replace("postgres:17.1", f"nextcloud:{tag}")
+
+    assert ("written by nextcloud:28" in why(ask, json.loads(text)).problem["cause"]) is is_cause
+
+
 @pytest.mark.parametrize(
     ("old", "new", "expected"),
     [
@@ -113,7 +121,11 @@ def test_a_crash_on_the_files_of_another_major_version_names_that_version(ask: A
     ],
 )
 def test_two_replicas_of_a_database_split_or_share_its_data(ask: Ask, old: str, new: str, expected: list[str]) -> None:
-    assert codes(why(ask, recorded("two-databases", old, new))) == expected
+    for subject in ("", "split"):
+        ran = why(ask, recorded("two-databases", old, new), subject)
+
+        assert codes(ran) == expected
+        assert ("nothing wrong" in ran.data["now"]) == (not expected)
 
 
 @pytest.mark.parametrize(("node", "expected"), [("w1", ["two-writers"] * 2), ("w2", [])])

@@ -93,7 +93,7 @@ def two_writers(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.problem.subject == "slow-stop":
         yield from _stop_within_the_wait(fixer)
         return
-    if fixer.problem.subject == "replicas" and fixer.role.store == "database" and not fixer.role.group:
+    if fixer.problem.subject == "replicas" and fixer.role.is_single_database:
         yield fixer.advice(_ONE_REPLICA, "deploy.replicas")
         return
     for fix in fixer.use_stop_first():
