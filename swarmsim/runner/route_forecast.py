@@ -27,7 +27,7 @@ def forecast_routes(cluster: Cluster) -> None:
     trace, now = cluster.trace, cluster.env.now
     clients = ClientRoutes()
     if not any(trace.of(*ROUTE_EVENTS)):
-        return
+        return  # gossip was skipped, or never changed a route
     for recorded in trace.of(*clients.routes.handlers):
         clients.on_event(recorded)
     tasks = group_pairs((container.node, container.task) for container in cluster.containers())  # by node

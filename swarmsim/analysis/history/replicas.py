@@ -5,10 +5,12 @@ while its container answers on its own node (see `services`), and that node is n
 It is also *reachable* unless a route to it is missing (see `routes`).
 
 A container that has exited is not available, with one exception. One that exits by itself with code 0 has *finished* if
-its service publishes no port, and it is either not restarted or *periodic*, with a restart delay of at least a minute.
-It then counts, whatever happens to its node, until another container of its replica answers or exits, or its successor
-is overdue. That is the case if the successor's container does not run after the restart delay, the longest time for the
-pull, the start and the first health check, and one more second.
+it belongs to a job. It has also finished if its service publishes no port, and it is either not restarted or
+*periodic*, with a restart delay of at least a minute.
+
+A finished container counts, whatever happens to its node, until another container of its replica answers or exits, or
+its successor is overdue. That is the case if the successor's container does not run after the restart delay, the
+longest time for the pull, the start and the first health check, and one more second.
 
 A replica is a slot, or a node of a global service. Its status is that of its best available task, or else that of its
 newest task that should run. A service's available and reachable replicas are counted one by one, so a second container

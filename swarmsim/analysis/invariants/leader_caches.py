@@ -58,6 +58,7 @@ def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[
     """Check that the allocator has recorded every address and port in the store, and nothing else.
 
     An unrecorded address could be allocated twice, and a surplus record is a leak. The first of each kind is reported.
+    Every NEW task must also be queued for another attempt.
     """
     for task in store.tasks.values():
         if task.status.state is TaskState.NEW and task.id not in allocator.unallocated_tasks:
@@ -74,11 +75,12 @@ def check_allocator_cache(allocator: Allocator, store: MemoryStore) -> Iterator[
             ports |= {(p.protocol, p.published_port) for p in endpoint.ports if p.publish_mode is PublishMode.INGRESS}
     recorded: Counter[tuple[str, str, str]] = Counter()
     for id, subnets in allocator.networks.networks.items():
-        if subnets:
+        if subnets:  # a node-local network has none
             recorded.update((id, *owner) for pool in subnets.pools for owner in pool.owners())
     for id, kind, _ in sorted(recorded - stored)[:1]:
         template = "an address on {network} is still allocated to a {owner} that does not have it"
         yield violation("address-leaked", template, network=_name(id, store), owner=kind, variant=kind)
+    # A new leader cannot restore a network whose subnet or VXLAN id clashes with that of the ingress network.
     restored = store.networks.keys() - {network.id for network in displaced(store.networks.values())}
     for id, kind, _ in sorted(key for key in stored - recorded if key[0] in restored)[:1]:
         template = "the allocator considers an address on {network} unused, though a {owner} has it"

@@ -148,7 +148,7 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
     if not isinstance(data, Mapping):
         problems.add(path, f"an entry must be a mapping, not {describe_value(data)}; write - {{at: 10s, crash: w1}}")
         return None
-    if "live" in data:
+    if "live" in data:  # a valid `live: true` has been removed already
         problems.add((*path, "live"), f"`live` must be true, not {describe_value(data['live'])}; otherwise remove it")
         return None
     verb = _find_verb(data, path, problems)
@@ -173,7 +173,8 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
     if "mttr" in data:
         action_keys["for"] = data["mttr"]  # each failure replaces this mean with its own time
     _check_unknown_keys(verb, data, path, problems)
-    if len(problems.collected) > problems_before:  # do not let the model report the unknown keys again
+    if len(problems.collected) > problems_before:
+        # Do not let the model report the unknown keys again. The other keys of `update` are Compose keys, and stay.
         action_keys = {k: v for k, v in action_keys.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
     action = problems.validate(VERBS[verb], action_keys, path, f"`{verb}`")
     if at is None and len(problems.collected) == problems_before:  # `update` has let a misspelled `at` pass

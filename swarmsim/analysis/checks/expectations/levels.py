@@ -195,10 +195,10 @@ def _judge_within(window: Window, q: Quantity, history: History, end: Micros) ->
         held_already = span.since == after and _held_before(q, after)
         if held_already and span.until is not None and span.until <= deadline:
             continue  # it was left over from before `after`, and did not last until the deadline
-        ending = _describe_end(span, q, history)
+        ending = _explained_end(span, q, history)
         if ending is None:
             continue  # no related entry explains why the condition stopped being true
-        if span.since < earliest:
+        if span.since < earliest:  # `within` is a range, such as 10s..30s
             return Answer(FAIL, failed_at=min(end, deadline), too_soon_at=span.since)
         if span.until is None and _is_about_to_break(q, history):
             return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
@@ -257,7 +257,7 @@ def _held_before(q: Quantity, after: Micros) -> bool:
     return q.is_met(q.steps.at(after - 1)) and q.is_met(q.steps.at(after))
 
 
-def _describe_end(span: ConditionSpan, q: Quantity, history: History) -> str | None:
+def _explained_end(span: ConditionSpan, q: Quantity, history: History) -> str | None:
     """Describe how the span ended, if it ended with the run or after a related entry. Otherwise return None."""
     assert span.is_met, f"the condition is false in the span from {span.since}"
     if span.until is None:

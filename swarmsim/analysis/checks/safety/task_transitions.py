@@ -128,9 +128,10 @@ class TaskTransitions:
                 move = f"moved it from {was.name} to {e.now.name}"
                 text = f"{_component_name(e)} {move}, a transition that belongs to another component"
                 return Breach("each transition has one owner", text)
-            if e.component is Component.ENFORCER and desired > task_state.COMPLETE:
+            if e.component is Component.ENFORCER and desired >= task_state.SHUTDOWN:
                 text = f"{_component_name(e)} rejected it although its desired state was already {desired.name}"
                 return Breach("a stopped task is not rejected", text)
+            # A task can be shut down, rejected or orphaned before it has a node.
             if task_state.ASSIGNED <= e.now < task_state.REJECTED and not e.node and e.now is not task_state.SHUTDOWN:
                 return Breach("an assigned task has a node", f"it is {e.now.name} without a node")
         if e.desired < desired:

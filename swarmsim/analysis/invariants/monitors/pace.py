@@ -54,7 +54,8 @@ class PaceMonitor(DeadlineMonitor):
 
     def __init__(self, run: ObservedRun) -> None:
         super().__init__(run)
-        self._alive: defaultdict[SlotKey, set[str]] = defaultdict(set)  # tasks that were not seen to end
+        # The tasks that were not seen to end. One that is deleted first stays here, so its slot is no longer timed.
+        self._alive: defaultdict[SlotKey, set[str]] = defaultdict(set)
         self._waiting: dict[SlotKey, tuple[Task, Micros]] = {}  # a task that waits for an old one, and its delay
         self._updates: dict[str, PlainUpdate] = {}  # by service
         self.handlers = {
@@ -79,7 +80,7 @@ class PaceMonitor(DeadlineMonitor):
     def _on_task(self, old: Task | None, new: Task | None) -> None:
         task = new or old
         assert task is not None
-        if not _has_slot(task):
+        if not _has_stable_slot_key(task):
             return
         if self._view.is_by_component and (new is None or old is None or old.desired_state is not new.desired_state):
             self._forget_update(task.service_id)
@@ -89,7 +90,7 @@ class PaceMonitor(DeadlineMonitor):
             slot = slot_key(task)
             self._stop_timing(slot)
             if task.desired_state is TaskState.READY and len(self._alive[slot]) == 1 and not self._view.is_by_component:
-                self._waiting[slot] = task, 0
+                self._waiting[slot] = task, 0  # `_on_restart` or `_on_new_leader` may add a delay
             self._alive[slot].add(task.id)
             return
         if old.desired_state is TaskState.READY and (new is None or new.desired_state is not TaskState.READY):
@@ -97,9 +98,9 @@ class PaceMonitor(DeadlineMonitor):
         if old.status.state <= TaskState.RUNNING < task.status.state:
             slot = slot_key(task)
             self._alive[slot].discard(task.id)
-            waiting, delay = self._waiting.pop(slot, (task, 0))
-            if waiting.id != task.id:
-                delay = max(delay, self._view.chosen_delays[waiting.id])
+            waiting, delay = self._waiting.pop(slot, (None, 0))
+            if waiting is not None and waiting.id != task.id:
+                delay = max(delay, self._view.chosen_delays[waiting.id])  # a component may have chosen a longer one
                 self.deadlines[slot] = Deadline(_NOT_RELEASED, waiting, delay, self._view.now)
 
     def _stop_timing(self, slot: SlotKey) -> None:
@@ -112,7 +113,7 @@ class PaceMonitor(DeadlineMonitor):
             return
         self._forget_update(old.service_id)
         new = view.tasks.get(getattr(recorded.event, "replacement", ""))
-        if new is None or new.desired_state is not TaskState.READY or not _has_slot(new):
+        if new is None or new.desired_state is not TaskState.READY or not _has_stable_slot_key(new):
             return
         slot, node = slot_key(new), view.nodes.get(old.node_id)
         self._stop_timing(slot)
@@ -206,7 +207,7 @@ class PaceMonitor(DeadlineMonitor):
         self._updates.pop(service_id, None)
 
 
-def _has_slot(task: Task) -> bool:
+def _has_stable_slot_key(task: Task) -> bool:
     """Return False for slot 0 of a job, whose `slot_key` changes when it gets a node."""
     return bool(task.slot) or task.job_iteration is None
 

@@ -74,7 +74,8 @@ def _why_generic_is_wrong(task: Task, node: Node, others: Collection[Task]) -> s
 def check_final_placement(result: FinishedRun, exempt: Collection[str]) -> Iterator[Violation]:
     """Yield the tasks that should have left their node by the end of a run, or are PENDING without a reason."""
     store = result.cluster.store()
-    newest: Counter[str] = Counter()  # spec version, by service
+    # The highest spec version that each service has had. The store does not show it, because a rollback lowers it.
+    newest: Counter[str] = Counter()
     for e in (r.event for r in result.trace.of(ServiceChanged)):
         newest[e.id] = max(newest[e.id], e.spec_version)
     for task in store.tasks.values():

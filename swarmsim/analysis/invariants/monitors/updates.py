@@ -95,7 +95,7 @@ class UpdateMonitor(RunMonitor):
         self._updates: dict[str, TrackedUpdate] = {}  # by service
         self._live_tasks: defaultdict[SlotKey, dict[str, None]] = defaultdict(dict)
         self._shut_down: dict[SlotKey, int] = {}  # slot -> the index at which its last task was shut down
-        self._slots: dict[str, set[SlotKey]] = {}  # service -> the slots that were outdated when it was written
+        self._outdated_when_written: dict[str, set[SlotKey]] = {}  # by service
         self.handlers = {LeadershipGained: lambda recorded: self._updates.clear()}
         run.view.watchers[Service].append(self._on_service)
         run.view.watchers[Task].append(self._on_task)
@@ -104,7 +104,7 @@ class UpdateMonitor(RunMonitor):
         if old is None or new is None or (old.update_status, old.spec_version) == (new.update_status, new.spec_version):
             return
         if old.spec_version != new.spec_version:
-            self._slots[new.id] = self._outdated_slots(new)
+            self._outdated_when_written[new.id] = self._outdated_slots(new)
             self._superseded.pop(new.id, None)
             if old.spec != new.spec:
                 self._superseded[new.id] = old.spec_version, self._view.now
@@ -128,7 +128,7 @@ class UpdateMonitor(RunMonitor):
         if status.state in UPDATE_IN_PROGRESS and not continues:
             is_rollback = status.state is UpdateState.ROLLBACK_STARTED
             config = (new.spec.rollback if is_rollback else new.spec.update) or UpdateConfig()
-            slots = len(self._slots.get(new.id, set()) | self._outdated_slots(new))
+            slots = len(self._outdated_when_written.get(new.id, set()) | self._outdated_slots(new))
             failures = UpdateFailures(config, slots)
             index = self._view.spec_index[new.id]
             self._updates[new.id] = TrackedUpdate(
