@@ -94,6 +94,12 @@ def missing_data(service: str, circumstance: str) -> Cost:
     return Cost("empty-volume", (service,), text, Basis.DOCKER)
 
 
+def stopping_first(service: str) -> Cost:
+    """Return the cost of a manual step that leaves one container, and replaces it with the order stop-first."""
+    text = f"{service} is down during the update, and stays down if its new container fails"
+    return Cost(DOWNTIME, (service,), text, Basis.DOCKER)
+
+
 def rerun_of(job: str) -> Cost:
     text = f"the whole of {job} runs again, including the tasks that have completed or have done some work"
     return Cost("two-instances", (job,), text, Basis.DOCKER)

@@ -8,10 +8,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from swarmsim.advice.findings.finding import Fix
-from swarmsim.advice.harm import missing_data
+from swarmsim.advice.harm import missing_data, stopping_first
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import Activity
+from swarmsim.api.specs import Mount, Replicated
 from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.scenario.workload.facts import looks_like_network_path
 from swarmsim.scenario.workload.images import program_folder
 from swarmsim.scenario.workload.storage import data_mounts, mount_at, share_files
@@ -23,9 +25,9 @@ from .swarm import ExaminedSwarm
 
 
 def with_data(swarm: ExaminedSwarm, service: PresentService, problems: Sequence[LiveFinding]) -> list[LiveFinding]:
-    """Add the answers to the worst problem. A second writer or a second database is a problem of its own."""
+    """Add the answers to the worst problem. A second writer or a second copy is a problem of its own."""
     worst = [_with_place(swarm, service, _with_version(swarm, service, problem)) for problem in problems[:1]]
-    return [*worst, *problems[1:], *_writer_problems(swarm, service)]
+    return [*worst, *problems[1:], *_left_behind(swarm, service), *_writer_problems(swarm, service)]
 
 
 def _with_place(swarm: ExaminedSwarm, service: PresentService, problem: LiveFinding) -> LiveFinding:
@@ -38,7 +40,9 @@ def _with_place(swarm: ExaminedSwarm, service: PresentService, problem: LiveFind
     needs_its_node = bool(nodes) or lacks_folder
     if nodes:
         detail = f"Its data is on {swarm.describe_nodes(nodes)}."
-        caution = f"Only a constraint keeps it on {join_and(nodes)}. Elsewhere it would start without its data."
+        caution = f"Anywhere but on {join_and(nodes)}, {service.name} would start without its data."
+        if service.may_move:
+            caution = f"{caution} Nothing keeps it there, so pin it with a constraint."
     elif service.has_unlocated_data or lacks_folder:
         # A restart loop soon pushes the task of a drained node out of the history.
         nodes = [name for name, node in swarm.unavailable.items() if service.matches(node)]
@@ -75,25 +79,64 @@ def _with_version(swarm: ExaminedSwarm, service: PresentService, problem: LiveFi
     return problem
 
 
+def last_move(service: PresentService) -> tuple[str, str] | None:
+    """Return the former and the present node of a single replica that has moved away from its local volumes."""
+    if service.spec.mode != Replicated(1) or not local_data(service.spec.task.container):
+        return None
+    slot = next((slot for slot in service.slots.values() if slot[-1].record.is_running), [])
+    nodes = service.stored.copies_of(slot)
+    return (nodes[-2], nodes[-1]) if len(nodes) > 1 else None
+
+
+def _left_behind(swarm: ExaminedSwarm, service: PresentService) -> Iterator[LiveFinding]:
+    """Report a move that nobody chose: the former node is away, or a well-known program is not pinned."""
+    if not (move := last_move(service)):
+        return
+    former, present = move
+    text = "decide which copy to keep, and pin the service to that node."
+    cause = f"It runs on {present}, but what it had written to its local volumes is on {former}"
+    outlook = f"It stays on {present}, and writes to a second copy of its volumes."
+    if former in (*swarm.present.down, *swarm.present.drained):
+        cause += ", which is down" if former in swarm.present.down else ", which is drained"
+        outlook = f"It stays on {present}, also when {former} is back, and writes to a second copy of its volumes."
+        text = f"bring {former} back, {text}"
+    else:
+        mount = _program_mount(service)
+        if not service.may_move or mount is None or _is_shared(mount):
+            return
+    step = Fix(f"If the data matters, {text}", costs=(missing_data(service.name, "with only one of the copies"),))
+    yield LiveFinding("data-left-behind", Certainty.LIKELY, f"{cause}.", outlook, steps=(step,))
+
+
+def _program_mount(service: PresentService) -> Mount | None:
+    """Return the mount that has the data folder of a well-known program."""
+    container = service.spec.task.container
+    program = program_folder(container, is_database=True)
+    return mount_at(data_mounts(container), program.path) if program else None
+
+
+def _is_shared(mount: Mount) -> bool:
+    return bool(mount.source) and (not mount.local_data or looks_like_network_path(mount))
+
+
 def _writer_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[LiveFinding]:
     """Check the data folder of a well-known program. A volume that is named after the slot is meant for replicas."""
-    container, nodes = service.spec.task.container, _nodes_of(service)
-    program = program_folder(container, is_database=True)
-    mount = mount_at(data_mounts(container), program.path) if program else None
+    mount, nodes = _program_mount(service), [task.node for task in _with_container(service)]
     if mount is None or ".Task." in mount.source or not nodes:
         return
-    is_shared = bool(mount.source) and (not mount.local_data or looks_like_network_path(mount))
-    users = (s for s in swarm.present.services.values() if share_files([mount], data_mounts(s.spec.task.container)))
+    is_shared = _is_shared(mount)
+    users = (each for each in swarm.present.services.values() if _nodes_using(each, mount))
     # Another kind of service, such as a backup, probably only reads.
     writers = [each for each in users if each is service or swarm.role_of(each).store]
-    places = [node for each in writers for node in _nodes_of(each) if is_shared or node in nodes]
+    places = [node for each in writers for node in _nodes_using(each, mount) if is_shared or node in nodes]
     copies = 1 if is_shared else len(set(nodes))
     costs = (missing_data(service.name, "with only one copy, or on another node"),)
     if len(places) > copies and swarm.role_of(service).needs_one_writer:
         cause = f"Several containers write the same data, which is mounted by {join_and([s.name for s in writers])}."
         outlook = "They can corrupt it, unless the first one locks the files. In that case the others fail."
         text = "Back up the data. Then run one container on each volume, and update it with the order stop-first."
-        yield LiveFinding("two-writers", Certainty.LIKELY, cause, outlook, steps=(Fix(text, costs=costs),))
+        step = Fix(text, costs=(*costs, stopping_first(service.name)))
+        yield LiveFinding("two-writers", Certainty.LIKELY, cause, outlook, steps=(step,))
     if min(copies, service.now.running) > 1 and swarm.role_of(service).is_single_database:
         cause = f"It is a separate database on each of {join_and(sorted(set(nodes)), 6)}, with its own volume."
         outlook = "Connections to its name are spread over the copies, which diverge. Swarm replicates no data."
@@ -101,7 +144,16 @@ def _writer_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[
         yield LiveFinding("split-data", Certainty.LIKELY, cause, outlook, steps=(Fix(text, costs=costs),))
 
 
-def _nodes_of(service: PresentService) -> list[str]:
-    """Return the node of each task that runs, or that keeps trying to."""
-    active = (task for state, task in service.holders if state.activity in (Activity.RUNNING, Activity.FAILING))
-    return [task.node for task in active if task.node]
+def _nodes_using(service: PresentService, mount: Mount) -> list[str]:
+    """Return the node of each container that has the mount's files. In an update, each task has its own mounts."""
+    specs = {name for name, spec in service.specs.items() if share_files([mount], data_mounts(spec.task.container))}
+    return [task.node for task in _with_container(service) if task.spec in specs]
+
+
+def _with_container(service: PresentService) -> Iterator[RealTask]:
+    """Yield the tasks whose program runs, or keeps starting. A task that its node rejects never touches any data."""
+    for state, task in service.holders:
+        crashes = service.crashes.get(task.spec, ())
+        keeps_starting = state.activity is Activity.FAILING and any(each.kind.is_in_program for each in crashes)
+        if task.node and (state.activity is Activity.RUNNING or keeps_starting):
+            yield task

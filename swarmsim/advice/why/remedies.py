@@ -31,6 +31,8 @@ if TYPE_CHECKING:  # the simulation is slow to import, and not every step needs 
     from swarmsim.analysis.history import History, StepFunction
 
 _SEEDS = (1, 2, 3)
+#: A second update takes the slots in a random order, and the waiting task of the first can take another slot's place.
+_SEEDS_DURING_UPDATE = range(1, 11)
 #: With more services than this in the simulation, one seed has to do.
 _MANY_SERVICES = 12
 _ENTRY = "remedy"
@@ -102,11 +104,17 @@ class Remedies:
     def _simulate(self, step: Fix) -> list[History]:
         assert step.entry is not None
         scenario = self._scenario.then([{"at": "steady", "name": _ENTRY, **step.entry}])
-        seeds = _SEEDS[:1] if len(scenario.services) > _MANY_SERVICES else _SEEDS
-        histories = [self._run(scenario, seed) for seed in seeds]
+        histories = [self._run(scenario, seed) for seed in self._seeds(is_update="update" in step.entry)]
         if any(_ENTRY not in history.entries.began for history in histories):
             raise SwarmsimError("the swarm never reaches its present state")
         return histories
+
+    def _seeds(self, is_update: bool) -> Sequence[int]:
+        if len(self._scenario.services) > _MANY_SERVICES:
+            return _SEEDS[:1]
+        if is_update and self._service.now.update in UPDATE_IN_PROGRESS and self._service.desired > 1:
+            return _SEEDS_DURING_UPDATE
+        return _SEEDS
 
     def _run(self, scenario: Scenario, seed: int) -> History:
         from swarmsim.runner.run import run

@@ -59,7 +59,8 @@ def restarts_of(service: PresentService, entry: Mapping[str, Any], load: Callabl
         return  # Docker runs or restarts the service with or without this step
     stopped = Counter(spec for spec in running if replaces_all or spec != target)
     has_served = any(map(service.stored.lasting, service.slots.values())) and not service.is_job
-    if not running and (has_served or service.has_unlocated_data):
+    has_data = service.has_unlocated_data or any(task.data_on for task in service.now.tasks)
+    if not running and (has_served or has_data):
         stopped[service.now.spec_with_data] = 0
     for spec, count in stopped.items():
         scenario = load()

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from swarmsim.advice.findings.finding import Fix
-from swarmsim.advice.harm import missing_data
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
@@ -19,7 +18,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, slow_failures
 from swarmsim.text import count_of, format_range, join_and
 from .addresses import unallocated
-from .data import with_data
+from .data import last_move, with_data
 from .diagnosis import Certainty, LiveFinding, docker, look_again
 from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted, with_full_error
 from .jobs import abandoned, waits_for_node
@@ -319,25 +318,7 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding
         return LiveFinding("updating", Certainty.CERTAIN, cause, outlook, steps=(step,))
     if service.has_no_node:
         return without_nodes(swarm, service)
-    if (move := _last_move(service)) and move[0] in (*swarm.present.down, *swarm.present.drained):
-        state = "down" if move[0] in swarm.present.down else "drained"
-        cause = f"It runs on {move[1]}, but what it had written to its local volumes is on {move[0]}, which is {state}."
-        outlook = f"It stays on {move[1]}, also when {move[0]} is back, and writes to a second copy of its volumes."
-        text = (
-            f"If the data matters, bring {move[0]} back, decide which copy to keep, and pin the service to that node."
-        )
-        step = Fix(text, costs=(missing_data(service.name, "with only one of the copies"),))
-        return LiveFinding("data-left-behind", Certainty.LIKELY, cause, outlook, steps=(step,))
     return None
-
-
-def _last_move(service: PresentService) -> tuple[str, str] | None:
-    """Return the former and the present node of a single replica that has moved away from its local volumes."""
-    if service.spec.mode != Replicated(1) or not local_data(service.spec.task.container):
-        return None
-    slot = next((slot for slot in service.slots.values() if slot[-1].record.is_running), [])
-    nodes = service.stored.copies_of(slot)
-    return (nodes[-2], nodes[-1]) if len(nodes) > 1 else None
 
 
 def _rolled_back(service: PresentService) -> LiveFinding:
@@ -368,5 +349,5 @@ def _history(service: PresentService) -> Iterator[str]:
     running_tasks = (pair for pair in service.holders if pair[0].activity is Activity.RUNNING)
     if any(0 < service.policy_of(task).max_attempts <= state.attempts for state, task in running_tasks):
         yield "A task seems to have used up its max_attempts, so its next failure may be final."
-    if move := _last_move(service):
+    if move := last_move(service):
         yield f"It has moved from {move[0]} to {move[1]}. What it had written to its local volumes stayed on {move[0]}."

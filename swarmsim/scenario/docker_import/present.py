@@ -323,10 +323,10 @@ class PresentService:
         if isinstance(key, str) and not is_kept and not self._has_slot_on(key, slot):
             return
         if not holders:
-            activity = self._activity(slot, slot[-1])
-            # In a crash loop, a task often ends between the commands that list the tasks and that inspect them.
-            if activity.has_ended or (activity is Activity.FAILING and is_series(last_crashes(slot, slot[-1].spec))):
+            if self._activity(slot, slot[-1]).has_ended or self._lacks_next_attempt(slot):
                 holders = [slot[-1]]
+        elif slot[-1].spec == CURRENT and holders[-1].spec != CURRENT and self._lacks_next_attempt(slot):
+            holders.append(slot[-1])  # with start-first, the new tasks fail beside the old one
         if self.update is UpdateState.ROLLBACK_STARTED and not any(task.is_desired for task in holders):
             return  # a rollback fills the slot again
         for task in holders:
@@ -339,6 +339,13 @@ class PresentService:
             number = key + self.is_job if isinstance(key, int) else 0  # the slots of a job begin with 0
             spec, attempts = self._stated_spec(task), self._attempts(slot, task)
             yield TaskNow(number, node, activity, spec, attempts, data_on, self.is_dropped(task)), task
+
+    def _lacks_next_attempt(self, slot: list[RealTask]) -> bool:
+        """Return whether a slot whose last task has ended is in a crash loop.
+
+        Such a task is often replaced between the commands that list the tasks and that inspect them.
+        """
+        return self._activity(slot, slot[-1]) is Activity.FAILING and is_series(last_crashes(slot, slot[-1].spec))
 
     def _has_slot_on(self, node_id: str, slot: list[RealTask]) -> bool:
         """Return whether a global service is meant to have a task on this node."""

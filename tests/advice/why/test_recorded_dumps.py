@@ -150,3 +150,60 @@ def test_a_lost_manager_may_be_locked_only_with_autolock(ask: Ask, autolock: str
     ran = why(ask, recorded("locked", '"AutoLockManagers": true', f'"AutoLockManagers": {autolock}'), "w3")
 
     assert ("docker swarm unlock" in ran.text) is (autolock == "true")
+
+
+@pytest.mark.parametrize("has_newest_task", [True, False])
+def test_a_rejected_task_beside_an_old_one_is_the_cause_and_no_second_writer(ask: Ask, has_newest_task: bool) -> None:
+    objects = recorded("new-mount-rejected")
+    if not has_newest_task:
+        objects["tasks"].pop()
+
+    assert codes(why(ask, objects)) == ["mount"]
+
+
+@pytest.mark.parametrize("has_same_mount", [True, False])
+def test_an_old_and_a_new_task_are_two_writers_only_with_the_same_mount(ask: Ask, has_same_mount: bool) -> None:
+    objects = recorded("new-mount-rejected")
+    old, *_, new = objects["tasks"]
+    new["DesiredState"], new["Status"] = "running", old["Status"]
+    if has_same_mount:
+        old["Spec"]["ContainerSpec"] = new["Spec"]["ContainerSpec"] | {"Env": ["A=1"]}
+
+    ran = why(ask, objects, "redis_a")
+
+    assert ("two-writers" in codes(ran)) is has_same_mount
+    assert ("stays down if its new container fails" in ran.text) is has_same_mount
+
+
+@pytest.mark.parametrize("constraints", [[], ["node.hostname == w3"]])
+def test_restarting_a_database_that_is_not_pinned_can_cost_its_data(ask: Ask, constraints: list[str]) -> None:
+    placement = f'"Placement":{json.dumps({"Constraints": constraints})}'
+
+    problem = why(ask, recorded("unpinned-given-up", '"Placement":{}', placement), "mongo_a").problem
+
+    assert problem["next"][-1]["command"] == "docker service update --force mongo_a"
+    assert bool(problem["next"][-1]["costs"]) == ("pin it" in problem["caution"]) == (not constraints)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        ("", "", ["data-left-behind"]),
+        ('"State":"completed"', '"State":"rollback_completed"', ["rolled-back", "data-left-behind"]),
+        ('"Placement":{', '"Placement":{"Constraints":["node.hostname == w2"]},"Unused":{', []),
+        ('"volume","Source":"my_a"', '"bind","Source":"/mnt/nfs/mysql"', []),
+    ],
+)
+def test_a_database_that_has_moved_by_accident_is_a_problem(ask: Ask, old: str, new: str, expected: list[str]) -> None:
+    assert codes(why(ask, recorded("moved-by-update", old, new))) == expected
+
+
+@pytest.mark.parametrize("waiting_slot", [1, 2])
+def test_a_remedy_that_depends_on_the_order_of_the_slots_is_not_promised(ask: Ask, waiting_slot: int) -> None:
+    objects = recorded("one-replica-per-node")
+    objects["tasks"][-1]["Slot"] = waiting_slot
+
+    ran = why(ask, objects, "front_d")
+
+    assert "--force front_d` may or may not work" in ran.text
+    assert ran.commands == ["docker service rollback front_d"]
