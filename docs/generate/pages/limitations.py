@@ -11,16 +11,23 @@ KNOWN_FAULTS = """\
 These are faults of swarmsim itself, and not of Docker.
 
 - **`plan`** shows only a few seconds of downtime for an entry point whose database has the finding `no-start`.
+- **`why`** assumes that a container which failed within two minutes wrote no data. If its successor runs on another
+  node, the move is not reported. A remedy's simulated result assumes that the program can open its data.
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
 - **Explanations** can name a fault that only began during the outage, and describe a long wait by one of its moments.
 - **Runbooks.** `each` is not replaced inside a constraint, and `shrink` does not remove a runbook's nodes.
 - **Failure rates.** A failure just before `duration` can make a deadline UNKNOWN. Baselines and `diff` ignore uptime.
+  A repair that is open at `duration` ends there, so its later effects, such as an expired certificate, are not judged.
+  The "worst" outage in the last line can differ from the first one in the report's list.
 - **`--failure`.** `serve`, `play` and `Simulation` do not apply the check `survives`.
 - **Crash points.** Some points of the example `scale-down-keeps-removed-task` leave the service down, and are reported
-  as a violation although only SwarmKit acts.
+  as a violation although only SwarmKit acts. A `conflict` changes no field, so it does not reveal a lost update. No
+  point makes a read fail or breaks a stream of events. A job that runs twice counts as a difference.
 - **A program's clock.** An alarm without a handler, and a socket's timeout on a request to the simulator, do not expire
   in simulated time. No warning says so.
-- **Saved tests.** A failure of a test that 0.6.0 saved quotes the line as it is now read, and not as it is written."""
+- **Saved tests.** A failure of a test that 0.6.0 saved quotes the line as it is now read, and not as it is written.
+  A saved test passes if you add a global service that matches no node.
+- **Labs.** In the browser, a short range of seeds has no directed cases. Use `swarmsim lab check` before you submit."""
 
 
 def page() -> Iterator[str]:
