@@ -80,13 +80,15 @@ def _keeps_old_ports(problem: Violation, run: RunSnapshot) -> bool:
     return task.endpoint_spec != service.spec.endpoint and only_placement_differs(service.spec.task, task.spec)
 
 
+_NOT_TWICE = "Do not roll back during a rollback, because that deploys the withdrawn spec again."
+
 LIMITATIONS = (
     Limitation(
         PAUSED_UPDATE,
         "a failed update stays paused, and the remaining tasks keep the old version",
         "The service's update status is `paused` or `rollback_paused`.",
-        "Fix the spec and update again, or run `docker service rollback`. "
-        "With `failure_action: rollback` the swarm rolls back by itself.",
+        "Fix the spec and update again, or run `docker service rollback`, as `failure_action: rollback` would. "
+        f"{_NOT_TWICE} If the earlier spec works, `docker service update` resumes a paused rollback.",
         derived_from("`Run` in manager/orchestrator/update/updater.go returns at once for a paused update"),
         _is_paused,
         observed_on=("28.2.2", "20.10.24"),
@@ -96,7 +98,7 @@ LIMITATIONS = (
         "an update waits without a time limit for a new task that cannot start",
         "The service has been updated, and one of its new tasks has not started or was deleted before it started. "
         "That task is judged separately.",
-        "Make room for the task, bring its node back, or run `docker service rollback`.",
+        f"Make room for the task, bring its node back, or run `docker service rollback`. {_NOT_TWICE}",
         derived_from("`updateTask` in manager/orchestrator/update/updater.go has no timeout"),
         _waits_for_task,
         observed_on=("28.2.2", "20.10.24"),
@@ -106,7 +108,7 @@ LIMITATIONS = (
         "a start-first update whose new tasks fail starts over again and again",
         "The order is `start-first`, and a task with the new spec ended within the last round of the update. "
         "This happens with `failure_action: continue`.",
-        "Run `docker service rollback`, and avoid `failure_action: continue` together with `start-first`.",
+        f"Run `docker service rollback`, and avoid `failure_action: continue` with `start-first`. {_NOT_TWICE}",
         derived_from("`updateTask` in manager/orchestrator/update/updater.go keeps the old task if the new one fails"),
         _is_retried,
         observed_on=("28.2.2", "20.10.24"),
@@ -118,7 +120,7 @@ LIMITATIONS = (
         "They failed while the update was waiting for its last slots, or the leader changed, was frozen or had a "
         "wrong clock.",
         "Run `docker service rollback`. Make `monitor` longer than `delay` plus the time that one slot takes, and "
-        "check the tasks after an update instead of trusting its status.",
+        f"check the tasks after an update instead of trusting its status. {_NOT_TWICE}",
         derived_from(
             "`Run` in manager/orchestrator/update/updater.go counts failures in memory, and reads none while it "
             "waits for its last workers"
