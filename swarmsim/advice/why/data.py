@@ -11,12 +11,12 @@ from swarmsim.advice.findings.finding import Fix
 from swarmsim.advice.harm import missing_data, stopping_first
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import Activity
-from swarmsim.api.specs import Mount, Replicated
+from swarmsim.api.specs import Mount, Replicated, ServiceSpec
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.scenario.workload.facts import looks_like_network_path
 from swarmsim.scenario.workload.images import program_folder
-from swarmsim.scenario.workload.storage import data_mounts, mount_at, share_files
+from swarmsim.scenario.workload.storage import data_mounts, files_at, label_of, mount_at, share_files
 from swarmsim.scenario.workload.versions import minds_version, version_risk
 from swarmsim.text import join_and
 from .diagnosis import Certainty, LiveFinding
@@ -79,7 +79,17 @@ def _with_version(swarm: ExaminedSwarm, service: PresentService, problem: LiveFi
     return problem
 
 
-def last_move(service: PresentService) -> tuple[str, str] | None:
+def data_remarks(service: PresentService) -> Iterator[str]:
+    """Say where a service has left data, by a move or by a change of its mounts. That may have been intended."""
+    if move := _last_move(service):
+        yield f"It has moved from {move[0]} to {move[1]}. What it had written to its local volumes stayed on {move[0]}."
+    if service.previous is not None and (mount := _program_mount(service.previous)):
+        old_files = _data_files(service.previous)
+        if old_files and old_files.isdisjoint(_data_files(service.spec)):
+            yield f"The previous spec kept its data in {label_of(mount)}. The present spec does not use those files."
+
+
+def _last_move(service: PresentService) -> tuple[str, str] | None:
     """Return the former and the present node of a single replica that has moved away from its local volumes."""
     if service.spec.mode != Replicated(1) or not local_data(service.spec.task.container):
         return None
@@ -90,7 +100,7 @@ def last_move(service: PresentService) -> tuple[str, str] | None:
 
 def _left_behind(swarm: ExaminedSwarm, service: PresentService) -> Iterator[LiveFinding]:
     """Report a move that nobody chose: the former node is away, or a well-known program is not pinned."""
-    if not (move := last_move(service)):
+    if not (move := _last_move(service)):
         return
     former, present = move
     text = "decide which copy to keep, and pin the service to that node."
@@ -101,16 +111,16 @@ def _left_behind(swarm: ExaminedSwarm, service: PresentService) -> Iterator[Live
         outlook = f"It stays on {present}, also when {former} is back, and writes to a second copy of its volumes."
         text = f"bring {former} back, {text}"
     else:
-        mount = _program_mount(service)
+        mount = _program_mount(service.spec)
         if not service.may_move or mount is None or _is_shared(mount):
             return
     step = Fix(f"If the data matters, {text}", costs=(missing_data(service.name, "with only one of the copies"),))
     yield LiveFinding("data-left-behind", Certainty.LIKELY, f"{cause}.", outlook, steps=(step,))
 
 
-def _program_mount(service: PresentService) -> Mount | None:
+def _program_mount(spec: ServiceSpec) -> Mount | None:
     """Return the mount that has the data folder of a well-known program."""
-    container = service.spec.task.container
+    container = spec.task.container
     program = program_folder(container, is_database=True)
     return mount_at(data_mounts(container), program.path) if program else None
 
@@ -121,14 +131,15 @@ def _is_shared(mount: Mount) -> bool:
 
 def _writer_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[LiveFinding]:
     """Check the data folder of a well-known program. A volume that is named after the slot is meant for replicas."""
-    mount, nodes = _program_mount(service), [task.node for task in _with_container(service)]
+    mount, nodes = _program_mount(service.spec), [task.node for task in _with_container(service)]
     if mount is None or ".Task." in mount.source or not nodes:
         return
     is_shared = _is_shared(mount)
-    users = (each for each in swarm.present.services.values() if _nodes_using(each, mount))
+    files = _data_files(service.spec)
+    users = (each for each in swarm.present.services.values() if _nodes_using(each, files))
     # Another kind of service, such as a backup, probably only reads.
     writers = [each for each in users if each is service or swarm.role_of(each).store]
-    places = [node for each in writers for node in _nodes_using(each, mount) if is_shared or node in nodes]
+    places = [node for each in writers for node in _nodes_using(each, files) if is_shared or node in nodes]
     copies = 1 if is_shared else len(set(nodes))
     costs = (missing_data(service.name, "with only one copy, or on another node"),)
     if len(places) > copies and swarm.role_of(service).needs_one_writer:
@@ -144,9 +155,17 @@ def _writer_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[
         yield LiveFinding("split-data", Certainty.LIKELY, cause, outlook, steps=(Fix(text, costs=costs),))
 
 
-def _nodes_using(service: PresentService, mount: Mount) -> list[str]:
-    """Return the node of each container that has the mount's files. In an update, each task has its own mounts."""
-    specs = {name for name, spec in service.specs.items() if share_files([mount], data_mounts(spec.task.container))}
+def _data_files(spec: ServiceSpec) -> set[str]:
+    """Return the storage behind a well-known program's data folder, or else that behind all mounts with data."""
+    mounts = data_mounts(spec.task.container)
+    if program := program_folder(spec.task.container, is_database=True):
+        return files_at(mount_at(mounts, program.path), program.path)
+    return {file for mount in mounts for file in files_at(mount, mount.target)}
+
+
+def _nodes_using(service: PresentService, files: set[str]) -> list[str]:
+    """Return the node of each container that uses these files. In an update, each task has its own mounts."""
+    specs = {name for name, spec in service.specs.items() if files & _data_files(spec)}
     return [task.node for task in _with_container(service) if task.spec in specs]
 
 

@@ -18,7 +18,7 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, slow_failures
 from swarmsim.text import count_of, format_range, join_and
 from .addresses import unallocated
-from .data import last_move, with_data
+from .data import data_remarks, with_data
 from .diagnosis import Certainty, LiveFinding, docker, look_again
 from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted, with_full_error
 from .jobs import abandoned, waits_for_node
@@ -349,5 +349,4 @@ def _history(service: PresentService) -> Iterator[str]:
     running_tasks = (pair for pair in service.holders if pair[0].activity is Activity.RUNNING)
     if any(0 < service.policy_of(task).max_attempts <= state.attempts for state, task in running_tasks):
         yield "A task seems to have used up its max_attempts, so its next failure may be final."
-    if move := last_move(service):
-        yield f"It has moved from {move[0]} to {move[1]}. What it had written to its local volumes stayed on {move[0]}."
+    yield from data_remarks(service)

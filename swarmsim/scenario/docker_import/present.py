@@ -453,6 +453,7 @@ class PresentService:
         return StoredData(
             spec=self.spec,
             created_at=parse_timestamp(self.data.get("CreatedAt")),
+            update_started_at=parse_timestamp(self.data["UpdateStatus"].get("StartedAt")),
             may_move=self.may_move,
             failing_specs=self.crashes,
             looping=self._looping,

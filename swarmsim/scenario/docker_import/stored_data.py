@@ -20,6 +20,7 @@ class StoredData:
 
     spec: ServiceSpec
     created_at: Micros | None  # of the service
+    update_started_at: Micros | None  # of its last update, if it has a status
     may_move: bool  # whether the scheduler has more than one node for a task
     failing_specs: Container[str]  # by name
     looping: Container[RealTask]  # the tasks that run, but are part of a crash loop
@@ -52,6 +53,8 @@ class StoredData:
     def _is_whole(self, slot: list[RealTask]) -> bool:
         """Return whether the dump still has the first task of the slot."""
         created, first = self.created_at, slot[0].record.created_at
+        if first is not None and self.update_started_at is not None and first > self.update_started_at:
+            return False  # the update has replaced a task that is no longer listed
         return created is None or first is None or first - created < _FIRST_TASK
 
     def node_of(self, slot: list[RealTask]) -> str:

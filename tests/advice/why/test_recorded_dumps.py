@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from tests.support.command import Command
 from .conftest import Answer, Ask
 from .dumps import DATABASE, on, rewrite, save_dump
 
@@ -207,3 +208,39 @@ def test_a_remedy_that_depends_on_the_order_of_the_slots_is_not_promised(ask: As
 
     assert "--force front_d` may or may not work" in ran.text
     assert ran.commands == ["docker service rollback front_d"]
+
+
+def test_a_history_that_begins_after_the_update_may_hide_data_even_in_a_young_service(ask: Ask) -> None:
+    objects = recorded("new-mount-rejected", '"Constraints"', '"Unused"')
+    del objects["tasks"][0]
+    objects["services"][0]["CreatedAt"] = objects["tasks"][0]["CreatedAt"]
+    for task in objects["tasks"]:
+        task["Status"]["Err"] = "No such image: redis:7.2"
+
+    ran = why(ask, objects, "redis_a")
+
+    assert "Find its data first" in ran.problem["caution"]
+    assert "docker service rollback redis_a" not in ran.commands
+
+
+@pytest.mark.parametrize(("folder", "expected"), [("a", ["two-writers"] * 2), ("b", [])])
+def test_two_databases_can_have_their_own_folders_in_one_volume(ask: Ask, folder: str, expected: list[str]) -> None:
+    def database(folder: str) -> dict[str, Any]:
+        return DATABASE | on("node.hostname == w1") | {"environment": {"PGDATA": f"/var/lib/postgresql/data/{folder}"}}
+
+    assert codes(why(ask, save_dump({"old": database("a"), "new": database(folder)}))) == expected
+
+
+@pytest.mark.parametrize("volume", ["my_a", "earlier"])
+def test_the_volume_of_the_previous_spec_is_named_if_it_was_another(ask: Ask, volume: str) -> None:
+    objects = recorded("moved-by-update")
+    objects["services"][0]["PreviousSpec"]["TaskTemplate"]["ContainerSpec"]["Mounts"][0]["Source"] = volume
+
+    assert (f"kept its data in volume {volume}" in why(ask, objects, "mysql_a").text) is (volume == "earlier")
+
+
+def test_a_run_that_ends_in_a_paused_rollback_warns_of_a_second_rollback(command: Command) -> None:
+    rewrite(recorded("paused-rollback"))
+    assert command("import dump.json -o swarm.yaml").code == 0
+
+    assert "Do not roll back during a rollback" in " ".join(command("run swarm.yaml --out ''").out.split())
