@@ -93,7 +93,7 @@ def _diff(stack: Stack, parent: KeyPath, changes: Mapping[Any, Any], indent: str
     for key, new in changes.items():
         path = (*parent, key)
         old = _value_at(stack, _as_in_file(stack, path))
-        start = f"{indent}-" if isinstance(key, int) else f"{indent}{key}:"
+        start = f"{indent}-" if isinstance(key, int) else f"{indent}{_format_scalar(key)}:"
         if isinstance(new, Mapping) and new:
             if below := list(_diff(stack, path, new, indent + "  ", appends)):
                 yield from (f"{'+' if old is _ABSENT else ' '} {start}", *below)
@@ -138,6 +138,10 @@ def format_value(path: KeyPath, value: Any) -> str:
         return "[" + ", ".join(_in_flow(format_value((*path, index), item)) for index, item in enumerate(value)) + "]"
     if not _is_harmless(path):
         return HIDDEN
+    return _format_scalar(value)
+
+
+def _format_scalar(value: Any) -> str:
     is_plain = isinstance(value, str) and _PLAIN.fullmatch(value) and resolve(value) == value
     return value if is_plain else json.dumps(value, ensure_ascii=False, default=str)
 

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from swarmsim.advice.impact.entry_points import RequestPaths
 from swarmsim.api.health import health_check
 from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.files.writer import as_flow
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask
@@ -57,7 +58,7 @@ def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
         # The example for `needs` comes from the first service that depends on individual services.
         singles = ([short_name(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
         names = next(filter(None, singles), ["SERVICE"])
-        example = names[0] if len(names) == 1 else f"[{', '.join(names)}]"
+        example = as_flow(names[0] if len(names) == 1 else names)
         listed = "; ".join(texts[:limit])
         if len(texts) > limit:
             listed += f"; {len(texts) - limit} more"
@@ -79,10 +80,11 @@ def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[Assumption
     ]
     clients = (name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB)
     if unused and not all(map(scenario.stack.declares_needs, clients)):
+        setting = f"x-sim: {{needs: {as_flow(unused[0])}}}"
         yield Assumption(
             f"the file does not show which services use {join_and(unused, limit)}, so an outage there affects "
-            f"nothing else in this report; add x-sim: {{needs: {unused[0]}}} to each service that needs {unused[0]}",
-            f"no service names {join_commas(unused, limit)}; if one needs it, give it x-sim: {{needs: {unused[0]}}}",
+            f"nothing else in this report; add {setting} to each service that needs {unused[0]}",
+            f"no service names {join_commas(unused, limit)}; if one needs it, give it {setting}",
         )
 
 

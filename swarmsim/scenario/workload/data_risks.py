@@ -380,10 +380,12 @@ def _other_node(folder: Folder, mount: Mount, kept: Mount, old: DataLayout, new:
 def as_shared(*sources: str) -> str:
     """Return the setting which declares that all nodes mount these volumes or host paths.
 
-    Each is quoted, because a report may put `${NAME}` into it. Escapes would keep the report from finding the value.
+    Each is quoted, because a report may put `${NAME}` into it. YAML's escapes would keep the report from finding the
+    value.
     """
     quote = "'" if re.search(r'["\\]', "".join(sources)) else '"'
-    return f"x-sim: {{shared: [{', '.join(quote + source + quote for source in sources)}]}}"
+    items = (quote + source.replace("$", "$$") + quote for source in sources)
+    return f"x-sim: {{shared: [{', '.join(items)}]}}"
 
 
 def _move(old: Nodes, new: Nodes) -> tuple[RiskKind | None, str, str]:

@@ -39,6 +39,7 @@ class VariableMask:
                 is_quoted = len(use.path) > 2 and use.path[2] not in _NEVER_QUOTED and str(use.path[0])[:2] != "x-"
                 if (is_quoted or in_every_key) and len(value := str(variables.get(use.name, ""))) >= MIN_LENGTH:
                     self._names[value] = use.name
+                    self._names[value.replace("$", "$$")] = use.name  # as a suggested setting writes it
 
     @classmethod
     def of(cls, scenario: Scenario, in_every_key: bool = False) -> VariableMask:

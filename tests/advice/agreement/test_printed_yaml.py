@@ -28,7 +28,7 @@ def read(text: str) -> Any:
 
 @pytest.mark.parametrize("text", AWKWARD)
 def test_a_value_is_read_back_unchanged(text: str) -> None:
-    assert read(as_shared(text, "rows")) == {"x-sim": {"shared": [text, "rows"]}}
+    assert read(as_shared(text, "rows")) == {"x-sim": {"shared": [text.replace("$", "$$"), "rows"]}}
     for value in (text, [text], [{"source": text}]):
         assert read(f"volumes: {format_value(('services', 'db', 'volumes'), value)}") == {"volumes": value}
 
@@ -46,7 +46,7 @@ def test_every_example_in_a_message_is_valid_yaml() -> None:
         assert isinstance(read(snippet), dict), snippet
 
 
-@pytest.mark.parametrize("folder", ["/srv", "/mnt/nfs"])
+@pytest.mark.parametrize("folder", ["/srv", "/mnt/nfs", "/a$b"])
 def test_pasting_the_shared_path_removes_the_finding(plan: PlanChange, survive: Survive, folder: str) -> None:
     db = {"image": "postgres:16", "volumes": ["${DATA}/db:/var/lib/postgresql/data"]}
     old, new = (db | on(f"node.hostname == {node}") for node in ("w1", "w2"))
@@ -59,3 +59,13 @@ def test_pasting_the_shared_path_removes_the_finding(plan: PlanChange, survive: 
         [snippet] = {each for each in SNIPPET.findall(report({})) if "shared" in each}
         assert read(snippet) == {"x-sim": {"shared": ["${DATA}/db"]}}
         assert "[empty-volume]" not in report(read(snippet))
+
+
+@pytest.mark.parametrize("keys", [{}, {"depends_on": ["010"]}])
+def test_a_service_name_that_looks_like_a_number_is_quoted(survive: Survive, keys: dict[str, Any]) -> None:
+    services = {"010": {"image": "postgres:16", "volumes": ["/db:/var/lib/postgresql/data"]}, "web": keys}
+
+    text = survive(services, f"{NODES} --failure update --all").text
+
+    assert {"x-sim": {"needs": "010"}} in map(read, SNIPPET.findall(text))
+    assert ' "010": ' in text
