@@ -6,7 +6,8 @@ simulated. Read `services.py` first.
     diagnosis   the data: a service's problems, each with its cause, its outlook and the next steps
     swarm       the swarm that is examined, and what is wrong with its nodes
     services    what a service really runs, and the state of its update
-    data        where its data is, which version wrote it, and who else writes it
+    data        where its data is, and which version wrote it
+    writers     who else writes that data
     failures    tasks that fail, or are no longer restarted
     pending     tasks that have no node
     jobs        jobs that wait for a node, or whose failed task is not replaced

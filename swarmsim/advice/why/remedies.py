@@ -26,6 +26,7 @@ from .diagnosis import LiveFinding
 from .restarts import evictions, restarts_of
 from .services import Diagnosis
 from .swarm import ExaminedSwarm
+from .writers import WRITER_CODES, writer_costs
 
 if TYPE_CHECKING:  # the simulation is slow to import, and not every step needs it
     from swarmsim.analysis.history import History, StepFunction
@@ -67,16 +68,19 @@ class Remedies:
                 continue
             if histories:
                 step = step._replace(simulated=self._effect(step, histories))
-            steps.append(self._judged(step, histories))
+            steps.append(self._judged(problem, step, histories))
         # The steps that can harm data come last, after their alternatives and after those that only look.
         return replace(problem, steps=tuple(sorted(steps, key=is_lasting)), details=tuple(details))
 
-    def _judged(self, step: Fix, histories: Sequence[History]) -> Fix:
+    def _judged(self, problem: LiveFinding, step: Fix, histories: Sequence[History]) -> Fix:
         """Add the costs: those that follow from the tasks that the step replaces, and those that a run showed."""
         if step.only_looks:
             return judged(step, restarts=())
         entry = step.entry or {}  # a manual step has none, but it too lets a service start that is down
-        name, costs = self._service.name, []
+        name = self._service.name
+        costs: list[Cost] = []
+        if problem.code not in WRITER_CODES:  # their steps remove a writer
+            costs += writer_costs(self._swarm, self._service, entry)
         try:
             restarts = list(restarts_of(self._service, entry, lambda: self._scenario))
             for other, nodes in evictions(self._swarm.present, entry).items():
@@ -100,6 +104,11 @@ class Remedies:
         rivals = (each for each in services if _needs(each.spec) & needs or (self._changes_node and _needs(each.spec)))
         names = {own.name, *(each.name for each in rivals)}
         return self._swarm.scenario_with(names)
+
+    @cached_property
+    def _without_step(self) -> History:
+        """What happens anyway. Another service may lose its replicas to an update of its own."""
+        return self._run(self._scenario, _SEEDS[0])
 
     def _simulate(self, step: Fix) -> list[History]:
         assert step.entry is not None
@@ -137,7 +146,9 @@ class Remedies:
             return f"{data.name} starts on {data.node} without its data; pin it to {data.old_node} in the stack file"
         for other in history.services.by_name.values():
             counts = _available(history, other.name)
-            if other is not own and not other.is_job and counts.now < min(counts.at(start), other.desired.now):
+            if other is own or other.is_job or counts.now >= min(counts.at(start), other.desired.now):
+                continue
+            if counts.now < _available(self._without_step, other.name).now:
                 return f"{other.name} loses replicas"
         if own.is_job:
             return "" if any(time >= start for time in own.started) else f"no task of {name} starts"

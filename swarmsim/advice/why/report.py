@@ -48,6 +48,7 @@ from .failures import logs
 from .quorum import manager_problem
 from .services import Diagnosis, diagnose
 from .swarm import ExaminedSwarm
+from .writers import WRITER_CODES
 
 #: The overview gives the causes of this many services and of as many nodes, and only names the others.
 MAX_LISTED = 20
@@ -114,7 +115,7 @@ def answer(inspected: InspectedObjects, subject: str | None) -> Answer:
 
 def _with_data_at_risk(diagnoses: Sequence[Diagnosis]) -> list[str]:
     """Return the services whose data is split or written twice, which the states of their tasks do not show."""
-    codes = ("data-left-behind", "two-writers", "split-data")
+    codes = ("data-left-behind", *WRITER_CODES)
     return [each.service.name for each in diagnoses if any(problem.code in codes for problem in each.problems)]
 
 

@@ -63,11 +63,16 @@ def diagnose(swarm: ExaminedSwarm, service: PresentService) -> Diagnosis:
 
 
 def _with_image(service: PresentService, step: Fix) -> Fix:
-    """Name the image that runs after an update or a rollback, if the service has more than one."""
+    """Name the image that runs after a step, if the service has more than one."""
     for verb, target in (("update", service.spec), ("rollback", service.previous)):
         if target is not None and verb in (step.entry or {}):
             if any(_image(spec) != _image(target) for spec in (service.spec, *service.now.specs.values())):
                 return step._replace(text=f"{step.text} Every replica will run {_image(target)}.")
+            return step
+    if service.now.is_mid_update and service.previous is not None and not step.only_looks:
+        old, new = _image(service.previous), _image(service.spec)
+        if old != new:
+            return step._replace(text=f"{step.text} New tasks run {new} instead of {old}.")
     return step
 
 

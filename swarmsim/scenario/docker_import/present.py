@@ -454,11 +454,18 @@ class PresentService:
             spec=self.spec,
             created_at=parse_timestamp(self.data.get("CreatedAt")),
             update_started_at=parse_timestamp(self.data["UpdateStatus"].get("StartedAt")),
-            may_move=self.may_move,
+            may_move=self.may_move or self._had_other_nodes(),
             failing_specs=self.crashes,
             looping=self._looping,
             rejoined=self._swarm.rejoined,
         )
+
+    def _had_other_nodes(self) -> bool:
+        """Return whether the previous spec allowed a node that the present one excludes."""
+        if self.previous is None or not isinstance(self.spec.mode, Replicated):
+            return False
+        constraints = constraints_of(self.previous.task.placement)
+        return any(node_matches(constraints, node) and not self.matches(node) for node in self._swarm.nodes.values())
 
     @cached_property
     def _present_slots(self) -> list[list[RealTask]]:

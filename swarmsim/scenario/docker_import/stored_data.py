@@ -21,7 +21,7 @@ class StoredData:
     spec: ServiceSpec
     created_at: Micros | None  # of the service
     update_started_at: Micros | None  # of its last update, if it has a status
-    may_move: bool  # whether the scheduler has more than one node for a task
+    may_move: bool  # whether the scheduler has, or had before the last update, another node for a task
     failing_specs: Container[str]  # by name
     looping: Container[RealTask]  # the tasks that run, but are part of a crash loop
     rejoined: Mapping[str, str]  # the old entries of the hosts that have joined again -> their present names

@@ -236,7 +236,7 @@ def test_the_volume_of_the_previous_spec_is_named_if_it_was_another(ask: Ask, vo
     objects = recorded("moved-by-update")
     objects["services"][0]["PreviousSpec"]["TaskTemplate"]["ContainerSpec"]["Mounts"][0]["Source"] = volume
 
-    assert (f"kept its data in volume {volume}" in why(ask, objects, "mysql_a").text) is (volume == "earlier")
+    assert (f"had its data folder in volume {volume}" in why(ask, objects, "mysql_a").text) is (volume == "earlier")
 
 
 def test_a_run_that_ends_in_a_paused_rollback_warns_of_a_second_rollback(command: Command) -> None:
