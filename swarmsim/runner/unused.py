@@ -181,12 +181,13 @@ def _unused_values(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has
 
 def _unused_keys(scenario: Scenario, timeline: TimelineRunner, acts: Acts, has_requests: bool) -> list[tuple[str, str]]:
     """Return the service and the `x-sim` key of each value that nothing in the run has read."""
-    specs = [*scenario.services.values(), *timeline.sent_specs.services.values()]
-    specs += [spec for stack in scenario.deploys.values() for spec in stack.services]
-    declared = [(spec.name, spec.task.container) for spec in specs]
-    declared += [(service, spec) for service, pairs in acts.items() for _, spec in pairs]
-    behaviours = dict.fromkeys((name, spec.behaviour) for name, spec in declared if spec.behaviour != DEFAULT_BEHAVIOUR)
-    jobs = {spec.name for spec in specs if isinstance(spec.mode, ReplicatedJob | GlobalJob)}
+    services = [*scenario.services.values(), *timeline.sent_specs.services.values()]
+    services += [spec for stack in scenario.deploys.values() for spec in stack.services]
+    declared = [(spec.name, spec.task.container.behaviour) for spec in services]
+    # `sent_specs` has only the last spec of a service. Those of earlier updates are known from their containers.
+    declared += [(name, container.behaviour) for name, pairs in acts.items() for _, container in pairs]
+    behaviours = dict.fromkeys((name, behaviour) for name, behaviour in declared if behaviour != DEFAULT_BEHAVIOUR)
+    jobs = {spec.name for spec in services if isinstance(spec.mode, ReplicatedJob | GlobalJob)}
     unused_keys: dict[tuple[str, str], None] = {}
     for name, behaviour in behaviours:
         for key, value in _written_values(behaviour):

@@ -158,6 +158,10 @@ class RunWatcher:
 
     # -- the end of a run without duration --
     def _end_when_decided(self) -> Generator[simpy.Event, Any, None]:
+        """End the run when all is decided or convergence is overdue, unless an expectation or work needs more time.
+
+        An `extend` that returns True has postponed both of these times, so the next pass of the loop sleeps.
+        """
         while True:
             if self._changed.triggered:
                 self._changed = simpy.Event(self.env)
@@ -169,7 +173,7 @@ class RunWatcher:
             elif convergence_deadline is not None and convergence_deadline <= now:
                 if self._has_waiting_entries() and self._rest.extend(now):
                     continue
-                has_woken_entries = self._give_up_waiting()
+                has_woken_entries = self._give_up_waiting()  # they end in this instant, and wake this loop
                 reason = "" if has_woken_entries else "convergence was not reached within its bound"
             if reason and self._overtime.extend(self.scenario, now, self.converged_since is not None):
                 continue

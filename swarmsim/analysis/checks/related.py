@@ -221,6 +221,7 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     if _changes_service(name, history, disturbance):
         return True
     tasks = [task for task in history.tasks.by_id.values() if task.last.service == name]
+    # A leak can fill the memory of its node, so `oom` is treated as a fault of that node.
     if isinstance(event, events.FaultStarted) and event.tasks and event.kind != "oom":
         return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
     verb = _verb(disturbance)

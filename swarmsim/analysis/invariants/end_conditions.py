@@ -173,10 +173,13 @@ def _check_members_caught_up(final: RunSnapshot) -> Iterator[Violation]:
         members = tuple(name for name in members if name != leader)
     snapshots = [snapshot for snapshot in (final, snapshot_at_pause(final.result)) if snapshot is not None]
     for problem in (problem for snapshot in snapshots for problem in lagging_members(snapshot)):
-        peer = cluster.nodes[problem.node].raft if problem.node in members and cluster.hosts[problem.node].up else None
+        if problem.node not in members or not cluster.hosts[problem.node].up:
+            continue  # only the members that run at the end are judged, also for what they lacked at the pause
+        peer = cluster.nodes[problem.node].raft
         if peer is not None and leader in peer.members():
             yield problem
-    if raft is not None and not cluster.spec.only:
+    is_raft_only = cluster.spec.only
+    if raft is not None and not is_raft_only:
         yield from _check_members_know_leader(final, raft.term, members)
 
 

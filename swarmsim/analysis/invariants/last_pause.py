@@ -55,27 +55,39 @@ def snapshot_at_pause(result: FinishedRun) -> RunSnapshot | None:
 
 
 def problems_at_pause(result: FinishedRun) -> Iterator[tuple[Violation, RunSnapshot]]:
-    """Yield the problems before the last command, except those of services whose update is making progress."""
+    """Yield the problems before the last command, except those of updates and jobs that are making progress."""
     paused = snapshot_at_pause(result)
     if paused is None or _lacks_quorum(paused):
         return
+    rolling = _rolling_services(paused)
+    # As at the end of a run, a problem that the convergence check tolerates still needs an explanation.
+    for problem in paused.watch.problems(tolerated=True):
+        is_job_in_progress = problem.kind == slots.JOB_INCOMPLETE and problem.at > paused.at - MIN_PAUSE
+        if problem.service not in rolling and not is_job_in_progress and not _awaits_delay(problem, paused):
+            yield problem, paused
+    for problem in _nodes_back_late(paused, result):
+        yield problem, paused
+
+
+def _rolling_services(paused: RunSnapshot) -> set[str]:
+    """Return the services whose update has changed a task in the last minute, or has waited for a component's delay."""
     since = paused.at - MIN_PAUSE
     busy = {r.event.service for r in paused.events(events.TaskChanged) if r.at > since}
     busy |= {name for name in paused.watch.services if paused.delayed_until(name) > since}
     # A recent write of a service may mean that its update has started over.
     rewritten = {r.event.service for r in paused.events(events.ServiceChanged) if r.at > since}
-    rolling = {name for name in busy if name in rewritten or paused.is_updating(name)}
-    for problem in paused.watch.problems(tolerated=True):
-        is_job_in_progress = problem.kind == slots.JOB_INCOMPLETE and problem.at > paused.at - MIN_PAUSE
-        if problem.service not in rolling and not is_job_in_progress and not _awaits_delay(problem, paused):
-            yield problem, paused
+    return {name for name in busy if name in rewritten or paused.is_updating(name)}
+
+
+def _nodes_back_late(paused: RunSnapshot, result: FinishedRun) -> Iterator[Violation]:
+    """Yield the nodes that became READY only after the last command. The end conditions report those that never did."""
     final_nodes = result.cluster.store().nodes
     excused = _off_or_locked(paused)
     for node in paused.watch.nodes.values():
         ends_ready = node.id in final_nodes and final_nodes[node.id].status.state is NodeState.READY
         if node.state is not NodeState.READY and ends_ready and node.node not in excused:
             template = "{node} was {state}, and came back only when something else happened"
-            yield violation("node-back-late", template, node=node.node, state=node.state.name, at=paused.at), paused
+            yield violation("node-back-late", template, node=node.node, state=node.state.name, at=paused.at)
 
 
 def _lacks_quorum(run: RunSnapshot) -> bool:

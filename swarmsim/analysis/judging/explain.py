@@ -156,7 +156,7 @@ def _with_free_node(problem: Violation, run: RunSnapshot) -> Violation:
 
 
 def _in_progress(problem: Violation, run: RunSnapshot) -> NotJudged | None:
-    """Return a reason not to judge the problem if its slot was still making progress when the run ended."""
+    """Return a reason not to judge the problem: the swarm had not begun, or the slot was still making progress."""
     if not run.had_swarm:
         return NotJudged("no-swarm", "no host has run `docker swarm init`")
     if is_being_moved(problem, run):
@@ -171,13 +171,12 @@ def _in_progress(problem: Violation, run: RunSnapshot) -> NotJudged | None:
             return NotJudged("node-withheld", summary)
     if has_attempts_left(problem, run):
         return NotJudged("failed-attempts", "the scheduler avoids a node only after five failures, and had seen fewer")
-    age = run.at - problem.at
+    age = run.at - problem.at  # the time since the slot last changed
     if task.job_iteration is not None and task.state is TaskState.RUNNING and age <= spec.run_time + TRANSITION_TIME:
         return NotJudged("job-running", "the job was still running when the run ended")
     if task.desired_state is TaskState.READY and age <= max(spec.restart_delay, scheduled_delay(problem, run)):
-        undisturbed = (r.event for r in run.task_changes(problem) if r.at > run.last_disturbance + RECOVERY_TIME)
-        if len({e.task for e in undisturbed if e.now is TaskState.REJECTED and e.was is not e.now}) > 2:
-            return None  # a slot whose tasks keep being rejected is always in its restart delay
+        if _keeps_being_rejected(problem, run):
+            return None  # such a slot is always in a restart delay, so a longer run would not help
         return NotJudged("restart-delay", "the restart delay was not over when the run ended")
     is_starting = task.desired_state > TaskState.READY and task.state in (TaskState.READY, TaskState.STARTING)
     if is_starting and scheduled_delay(problem, run) > spec.restart_delay and age <= spec.start_time + TIME_MARGIN:
@@ -187,3 +186,10 @@ def _in_progress(problem: Violation, run: RunSnapshot) -> NotJudged | None:
         summary = "the task was still waiting for its predecessor, which takes up to a minute"
         return NotJudged("old-task-timeout", summary)
     return None
+
+
+def _keeps_being_rejected(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether three or more of the slot's tasks were rejected although the swarm had had time to recover."""
+    undisturbed = (r.event for r in run.task_changes(problem) if r.at > run.last_disturbance + RECOVERY_TIME)
+    rejected = {e.task for e in undisturbed if e.now is TaskState.REJECTED and e.was is not TaskState.REJECTED}
+    return len(rejected) >= 3

@@ -115,11 +115,12 @@ def _read_runbook(index: int, data: Mapping[Any, Any], problems: ProblemCollecto
     steps = [replace(draft, runbook=runbook) for draft in drafts if draft is not None]
     if len(steps) < len(drafts) or runbook.at is None:
         return []
+    # With `every`, the next node begins at a fixed time, so nothing waits for the last step.
     awaited = steps[:-1] if runbook.repeat.every else steps
     for step in awaited:
         if not step.has_end and not step.action.is_instant:
             problems.add(step.path, f"`{step.verb}` never ends, so the next step cannot begin; write for: 30s")
-    if runbook.when is not None and steps[0].when is not None:
+    if runbook.when is not None and steps[0].when is not None:  # both would be the condition of one entry
         problems.add((*path, "when"), "`for_each` and its first step cannot both have `when`; write `at` here")
     return steps if len(problems.collected) == problems_before else []
 

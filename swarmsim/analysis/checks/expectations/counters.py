@@ -6,7 +6,7 @@ from bisect import bisect_left
 
 from swarmsim.analysis.history import History, ServiceOutage
 from swarmsim.analysis.history.requests import ClientRequests
-from swarmsim.analysis.history.step_function import FOREVER, merge_periods, period_at
+from swarmsim.analysis.history.step_function import FOREVER, Period, merge_periods, period_at
 from swarmsim.analysis.history.traffic import SERVED
 from swarmsim.api.values import Micros
 from swarmsim.text import capitalize_first
@@ -83,6 +83,7 @@ def why_requests_prove_nothing(service: str, history: History) -> str:
 
     A client must go on until the last outage is over, and send a request in the longest. It must also meet something:
     an outage, a fault, a command, or the start or stop of one of the service's containers after the first entry.
+    The result is also "" if there is no fault or command to test, no request, or no such service.
     """
     entries = [a for a in history.entries.actions if getattr(a.event, "disturbs", None) is not Disturbs.NOTHING]
     clients = [client for client in history.clients if client.event.service == service]
@@ -90,12 +91,10 @@ def why_requests_prove_nothing(service: str, history: History) -> str:
     if not entries or not sending or service not in history.services.by_name:
         return ""
     outages = [outage for outage in history.unreachable[service].outages if outage.until > entries[0].at]
-    for outage in (outage for outage in outages if outage.until > sending[0].since):
-        period = period_at(sending, max(outage.since, sending[0].since))
-        if period is None or period.until < min(outage.until, history.end):
-            last = period or [earlier for earlier in sending if earlier.since <= outage.since][-1]
-            stop, began = f"the client stopped at {format_seconds(last.until)}", format_seconds(outage.since)
-            return f"{stop}, and missed {'part of ' if period else ''}the outage that began at {began}"
+    for outage in outages:
+        if reason := _why_client_missed(outage, sending, history.end):
+            return reason
+    # A user who starts the client after the longest outage has begun is asking about what follows.
     longest = max(outages, key=lambda outage: outage.length, default=None)
     if longest is not None and longest.since > sending[0].since and not any(_sends_in(c, longest) for c in clients):
         return f"no request was sent in the outage that began at {format_seconds(longest.since)}"
@@ -109,6 +108,22 @@ def why_requests_prove_nothing(service: str, history: History) -> str:
         if meets_outage or meets_change or any(entry.is_active_in(period) for entry in entries):
             return ""
     return "nothing happened while the client was sending"
+
+
+def _why_client_missed(outage: ServiceOutage, sending: list[Period], end: Micros) -> str:
+    """Return the reason if the client had stopped before the outage was over, or else ""."""
+    first_request = sending[0].since
+    if outage.until <= first_request:
+        return ""
+    began = format_seconds(outage.since)
+    period = period_at(sending, max(outage.since, first_request))
+    if period is None:
+        stopped_at = max(earlier.until for earlier in sending if earlier.since <= outage.since)
+        return f"the client stopped at {format_seconds(stopped_at)}, and missed the outage that began at {began}"
+    if period.until < min(outage.until, end):
+        stopped = format_seconds(period.until)
+        return f"the client stopped at {stopped}, and missed part of the outage that began at {began}"
+    return ""
 
 
 def _sends_in(client: ClientRequests, outage: ServiceOutage) -> bool:

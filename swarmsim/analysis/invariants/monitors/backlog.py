@@ -174,7 +174,7 @@ def _check_endpoint(service: Service, store: MemoryStore) -> Iterator[Violation]
     for network_id, _ in endpoint.virtual_ips:
         network = store.networks.get(network_id)
         if network is None:
-            continue
+            continue  # the addresses of a removed network have gone with it
         is_used = bool(targets & {network.id, network.name}) or (network.spec.ingress and is_routed)
         if not is_used or (spec is not None and spec.mode is ResolutionMode.DNSRR):
             template = "{service} keeps a virtual IP on {network}, which it does not need"
