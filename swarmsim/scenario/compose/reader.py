@@ -268,7 +268,7 @@ class _Reader:
             return _Node(_SCALAR, line, text)
         value = resolve(text)
         # `value is text` means that `resolve` left it a string.
-        if self.is_stack_file and value is text and _DATE.fullmatch(text):
+        if self.is_stack_file and value is text and DATE.fullmatch(text):
             value = _format_date(text)
         return _Node(_SCALAR, line, value)
 
@@ -472,7 +472,7 @@ _KEYWORDS: dict[str, Any] = {
 _NUMBER_STARTS = frozenset("0123456789+-.")
 _INT = re.compile(r"[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|[1-9][0-9]*|0)")
 _FLOAT = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
-_DATE = re.compile(r"\d{4}-\d{1,2}-\d{1,2}")
+DATE = re.compile(r"\d{4}-\d{1,2}-\d{1,2}")
 #: Longer numbers cannot be 64-bit integers, and Python refuses to parse very long ones.
 _MAX_DIGITS = 80
 

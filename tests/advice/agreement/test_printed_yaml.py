@@ -33,6 +33,10 @@ def test_a_value_is_read_back_unchanged(text: str) -> None:
         assert read(f"volumes: {format_value(('services', 'db', 'volumes'), value)}") == {"volumes": value}
 
 
+def test_a_name_that_docker_would_read_as_a_date_is_quoted() -> None:
+    assert format_value(("volumes", "data", "name"), "2024-01-01") == '"2024-01-01"'
+
+
 def test_every_example_in_a_message_is_valid_yaml() -> None:
     snippets = []
     for path in Path(swarmsim.__file__).parent.rglob("*.py"):
