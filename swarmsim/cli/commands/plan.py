@@ -109,7 +109,8 @@ def plan(
     else:
         documents = (document for read in (inspect_swarm, inspect_files) for document in read())
         running, scenario = inputs.from_swarm(documents, "the running swarm", is_live=True)
-    warn_of_unused(overrides, [scenario])
+    starting_points = [scenario.copy_with(stack=running.files)] if running.files else []
+    warn_of_unused(overrides, [scenario, *starting_points])
     outputs = Outputs({"plan json": json_, "junit": junit, "plan markdown": markdown, "plan sarif": sarif}, force)
 
     values = {"--from-git": from_git, "--max-downtime": max_downtime, "--seeds": seeds}

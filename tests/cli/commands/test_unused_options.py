@@ -71,3 +71,12 @@ def test_each_command_warns_once_of_an_unused_variable(command: Command, line: s
 
     assert ran.code == 0
     assert [text.split()[2] for text in ran.err.splitlines() if text.startswith("warning: --env")] == ["OTHER:"]
+
+
+def test_a_variable_that_only_the_starting_point_of_a_plan_uses_gets_no_warning(command: Command) -> None:
+    Path("old.yml").write_text('services: {app: {image: "app:${TAG}"}}')
+    Path("new.yml").write_text('services: {app: {image: "app:2"}}')
+
+    ran = command("plan new.yml --from old.yml --env TAG=1 --managers 1 --workers 0")
+
+    assert (ran.code, ran.err) == (0, "")
