@@ -16,13 +16,14 @@ from swarmsim.scenario.workload.data_risks import data_risks, masked_reason
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, share_files
-from swarmsim.scenario.workload.versions import minds_version, version_risk
+from swarmsim.scenario.workload.versions import VersionRisk, minds_version, version_risk
 from swarmsim.scenario.workload.writers import minds_two_writers
 from swarmsim.text import Predicate
 from .findings.finding import Basis, Cost, Finding, Fix
 
 DATA_RULES = ("empty-volume", "unused-volume", "two-writers", "split-data", "two-instances")
 DOWNTIME = "downtime"
+NO_START = "no-start"
 _IS_DOWN = Predicate("is", "are", "down during the restart")
 _STAYS_DOWN = Predicate("loses", "lose", "running tasks, and can go down if the new ones fail too")
 
@@ -59,7 +60,7 @@ def removal_of(scenario: Scenario, name: str) -> Restart:
 
 def is_harm(finding: Finding) -> bool:
     """Return whether a finding rules a change out. For data, a start or an address, a mere risk is enough."""
-    is_risk = finding.level == "warning" and finding.code in (*DATA_RULES, "no-start", "update-stuck")
+    is_risk = finding.level == "warning" and finding.code in (*DATA_RULES, NO_START, "update-stuck")
     return finding.level == "error" or is_risk
 
 
@@ -94,6 +95,11 @@ def missing_data(service: str, circumstance: str) -> Cost:
     return Cost("empty-volume", (service,), text, Basis.DOCKER)
 
 
+def unreadable_files(service: str, risk: VersionRisk) -> Cost:
+    text = f"{service} may not start on the files that it has written ({risk.reason.removesuffix('.')})"
+    return Cost(NO_START, (service,), text, Basis(risk.basis))
+
+
 def stopping_first(service: str) -> Cost:
     """Return the cost of a manual step that leaves one container, and replaces it with the order stop-first."""
     text = f"{service} is down during the update, and stays down if its new container fails"
@@ -124,8 +130,7 @@ def _data_costs(restart: Restart, hide: Callable[[str], str]) -> Iterator[Cost]:
             yield Cost("empty-volume", (name,), text, Basis(risk.basis))
     if new is not None and share_files(data_mounts(old.container), new.container.mounts):
         if minds_version(role, new.container) and (version := version_risk(old.container, new.container)):
-            text = f"{name} may not start on the files that it has written ({version.reason.removesuffix('.')})"
-            yield Cost("no-start", (name,), text, Basis(version.basis))
+            yield unreadable_files(name, version)
         if restart.stopped and starts_first and minds_two_writers(role):
             text = f"with start-first, two containers of {name} can write its data at once"
             yield Cost("two-writers", (name,), text, Basis.DOCKER)

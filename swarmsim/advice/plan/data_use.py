@@ -43,7 +43,10 @@ def risk_of_version(plan: Plan, old: ServiceFacts, name: str) -> VersionRisk | N
     new = ServiceFacts(plan.after, name).container
     if not minds_version(roles(plan.with_data)[old.name], new):
         return None
-    return version_risk(old.container, new)
+    risk, running = version_risk(old.container, new), plan.running.services.get(old.name)
+    if risk is None and running is not None and running.may_have_converted_data:
+        return version_risk(running.spec.task.container, new)  # in an unfinished update, `old` is the previous spec
+    return risk
 
 
 def misses_old_files(plan: Plan, old: ServiceFacts, risk: DataRisk) -> bool:

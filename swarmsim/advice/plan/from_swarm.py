@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
+from swarmsim.advice.why.data import may_have_converted_data
 from swarmsim.advice.why.failures import crash_problem
 from swarmsim.advice.why.services import diagnose
 from swarmsim.advice.why.swarm import ExaminedSwarm
@@ -120,6 +121,7 @@ class RealSwarm:
             service,
             has_unlocated_data=present.has_unlocated_data,
             has_data_copies=present.has_data_copies,
+            may_have_converted_data=may_have_converted_data(present),
             may_hide_a_fault=present.may_hide_a_fault,
         )
         if present.now.is_ordinary and not (present.doubtful or present.unexplained):

@@ -25,6 +25,7 @@ class RunningService:
     previous: ServiceSpec | None = None  # the spec before its last update
     has_unlocated_data: bool = False  # it may have local data on a node that its tasks no longer show
     has_data_copies: bool = False  # a slot has written to local volumes on more than one node
+    may_have_converted_data: bool = False  # a container of `spec` may have changed the files of `previous`
     may_hide_a_fault: bool = False  # the dump lacks some of its tasks, although there are signs of a problem
     #: The variables in its image whose values at the last deploy are not known. `spec` has today's.
     unknown_variables: tuple[str, ...] = ()

@@ -7,12 +7,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from swarmsim.advice.findings.finding import Fix
-from swarmsim.advice.harm import missing_data
+from swarmsim.advice.findings.finding import Cost, Fix
+from swarmsim.advice.harm import missing_data, unreadable_files
 from swarmsim.api.mounts import local_data
-from swarmsim.api.present import Activity
-from swarmsim.api.specs import Replicated
+from swarmsim.api.present import CURRENT, Activity
+from swarmsim.api.specs import ContainerSpec, Replicated
 from swarmsim.scenario.docker_import.present import PresentService
+from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.scenario.workload.storage import data_mounts, label_of, share_files
 from swarmsim.scenario.workload.versions import minds_version, version_risk
 from swarmsim.text import join_and
@@ -65,18 +66,61 @@ def _with_place(swarm: ExaminedSwarm, service: PresentService, problem: LiveFind
 def _with_version(swarm: ExaminedSwarm, service: PresentService, problem: LiveFinding) -> LiveFinding:
     """Name the version that wrote the data, if a version that crashes may be unable to open it."""
     for name, crashes in service.crashes.items():
-        lasting = service.stored.lasting(service.slot_of(crashes[-1]))
-        writer = service.specs[lasting[-1].spec] if lasting else service.previous
-        if writer is None or not crashes[-1].kind.is_in_program:
+        if not crashes[-1].kind.is_in_program:
             continue
-        old, new = writer.task.container, service.specs[name].task.container
-        risk = version_risk(old, new)
-        if risk and share_files(data_mounts(old), new.mounts) and minds_version(swarm.role_of(service), new):
-            cause = f"Its data was probably written by {old.image.partition('@')[0]}. {risk.reason}"
-            if problem.code in ("exit", "unhealthy"):
-                return problem.leading_to(problem.code, Certainty.LIKELY, cause)
-            return replace(problem, details=(*problem.details, cause))
+        new = service.specs[name].task.container
+        for old in _last_writers(service, service.slot_of(crashes[-1]), new):
+            risk = version_risk(old, new)
+            if risk and share_files(data_mounts(old), new.mounts) and minds_version(swarm.role_of(service), new):
+                image = old.image.partition("@")[0]
+                cause = f"Its data was probably written by {image}. {risk.reason}"
+                if name == CURRENT:
+                    cause += f" It then needs {image} again, or a backup that is restored to a new volume."
+                if problem.code in ("exit", "unhealthy"):
+                    return problem.leading_to(problem.code, Certainty.LIKELY, cause)
+                return replace(problem, details=(*problem.details, cause))
     return problem
+
+
+def _last_writers(service: PresentService, slot: list[RealTask], reader: ContainerSpec) -> Iterator[ContainerSpec]:
+    """Yield the container of the slot's last lasting task, and then later ones that may have converted its files."""
+    lasting = service.stored.lasting(slot)
+    writer = service.specs[lasting[-1].spec] if lasting else service.previous
+    if writer is not None:
+        yield writer.task.container
+    later = slot[slot.index(lasting[-1]) + 1 :] if lasting else slot
+    original = reader if writer is None else writer.task.container
+    for task in later:
+        container = service.specs[task.spec].task.container
+        if task.had_container and not _refuses_files(container, original):
+            yield container
+
+
+def _refuses_files(container: ContainerSpec, writer: ContainerSpec) -> bool:
+    """Return whether a version is known not to touch the files of `writer`.
+
+    Any other version may convert them as soon as it starts, even if it then crashes at once.
+    """
+    risk = version_risk(writer, container)
+    return risk is not None and risk.is_certain
+
+
+def may_have_converted_data(service: PresentService) -> bool:
+    """Return whether a container of the present spec may have changed the files of the previous one."""
+    if service.previous is None or data_files(service.previous).isdisjoint(data_files(service.spec)):
+        return False
+    is_refused = _refuses_files(service.spec.task.container, service.previous.task.container)
+    writers = service.stored.lasting(service.tasks) if is_refused else service.tasks
+    return any(task.spec == CURRENT and task.had_container for task in writers)
+
+
+def rollback_costs(swarm: ExaminedSwarm, service: PresentService) -> Iterator[Cost]:
+    """Yield the cost of going back to the previous version, if the present one may have converted the files."""
+    assert service.previous is not None, f"{service.name} has no spec to roll back to"
+    target = service.previous.task.container
+    risk = version_risk(service.spec.task.container, target)
+    if risk and may_have_converted_data(service) and minds_version(swarm.role_of(service), target):
+        yield unreadable_files(service.name, risk)
 
 
 def data_remarks(service: PresentService) -> Iterator[str]:
@@ -99,7 +143,7 @@ def _last_move(service: PresentService) -> tuple[str, str] | None:
 
 
 def _left_behind(swarm: ExaminedSwarm, service: PresentService) -> Iterator[LiveFinding]:
-    """Report a move that nobody chose: the former node is away, or a well-known program is not pinned."""
+    """Report a move if the former node is away, or if a well-known program has moved without being told to."""
     if not (move := _last_move(service)):
         return
     former, present = move
@@ -112,7 +156,13 @@ def _left_behind(swarm: ExaminedSwarm, service: PresentService) -> Iterator[Live
         text = f"bring {former} back, {text}"
     else:
         mount = program_mount(service.spec)
-        if not service.may_move or mount is None or is_shared_storage(mount):
+        if _was_moved_by_update(service, former) or mount is None or is_shared_storage(mount):
             return
     step = Fix(f"If the data matters, {text}", costs=(missing_data(service.name, "with only one of the copies"),))
     yield LiveFinding("data-left-behind", Certainty.LIKELY, f"{cause}.", outlook, steps=(step,))
+
+
+def _was_moved_by_update(service: PresentService, former: str) -> bool:
+    """Return whether an update has pinned the service to its node. A label that has moved is no such decision."""
+    specs_there = (service.specs[task.spec] for task in service.tasks if task.node == former)
+    return not service.may_move and all(spec.task.placement != service.spec.task.placement for spec in specs_there)

@@ -69,7 +69,16 @@ def _with_obstacle(
     copies = service.stored.copies_of(service.slot_of(task))
     with_data = [each for each in verdicts if swarm.present.names.get(each.node.id) in copies]
     steps = tuple(_steps(swarm, service, with_data or verdicts, has_data=len(with_data) == 1))
-    return LiveFinding("pending", Certainty.CERTAIN, _cause(verdicts), _WAITS, tuple(details), steps=steps)
+    cause = _outdated_id(swarm, verdicts) or _cause(verdicts)
+    return LiveFinding("pending", Certainty.CERTAIN, cause, _WAITS, tuple(details), steps=steps)
+
+
+def _outdated_id(swarm: ExaminedSwarm, verdicts: Sequence[NodeVerdict]) -> str:
+    """Return the cause if a constraint asks for the old entry of a host that has joined again, or else ""."""
+    for constraint in (obstacle.constraint for verdict in verdicts for obstacle in verdict.obstacles):
+        if constraint and (node := swarm.present.rejoined.get(constraint.value)):
+            return f"The constraint `{constraint.text}` has the id that {node} had before it joined the swarm again."
+    return ""
 
 
 def without_nodes(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:

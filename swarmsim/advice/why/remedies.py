@@ -11,7 +11,7 @@ from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from swarmsim.advice.findings.finding import Basis, Cost, Fix
-from swarmsim.advice.harm import DOWNTIME, is_lasting, judged, rerun_of, restart_of
+from swarmsim.advice.harm import DOWNTIME, NO_START, is_lasting, judged, rerun_of, restart_of
 from swarmsim.api.present import Activity
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, ServiceSpec
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
@@ -22,6 +22,7 @@ from swarmsim.scenario.docker_import.error_text import safe_simulated_error
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, format_range, join_and
+from .data import rollback_costs
 from .diagnosis import LiveFinding
 from .restarts import evictions, restarts_of
 from .services import Diagnosis
@@ -81,6 +82,8 @@ class Remedies:
         costs: list[Cost] = []
         if problem.code not in WRITER_CODES:  # their steps remove a writer
             costs += writer_costs(self._swarm, self._service, entry)
+        if "rollback" in entry:
+            costs += rollback_costs(self._swarm, self._service)
         try:
             restarts = list(restarts_of(self._service, entry, lambda: self._scenario))
             for other, nodes in evictions(self._swarm.present, entry).items():
@@ -94,7 +97,10 @@ class Remedies:
             costs += [rerun_of(name)] if "update" in entry else []
         elif down := max((_time_down(history, name) for history in histories), default=0):
             costs.append(Cost(DOWNTIME, (name,), f"{name} is down for up to {format_range([down])}", Basis.SIMULATED))
-        return judged(step, restarts, costs)
+        step = judged(step, restarts, costs)
+        if histories and any(cost.rule == NO_START for cost in step.costs or ()):
+            return step._replace(simulated=f"{step.simulated} This assumes that it can open its data.")
+        return step
 
     @cached_property
     def _scenario(self) -> Scenario:

@@ -213,7 +213,9 @@ def _in_update(service: PresentService, problem: LiveFinding) -> LiveFinding:
     now = service.now
     if problem.code in ("starting", "restarting"):
         if now.update in UPDATE_PAUSED:
-            return replace(_paused(service), details=(problem.cause,))
+            paused = _paused(service)
+            error = paused.docker_error or problem.docker_error
+            return replace(paused, details=(problem.cause, *problem.details), docker_error=error)
         return replace(problem, outlook=f"{problem.outlook} The update goes on when it runs.")
     outlook, cautions, steps = [problem.outlook], [problem.caution], problem.steps
     if now.update in UPDATE_PAUSED:
@@ -240,7 +242,7 @@ def _in_update(service: PresentService, problem: LiveFinding) -> LiveFinding:
 
 
 def _no_second_rollback(previous: ServiceSpec) -> str:
-    return f"Do not roll back again: every replica would get the spec that is being withdrawn ({_image(previous)})."
+    return f"Do not roll back again, unless you want every replica on the withdrawn spec ({_image(previous)})."
 
 
 def _is_rollback_safe(service: PresentService) -> bool:
@@ -272,11 +274,12 @@ def _paused(service: PresentService) -> LiveFinding:
     cause = f"The {what} was paused because a new task ended, by a failure or because its node was drained."
     steps, caution = [logs(service, "It may show why that task ended.")], ""
     running = (task for state, task in service.holders if state.spec == CURRENT and state.activity is Activity.RUNNING)
-    is_proven = any((service.age_of(task) or 0) > SHORT_RUN for task in running)
+    fails_slowly = any(slow_failures(slot) for slot in service.slots.values() if slot[-1].spec == CURRENT)
+    is_proven = not fails_slowly and any((service.age_of(task) or 0) > SHORT_RUN for task in running)
     entry = {"update": service.name, "deploy": {"labels": {"resumed": "true"}}}  # an entry must change something
     outlook = f"The other tasks keep their old spec. The {what} does not go on by itself."
     if all(task.spec == CURRENT for task in service.now.tasks) and not service.now.unknown_slots:
-        outlook = f"The {what} has reached all tasks, so only the status remains."
+        outlook = f"The {what} has reached all tasks" + ("." if fails_slowly else ", so only the status remains.")
     elif service.update is UpdateState.ROLLBACK_PAUSED:
         outlook = "The other tasks keep the spec that is being withdrawn. The rollback does not go on by itself."
         step = Fix.run(docker("service update", service.name), "It finishes the rollback.", entry)

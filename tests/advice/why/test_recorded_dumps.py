@@ -63,7 +63,7 @@ def test_a_paused_rollback_is_never_rolled_back(ask: Ask, state: str) -> None:
     ran = why(ask, objects, "back")
 
     assert "docker service rollback back" not in ran.commands
-    assert "withdrawn (app:2)" in ran.problem["caution"]
+    assert "withdrawn spec (app:2)" in ran.problem["caution"]
     assert ("without downtime" in ran.text) is (state == "running")
     if state != "pending":
         assert "docker service update back" in ran.commands
@@ -191,12 +191,20 @@ def test_restarting_a_database_that_is_not_pinned_can_cost_its_data(ask: Ask, co
     [
         ("", "", ["data-left-behind"]),
         ('"State":"completed"', '"State":"rollback_completed"', ["rolled-back", "data-left-behind"]),
-        ('"Placement":{', '"Placement":{"Constraints":["node.hostname == w2"]},"Unused":{', []),
         ('"volume","Source":"my_a"', '"bind","Source":"/mnt/nfs/mysql"', []),
     ],
 )
 def test_a_database_that_has_moved_by_accident_is_a_problem(ask: Ask, old: str, new: str, expected: list[str]) -> None:
     assert codes(why(ask, recorded("moved-by-update", old, new))) == expected
+
+
+def test_a_database_that_an_update_has_pinned_to_another_node_is_no_problem(ask: Ask) -> None:
+    objects = recorded("moved-by-update")
+    [running] = (task for task in objects["tasks"] if task["DesiredState"] == "running")
+    for template in (objects["services"][0]["Spec"]["TaskTemplate"], running["Spec"]):
+        template["Placement"] = {"Constraints": ["node.hostname == w2"]}
+
+    assert codes(why(ask, objects)) == []
 
 
 @pytest.mark.parametrize("waiting_slot", [1, 2])

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from .conftest import Answer, Ask
-from .dumps import CRASHES, DATABASE, on, reserving, save_dump
+from .dumps import CRASHES, DATABASE, LABELLED, on, reserving, rewrite, save_dump, write_stack
 
 ON_W1, LABEL = "node.hostname == w1", "node.labels.fast == true"
 ROLLBACK = "docker service rollback shop_db"
@@ -60,3 +60,79 @@ def test_the_failing_update_of_another_service_does_not_rule_a_remedy_out(ask: A
     save_dump({"db": db, "other": other}, {"db": db | broken, "other": other | broken})
 
     assert ROLLBACK in ask("why dump.json db --json").commands
+
+
+@pytest.mark.parametrize(
+    ("folder", "old", "new", "is_at_risk"),
+    [
+        ("/var/lib/mysql", "mysql:8.0.36", "mysql:8.4.0", True),
+        ("/var/www/html", "nextcloud:28", "nextcloud:29", True),
+        ("/var/lib/mysql", "mysql:8.4.0", "mysql:8.4.1", False),
+        ("/var/lib/postgresql/data", "postgres:16.3", "postgres:17.1", False),  # 17 refuses the files of 16
+    ],
+)
+def test_going_back_has_a_cost_if_the_failed_version_may_have_converted_the_files(
+    ask: Ask, folder: str, old: str, new: str, is_at_risk: bool
+) -> None:
+    db = {"image": old, "volumes": [f"data:{folder}"], **on(ON_W1)}
+    save_dump({"db": db}, {"db": db | {"image": new, "x-sim": CRASHES}})
+
+    answer = ask("why dump.json db --json")
+
+    assert ("no-start" in costs(answer, ROLLBACK)) is is_at_risk
+    assert ("assumes that it can open its data" in answer.text) is is_at_risk
+    planned = ask(f"plan {write_stack('back.yml', {'db': db})} --from dump.json --stack shop")
+    assert ("start on its old data" in planned.text) is is_at_risk
+
+
+def test_a_version_that_never_started_has_converted_no_files(ask: Ask) -> None:
+    db = {"image": "mysql:8.0.36", "volumes": ["data:/var/lib/mysql"], **on(ON_W1)}
+    save_dump({"db": db}, {"db": db | {"image": "mysql:8.4.0", **on(ON_W1, LABEL)}})
+
+    assert "no-start" not in costs(ask("why dump.json db --json"), ROLLBACK)
+
+
+def test_a_paused_update_shows_the_failures_that_come_after_minutes(ask: Ask) -> None:
+    deploy = {"update_config": {"monitor": "10m"}, "restart_policy": {"delay": "30s"}}
+    leaking = {"image": "app:2", "deploy": deploy, "x-sim": {"run": "200s", "exit": 137}}
+    save_dump({"app": {"deploy": deploy}}, {"app": leaking}, after="680s")  # in the third restart delay
+
+    answer = ask("why dump.json app --json")
+
+    assert answer.problem["code"] == "update-paused"
+    assert "Its last 3 tasks have failed" in answer.text
+    assert "only the status remains" not in answer.text
+
+
+@pytest.mark.parametrize(
+    ("folder", "old", "new", "is_named"),
+    [
+        ("/var/www/html", "nextcloud:29", "nextcloud:30", True),
+        ("/var/lib/postgresql/data", "postgres:16.3", "postgres:17.1", False),
+    ],
+)
+def test_a_version_that_only_crashed_can_be_the_writer_unless_it_refuses_the_files(
+    ask: Ask, folder: str, old: str, new: str, is_named: bool
+) -> None:
+    db = {"image": old, "volumes": [f"data:{folder}"], **on(ON_W1, restart_policy={"delay": "50s"})}
+    crashing = db | {"x-sim": CRASHES}
+    save_dump({"db": db}, {"db": crashing | {"image": new}}, {"db": crashing | {"command": "serve"}}, after="15s")
+
+    assert (f"probably written by {new}" in ask("why dump.json db").text) is is_named
+
+
+def test_a_database_that_has_followed_its_label_to_another_node_is_in_the_overview(ask: Ask) -> None:
+    labels = [("w2", "true"), ("w1", "false")]
+    timeline = [{"at": "10s", "label": node, "labels": {"db": value}} for node, value in labels]
+    save_dump({"db": DATABASE}, cluster=LABELLED, timeline=timeline)
+
+    assert ask("why dump.json --json").problem["code"] == "data-left-behind"
+
+
+def test_a_constraint_on_the_id_of_a_host_that_has_joined_again_names_that_host(ask: Ask) -> None:
+    objects = save_dump({"db": on("node.id == old")})
+    [node] = (node for node in objects["nodes"] if node["Description"]["Hostname"] == "w1")
+    objects["nodes"].append(node | {"ID": "old", "Status": node["Status"] | {"State": "down"}})
+    rewrite(objects)
+
+    assert "the id that w1 had before it joined" in ask("why dump.json db --json").problem["cause"]
