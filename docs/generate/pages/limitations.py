@@ -15,6 +15,7 @@ These are faults of swarmsim itself, and not of Docker.
   node, the move is not reported. "It also affects" can name services that would have changed anyway. A MongoDB replica
   set with only two members is taken for separate databases. A version that another service has run on the same volume
   is not named. If a program crashes after an update of only its placement, `why` assumes that a rollback does not help.
+  A writable bind mount of configuration files is taken for data.
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
 - **Explanations** can name a fault that only began during the outage, and describe a long wait by one of its moments.
 - **Runbooks.** `each` is not replaced inside a constraint, and `shrink` does not remove a runbook's nodes.

@@ -49,6 +49,10 @@ from .sick_start import has_written_nothing, stops_a_container
 #: The constraint that a fix prints if the node with the data is not known.
 UNKNOWN_NODE = "node.hostname == NODE"
 _ACCEPT = "write x-sim: {accept: empty-volume} for this deploy."
+_CHOOSE_A_COPY = (
+    "It has written separate copies on several nodes, so back them all up, and check which one you need. Once the new "
+    f"node has that copy, {_ACCEPT}"
+)
 _OLD_PATH = f"Mount the data as before. If the program's settings and the links in its data use the new path, {_ACCEPT}"
 _EITHER_PATH = (
     "If the program or the links in its data use the old path, keep that path. If the old path was a mistake, the data "
@@ -232,9 +236,11 @@ def _fix(plan: Plan, old: ServiceFacts, name: str, risk: DataRisk) -> Fix | str:
         mounts = data_layout(plan.after, name).container.mounts
         if share_files([risk.old], (mount for mount in mounts if mount.target != risk.old.target)):
             return _OLD_PATH if risk.is_certain else _EITHER_PATH  # it has the same files, so there is nothing to copy
+    has_copies = old.name in plan.running.services and plan.running.services[old.name].has_data_copies
+    if risk.kind is RiskKind.OTHER_NODE and has_copies:
+        return _CHOOSE_A_COPY
     if risk.kind is RiskKind.ANY_NODE and old.size <= 1:
         holders, is_known = plan.data_nodes(old.name)
-        has_copies = old.name in plan.running.services and plan.running.services[old.name].has_data_copies
         is_real = is_known and not plan.scenario.is_size_assumed and not has_copies
         return _pin(plan, old.name, name, holders[0] if is_real else "")
     return plan.hide_variables(f"{capitalize_first(advice(risk, old.size))}.")

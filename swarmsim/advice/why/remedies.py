@@ -31,6 +31,7 @@ from .writers import WRITER_CODES, writer_costs
 
 if TYPE_CHECKING:  # the simulation is slow to import, and not every step needs it
     from swarmsim.analysis.history import History, StepFunction
+    from swarmsim.analysis.history.local_data import LeftBehind
 
 _SEEDS = (1, 2, 3)
 #: A second update takes the slots in a random order, and the waiting task of the first can take another slot's place.
@@ -147,9 +148,10 @@ class Remedies:
         own, start = history.services.by_name[name], history.entries.began[_ENTRY]
         if error := next((action.error for action in history.entries.actions if action.error), ""):
             return f"Docker refuses it: {safe_simulated_error(error)}"
-        if moved := [data for data in history.data.left_behind if data.recorded.at >= start]:
-            data = moved[0]
-            return f"{data.name} starts on {data.node} without its data; pin it to {data.old_node} in the stack file"
+        for data in history.data.left_behind:
+            if data.recorded.at >= start and not self._moves_anyway(_service_of(data, history)):
+                advice = f"pin it to {data.old_node} in the stack file"
+                return f"{data.name} starts on {data.node} without its data; {advice}"
         for other in history.services.by_name.values():
             counts = _available(history, other.name)
             if other is own or other.is_job or counts.now >= min(counts.at(start), other.desired.now):
@@ -165,6 +167,13 @@ class Remedies:
         if is_still_stuck or (available.now < own.desired.now and not has_gained):
             return f"{name} is left at {available.now}/{own.desired.now}" + (", in its update" if is_mid_update else "")
         return ""
+
+    def _moves_anyway(self, name: str) -> bool:
+        """Return whether another service leaves its data behind without the step too, as in a crash loop."""
+        if name == self._service.name:
+            return False
+        history = self._without_step
+        return any(_service_of(data, history) == name for data in history.data.left_behind)
 
     def _effect(self, step: Fix, histories: Sequence[History]) -> str:
         name, first = self._service.name, histories[0]
@@ -182,6 +191,10 @@ class Remedies:
             text += f"; it also affects {join_and(others)}"
         is_measured = "starts" in self._scenario.data["services"][name].get("x-sim", {}).get(MEASURED, {})
         return f"{text}." + (" The start time is assumed." if max(took) and not is_measured else "")
+
+
+def _service_of(data: LeftBehind, history: History) -> str:
+    return history.tasks.by_id[data.recorded.event.task].last.service
 
 
 def _available(history: History, name: str) -> StepFunction[int]:

@@ -136,3 +136,23 @@ def test_a_constraint_on_the_id_of_a_host_that_has_joined_again_names_that_host(
     rewrite(objects)
 
     assert "the id that w1 had before it joined" in ask("why dump.json db --json").problem["cause"]
+
+
+def test_the_crash_loop_of_another_service_with_a_volume_does_not_rule_a_remedy_out(ask: Ask) -> None:
+    other = {"volumes": ["data:/files"], **on("node.role == worker", replicas=2)}
+    broken = other | {"image": "app:2", "x-sim": CRASHES}
+    save_dump({"db": DATABASE | on(ON_W1), "other": other}, {"db": DATABASE | on(LABEL), "other": broken})
+
+    assert "docker node update --label-add fast=true w1" in ask("why dump.json db --json").commands
+
+
+def test_a_plan_does_not_advise_copying_over_an_earlier_copy_of_the_data(ask: Ask) -> None:
+    timeline = [{"at": "10s", "label": "w2", "labels": {"db": "true"}}, {"at": "10s", "drain": "w1"}]
+    timeline.append({"at": "30s", "activate": "w1"})
+    save_dump({"db": DATABASE}, cluster=LABELLED, timeline=timeline)
+
+    planned = ask(f"plan {write_stack('pin.yml', {'db': DATABASE | on(ON_W1)})} --from dump.json --stack shop --json")
+
+    assert planned.rules("error") == ["empty-volume"]
+    assert "check which one you need" in planned.text
+    assert "copy the data" not in planned.text
