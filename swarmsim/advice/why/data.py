@@ -69,7 +69,7 @@ def _with_version(swarm: ExaminedSwarm, service: PresentService, problem: LiveFi
         if not crashes[-1].kind.is_in_program:
             continue
         new = service.specs[name].task.container
-        for old in _last_writers(service, service.slot_of(crashes[-1]), new):
+        for old in _possible_writers(service, crashes[-1]):
             risk = version_risk(old, new)
             if risk and share_files(data_mounts(old), new.mounts) and minds_version(swarm.role_of(service), new):
                 image = old.image.partition("@")[0]
@@ -82,15 +82,16 @@ def _with_version(swarm: ExaminedSwarm, service: PresentService, problem: LiveFi
     return problem
 
 
-def _last_writers(service: PresentService, slot: list[RealTask], reader: ContainerSpec) -> Iterator[ContainerSpec]:
-    """Yield the container of the slot's last lasting task, and then later ones that may have converted its files."""
+def _possible_writers(service: PresentService, crash: RealTask) -> Iterator[ContainerSpec]:
+    """Yield the container of the slot's last lasting task, and then those that ran between that task and the crash."""
+    slot = service.slot_of(crash)
     lasting = service.stored.lasting(slot)
     writer = service.specs[lasting[-1].spec] if lasting else service.previous
     if writer is not None:
         yield writer.task.container
-    later = slot[slot.index(lasting[-1]) + 1 :] if lasting else slot
-    original = reader if writer is None else writer.task.container
-    for task in later:
+    original = (writer or service.specs[crash.spec]).task.container
+    first = slot.index(lasting[-1]) + 1 if lasting else 0
+    for task in slot[first : slot.index(crash)]:
         container = service.specs[task.spec].task.container
         if task.had_container and not _refuses_files(container, original):
             yield container

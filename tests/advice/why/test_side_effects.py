@@ -156,3 +156,13 @@ def test_a_plan_does_not_advise_copying_over_an_earlier_copy_of_the_data(ask: As
     assert planned.rules("error") == ["empty-volume"]
     assert "check which one you need" in planned.text
     assert "copy the data" not in planned.text
+
+
+def test_a_version_is_not_blamed_for_the_crashes_that_came_before_it(ask: Ask) -> None:
+    db = {"image": "mysql:8.0.36", "volumes": ["data:/var/lib/mysql"], **on(ON_W1, restart_policy={"delay": "50s"})}
+    crashing = db | {"x-sim": CRASHES}
+    save_dump(
+        {"db": db}, {"db": crashing | {"command": "serve"}}, {"db": crashing | {"image": "mysql:8.4.0"}}, after="15s"
+    )
+
+    assert "probably written by" not in ask("why dump.json db").text
