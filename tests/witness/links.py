@@ -28,9 +28,12 @@ def affected_nodes(seen: Observed, time: int, *verbs: str) -> set[str]:
 
 
 def sides(entry: Entry, seen: Observed) -> tuple[set[str], set[str]]:
-    """Return the targets of a link fault and their peers. A generated `peers` is one node."""
+    """Return the targets of a link fault and their peers. A generated `peers` is one node.
+
+    If all the peers are targets themselves, the fault affects the links within that group.
+    """
     peers = {entry.data["peers"]} if "peers" in entry.data else set(seen.nodes)
-    return set(entry.nodes), peers - set(entry.nodes)
+    return set(entry.nodes), peers - set(entry.nodes) or peers
 
 
 def port(entry: Entry) -> str:
@@ -49,7 +52,7 @@ def links(faults: Iterable[Entry], seen: Observed) -> set[Link]:
     found: set[Link] = set()
     for entry in faults:
         targets, peers = sides(entry, seen)
-        found |= {link for node in targets for peer in peers for link in ((node, peer), (peer, node))}
+        found |= {link for node in targets for peer in peers - {node} for link in ((node, peer), (peer, node))}
     return found
 
 

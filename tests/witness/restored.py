@@ -51,12 +51,14 @@ def verdict_after(
         )
         timed = spans(subject, seen, in_full=not is_one_of_all)
         for start, end in dict.fromkeys([*timed, *spans(subject, seen)]):
-            has_new_cause = is_explained(subject, start)
+            # A container that reaches its `run` time can prolong the outage of a later entry with one of its own.
+            has_exit = any(each.service == subject.get("service") and start < each.time < end for each in seen.exits)
+            has_new_cause = is_explained(subject, start) and not (is_suspicious and has_exit)
             if end <= first or (has_new_cause and any(time <= start for time in later)):
                 continue
             has_outage = True
             deadline = max(after, start if start in returns or has_new_cause else 0) + limit
-            taken_over = [time for time in later if start < time and "service" in subject and not is_suspicious]
+            taken_over = [time for time in later if start <= time and "service" in subject and not is_suspicious]
             if (start, end) in timed:
                 states.append(_timed((0, min([end, *taken_over])), seen, deadline, 0))
     undecided = any(exit_code_is_unknown(name, seen) for name in services) or _never_ran(expect, seen)

@@ -46,7 +46,7 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
     "seed",
     [
         *(10026, 10075, 10556, 11001, 11703, 11851, 13202, 13331, 14035, 22083, 22181, 23681, 23947, 24023),
-        *(30021, 30137, 30565, 31299, 987),
+        *(30021, 30137, 30565, 31299, 987, 77, 259, 329, 740, 812),
     ],
     ids=[
         "a node returns without a route",
@@ -68,6 +68,11 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
         "a crash ends a freeze",
         "containers start only after their service was removed",
         "only the second repetition leaves a replica unreachable",
+        "a crash comes in the microsecond of an earlier entry's write",
+        "a container exits by itself during the outage of a later entry",
+        "a loss affects all nodes",
+        "a second partition moves the main group away from the replicas",
+        "a partition affects all nodes",
     ],
 )
 @pytest.mark.slow
