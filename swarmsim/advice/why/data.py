@@ -19,8 +19,8 @@ from swarmsim.scenario.workload.versions import minds_version, version_risk
 from swarmsim.text import join_and
 from .diagnosis import Certainty, LiveFinding
 from .pending import make_available
-from .swarm import ExaminedSwarm
-from .writers import data_files, is_shared_storage, program_mount, writer_problems
+from .swarm import ExaminedSwarm, data_files
+from .writers import is_shared_storage, program_mount, writer_problems
 
 
 def with_data(swarm: ExaminedSwarm, service: PresentService, problems: Sequence[LiveFinding]) -> list[LiveFinding]:

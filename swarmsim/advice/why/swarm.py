@@ -9,6 +9,7 @@ from functools import cached_property
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.mounts import local_data
 from swarmsim.api.objects import Endpoint, Node, Task, TaskStatus
+from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose.findings import WorkloadRole
@@ -17,7 +18,9 @@ from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
 from swarmsim.scenario.docker_import.present import PresentService, PresentSwarm
 from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.images import program_folder
 from swarmsim.scenario.workload.roles import ServiceRole, roles
+from swarmsim.scenario.workload.storage import data_mounts, files_at, mount_at
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.text import join_and
 from .diagnosis import Certainty, LiveFinding, docker
@@ -32,6 +35,7 @@ class ExaminedSwarm:
         self._states = dict.fromkeys(present.paused, "paused") | dict.fromkeys(present.drained, "drained")
         self._states |= dict.fromkeys(present.down, "down")
         self._roles: dict[str, ServiceRole] = {}  # by service, because each takes an import
+        self._files: dict[str, dict[str, set[str]]] = {}  # by service, because each database is compared with all
         #: The nodes that accept no task, by name.
         self.unavailable = {name: present.nodes[id] for id, name in present.names.items() if name in self._states}
 
@@ -50,6 +54,12 @@ class ExaminedSwarm:
             except SwarmsimError:
                 self._roles[name] = ServiceRole(WorkloadRole.UNKNOWN, "it cannot be imported")
         return self._roles[name]
+
+    def files_of(self, service: PresentService) -> dict[str, set[str]]:
+        """Return the data files of each of the service's specs, by the name of the spec."""
+        if service.name not in self._files:
+            self._files[service.name] = {name: data_files(spec) for name, spec in service.specs.items()}
+        return self._files[service.name]
 
     def reference(self, node: Node) -> str:
         """Return how a command names the node. A host that has joined twice is there twice, under one name."""
@@ -105,6 +115,14 @@ class ExaminedSwarm:
         name = self.present.names.get(node.id)
         services = (each for each in self.present.services.values() if local_data(each.spec.task.container))
         return [each.name for each in services if any(task.data_on == name for task in each.now.tasks)]
+
+
+def data_files(spec: ServiceSpec) -> set[str]:
+    """Return the storage behind a well-known program's data folder, or else that behind all mounts with data."""
+    mounts = data_mounts(spec.task.container)
+    if program := program_folder(spec.task.container, is_database=True):
+        return files_at(mount_at(mounts, program.path), program.path)
+    return {file for mount in mounts for file in files_at(mount, mount.target)}
 
 
 def as_task(service: PresentService, task: RealTask) -> Task:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from typing import Any
-from weakref import WeakKeyDictionary
 
 from swarmsim.advice.findings.finding import Basis, Cost, Fix
 from swarmsim.advice.harm import missing_data, stopping_first
@@ -14,14 +13,12 @@ from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.scenario.workload.facts import looks_like_network_path
 from swarmsim.scenario.workload.images import program_folder
-from swarmsim.scenario.workload.storage import data_mounts, files_at, mount_at
+from swarmsim.scenario.workload.storage import data_mounts, mount_at
 from swarmsim.text import join_and
 from .diagnosis import Certainty, LiveFinding
-from .swarm import ExaminedSwarm
+from .swarm import ExaminedSwarm, data_files
 
 WRITER_CODES = ("two-writers", "split-data")
-#: The data files of each spec, by its name. Every database is compared with every other service.
-_files_by_spec: WeakKeyDictionary[PresentService, dict[str, set[str]]] = WeakKeyDictionary()
 
 
 def program_mount(spec: ServiceSpec) -> Mount | None:
@@ -42,10 +39,10 @@ def writer_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[L
         return
     is_shared = is_shared_storage(mount)
     files = data_files(service.spec)
-    users = (each for each in swarm.present.services.values() if _nodes_using(each, files))
+    users = (each for each in swarm.present.services.values() if _nodes_using(swarm, each, files))
     # Another kind of service, such as a backup, probably only reads.
     writers = [each for each in users if each is service or swarm.role_of(each).store]
-    places = [node for each in writers for node in _nodes_using(each, files) if is_shared or node in nodes]
+    places = [node for each in writers for node in _nodes_using(swarm, each, files) if is_shared or node in nodes]
     copies = 1 if is_shared else len(set(nodes))
     costs = (missing_data(service.name, "with only one copy, or on another node"),)
     if len(places) > copies and swarm.role_of(service).needs_one_writer:
@@ -74,26 +71,16 @@ def writer_costs(swarm: ExaminedSwarm, service: PresentService, entry: Mapping[s
         text = f"{name} runs {replicas} replicas, which get diverging copies of its data or corrupt one that they share"
         yield Cost("split-data", (name,), text, Basis.CATALOGUE)
     for other in swarm.present.services.values():
-        nodes = _nodes_using(other, files)
+        nodes = _nodes_using(swarm, other, files)
         if nodes and other is not service and role.needs_one_writer and swarm.role_of(other).store:
             where = "on any node" if is_shared_storage(mount) else f"on {join_and(nodes, 6)}"
             text = f"if {name} starts {where}, it writes the same data as {other.name}"
             yield Cost("two-writers", (name, other.name), text, Basis.DOCKER)
 
 
-def data_files(spec: ServiceSpec) -> set[str]:
-    """Return the storage behind a well-known program's data folder, or else that behind all mounts with data."""
-    mounts = data_mounts(spec.task.container)
-    if program := program_folder(spec.task.container, is_database=True):
-        return files_at(mount_at(mounts, program.path), program.path)
-    return {file for mount in mounts for file in files_at(mount, mount.target)}
-
-
-def _nodes_using(service: PresentService, files: set[str]) -> list[str]:
+def _nodes_using(swarm: ExaminedSwarm, service: PresentService, files: set[str]) -> list[str]:
     """Return the node of each container that uses these files. In an update, each task has its own mounts."""
-    if service not in _files_by_spec:
-        _files_by_spec[service] = {name: data_files(spec) for name, spec in service.specs.items()}
-    return [task.node for task in _with_container(service) if files & _files_by_spec[service][task.spec]]
+    return [task.node for task in _with_container(service) if files & swarm.files_of(service)[task.spec]]
 
 
 def _with_container(service: PresentService) -> Iterator[RealTask]:
