@@ -104,6 +104,19 @@ def test_a_paused_update_shows_the_failures_that_come_after_minutes(ask: Ask) ->
     assert "only the status remains" not in answer.text
 
 
+@pytest.mark.parametrize(("after", "is_offered"), [("450s", True), ("680s", False)], ids=["two", "three"])
+def test_three_slow_failures_in_a_slot_rule_out_resuming_the_update(ask: Ask, after: str, is_offered: bool) -> None:
+    """The dump is taken in a restart delay of the first slot, while the second has been running for minutes."""
+    deploy = {"replicas": 6, "update_config": {"monitor": "10m", "delay": "50s"}, "restart_policy": {"delay": "30s"}}
+    leaking = {"image": "app:2", "deploy": deploy, "x-sim": {"run": "200s", "exit": 137}}
+    save_dump({"app": {"deploy": deploy}}, {"app": leaking}, after=after)
+
+    answer = ask("why dump.json app --json")
+
+    assert answer.problem["code"] == "update-paused"
+    assert ("docker service update shop_app" in answer.commands) is is_offered
+
+
 @pytest.mark.parametrize(
     ("folder", "old", "new", "is_named"),
     [
