@@ -149,7 +149,7 @@ class Remedies:
         if error := next((action.error for action in history.entries.actions if action.error), ""):
             return f"Docker refuses it: {safe_simulated_error(error)}"
         for data in history.data.left_behind:
-            if data.recorded.at >= start and not self._moves_anyway(_service_of(data, history)):
+            if data.recorded.at >= start and not self._moves_anyway(data, history):
                 advice = f"pin it to {data.old_node} in the stack file"
                 return f"{data.name} starts on {data.node} without its data; {advice}"
         for other in history.services.by_name.values():
@@ -168,12 +168,12 @@ class Remedies:
             return f"{name} is left at {available.now}/{own.desired.now}" + (", in its update" if is_mid_update else "")
         return ""
 
-    def _moves_anyway(self, name: str) -> bool:
-        """Return whether another service leaves its data behind without the step too, as in a crash loop."""
-        if name == self._service.name:
+    def _moves_anyway(self, data: LeftBehind, history: History) -> bool:
+        """Return whether another service's replica leaves its data behind without the step too, as in a crash loop."""
+        task = history.tasks.by_id[data.recorded.event.task]
+        if task.last.service == self._service.name:
             return False
-        history = self._without_step
-        return any(_service_of(data, history) == name for data in history.data.left_behind)
+        return any(each.name == data.name for each in self._without_step.data.left_behind)
 
     def _effect(self, step: Fix, histories: Sequence[History]) -> str:
         name, first = self._service.name, histories[0]
@@ -191,10 +191,6 @@ class Remedies:
             text += f"; it also affects {join_and(others)}"
         is_measured = "starts" in self._scenario.data["services"][name].get("x-sim", {}).get(MEASURED, {})
         return f"{text}." + (" The start time is assumed." if max(took) and not is_measured else "")
-
-
-def _service_of(data: LeftBehind, history: History) -> str:
-    return history.tasks.by_id[data.recorded.event.task].last.service
 
 
 def _available(history: History, name: str) -> StepFunction[int]:

@@ -159,6 +159,17 @@ def test_the_crash_loop_of_another_service_with_a_volume_does_not_rule_a_remedy_
     assert "docker node update --label-add fast=true w1" in ask("why dump.json db --json").commands
 
 
+def test_a_remedy_may_not_move_the_healthy_task_of_a_service_that_has_a_crash_loop(ask: Ask) -> None:
+    other = {"volumes": ["data:/files"], **on("node.labels.fast != true", replicas=6, update_config={"delay": "1m"})}
+    broken = other | {"image": "app:2", "x-sim": CRASHES}
+    save_dump({"db": DATABASE | on(ON_W1), "other": other}, {"db": DATABASE | on(LABEL), "other": broken})
+
+    answer = ask("why dump.json db --json")
+
+    assert "docker node update --label-add fast=true w1" not in answer.commands
+    assert "without its data; pin it to w1" in answer.text
+
+
 def test_a_plan_does_not_advise_copying_over_an_earlier_copy_of_the_data(ask: Ask) -> None:
     timeline = [{"at": "10s", "label": "w2", "labels": {"db": "true"}}, {"at": "10s", "drain": "w1"}]
     timeline.append({"at": "30s", "activate": "w1"})
