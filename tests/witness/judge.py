@@ -134,8 +134,6 @@ def _has_new_cause(expect: Keys, seen: Observed, after: int, start: int) -> bool
     tasks = [task for task in seen.at(start - 1).store.tasks if task.state not in FINISHED]
     if "within" not in expect:  # the time in which a node was away can divide an outage
         is_overlapping |= any(since < start < until for since, until in restored.spans(expect, seen))
-    else:  # a write in the microsecond of a fault's start comes from an earlier entry
-        is_overlapping |= seen.at(start).store != seen.at(start - 1).store
     return is_sudden and not is_overlapping and all(task.state == task.desired == "running" for task in tasks)
 
 

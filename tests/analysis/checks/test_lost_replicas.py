@@ -11,7 +11,7 @@ import swarmsim
 from swarmsim.analysis.report.failures import find_failures
 from swarmsim.analysis.report.page import describe_harm
 from swarmsim.analysis.report.summary import service_lines
-from swarmsim.trace.events import ContainerStarted
+from swarmsim.trace.events import ContainerStarted, NodeRegistered
 
 Data = dict[str, Any]
 
@@ -271,6 +271,41 @@ def test_a_later_entry_does_not_excuse_a_replica_that_an_earlier_one_took(condit
     result = run(web, timeline, {"serving": "3..", "within": "5s", "after": "partition.end"})
 
     assert states(result) == [state]
+
+
+@pytest.mark.parametrize(("after", "state"), [("reboot", "PASS"), ("second", "FAIL")])
+def test_a_crash_is_a_later_entry_although_another_node_returns_in_that_microsecond(after: str, state: str) -> None:
+    web = {"deploy": {"placement": {"constraints": ["node.hostname == w1"]}}}
+    reboot = {"at": "10s", "crash": "w3", "for": "20s", "name": "reboot"}
+    *_, registered = run(web, [reboot]).trace.of(NodeRegistered)
+    crash = {"at": f"{registered.at}us", "crash": "w1", "name": "second"}
+
+    result = run(web, [reboot, crash], {"running": 1, "within": "30s", "after": after, "nothing_happens": True})
+
+    assert registered.at in [each.at for each in result.trace.of(NodeRegistered)]
+    assert states(result) == [state]
+
+
+@pytest.mark.parametrize(("behaviour", "state"), [({"run": "20s", "exit": 0}, "FAIL"), ({}, "PASS")])
+def test_a_later_crash_does_not_excuse_a_container_that_exits_during_its_outage(behaviour: Data, state: str) -> None:
+    web = {"deploy": {"replicas": 3, "restart_policy": {"delay": "60s"}}, "ports": ["80:80"], "x-sim": behaviour}
+    timeline = [{"at": "10s", "label": "w2", "labels": {"a": "b"}}, {"at": "12s", "crash": "w1", "for": "25s"}]
+    expect = {"restored_within": "5s", "after": "label", "nothing_happens": True}
+
+    assert states(run(web, timeline, expect, duration="100s")) == [state]
+
+
+@pytest.mark.parametrize(("after", "state"), [("label", "PASS"), ("second", "FAIL")])
+def test_an_outage_that_two_partitions_cause_together_is_due_to_them(after: str, state: str) -> None:
+    """Neither partition names a node that runs web, but w1 and w2 are no longer the main group after the second."""
+    web = {"deploy": {"replicas": 2, "placement": {"constraints": ["node.hostname != w3"]}}}
+    timeline = [
+        {"at": "10s", "label": "w2", "labels": {"a": "b"}},
+        {"at": "11s", "partition": "m1", "for": "25s"},
+        {"at": "13s", "partition": "w3", "for": "25s", "name": "second"},
+    ]
+
+    assert states(run(web, timeline, {"reachable_within": "5s", "after": after, "nothing_happens": True})) == [state]
 
 
 def test_a_run_waits_for_the_last_container_of_a_release_that_finishes_for_good() -> None:

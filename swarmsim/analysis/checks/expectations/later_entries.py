@@ -25,13 +25,7 @@ from swarmsim.trace import events
 from .. import related
 from ..verdict import BoundExpectation
 
-_CHANGES = (
-    events.NodeChanged,
-    events.ServiceChanged,
-    events.TaskChanged,
-    events.ContainerStarted,
-    events.ContainerExited,
-)
+_CHANGES_OF_SERVICES = (events.ServiceChanged, events.TaskChanged, events.ContainerStarted, events.ContainerExited)
 
 
 class Absence(NamedTuple):
@@ -57,11 +51,17 @@ class LaterEntries:
     def includes(self, cause: related.Disturbance) -> bool:
         return cause.at > self._after if cause.is_end else cause.at >= self.since
 
-    def behind_change(self, relation: related.Relation, at: Micros) -> related.Disturbance | None:
-        """Return the later entry that explains a change of a value, unless an earlier one has an effect just then."""
+    def behind_change(
+        self, relation: related.Relation, at: Micros, depends_on_nodes: bool = True
+    ) -> related.Disturbance | None:
+        """Return the later entry that explains a change of a value, unless an earlier one has an effect just then.
+
+        A write of a node counts as such an effect only if the value `depends_on_nodes`.
+        """
         history = self.history
+        kinds = (*_CHANGES_OF_SERVICES, events.NodeChanged) if depends_on_nodes else _CHANGES_OF_SERVICES
         first, last = (bisect_left(history.trace.events, time, key=attrgetter("at")) for time in (at, at + 1))
-        changes = (recorded for recorded in history.trace.events[first:last] if type(recorded.event) in _CHANGES)
+        changes = (recorded for recorded in history.trace.events[first:last] if type(recorded.event) in kinds)
         causes = [cause for recorded in changes if (cause := related.root_of(history, recorded.seq))]
         latest = related.last_related(history, relation, self.since - 1, at)
         if latest is None or any(cause.action.at < self.since for cause in causes or [latest]):

@@ -169,7 +169,8 @@ def _held_until_later_entry(e: BoundExpectation, q: Quantity, history: History) 
         return None
     if later.is_still_hit_by_earlier(q.service, q.node, span.until):
         return None  # the later entry only came first
-    return later.behind_change(q.relation, span.until)
+    counts_whole_service = bool(q.service) and q.holds_without is None
+    return later.behind_change(q.relation, span.until, depends_on_nodes=not counts_whole_service)
 
 
 def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity) -> Period | None:
