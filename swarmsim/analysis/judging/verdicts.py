@@ -82,7 +82,8 @@ def _services_left_down(result: FinishedRun) -> Iterator[Violation]:
             continue
         outage, down = downtime.outages[-1], downtime.down_periods[-1]
         losses = history.replicas.of(name).losses[View.AVAILABLE] + history.interruptions(View.AVAILABLE).get(name, [])
-        losses = sorted(loss for loss in losses if loss.at >= outage.since)
+        # A task that has just been created has its deadline after the end, and might still have met it.
+        losses = sorted(loss for loss in losses if outage.since <= loss.at <= history.end)
         if entry := next(filter(None, (entry_of_loss(history, loss) for loss in reversed(losses))), None):
             text = f"{name} has no replica from {format_seconds(down.since)} to the end{because_of([entry])}"
             text += f": {describe_missing(history, name, history.end)}"

@@ -255,6 +255,17 @@ def test_the_return_of_a_node_does_not_begin_a_new_outage(policy: Data) -> None:
     assert states(run(global_service(**policy), timeline, {"restored_within": "25s", "after": "crash"})) == ["FAIL"]
 
 
+def test_strict_does_not_blame_an_old_fault_if_the_run_ends_just_after_an_exit() -> None:
+    web = {"x-sim": {"run": "2s", "exit": 1}}
+    timeline = [{"at": "20s", "partition": "m1", "for": "30s"}]
+    *_, created = (task.created_at for task in run(web, timeline, duration="5m").history.tasks.by_id.values())
+
+    result = run(web, timeline, duration=f"{created + 1}us")
+
+    assert result.history.downtime["web"].ends_down
+    assert strict_text(result) == ""
+
+
 def test_strict_fails_if_a_release_leaves_no_container_running() -> None:
     web = {"deploy": {"restart_policy": {"condition": "on-failure"}}}
     release = {"at": "20s", "update": "web", "image": "web:2", "x-sim": {"run": "10s", "exit": 0}}
