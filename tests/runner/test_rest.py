@@ -57,6 +57,17 @@ def test_a_run_waits_for_a_worker_that_can_still_reconnect(seed: int) -> None:
     assert run({"replicas": 5}, *timeline, cluster={"managers": 3, "workers": 2}, expect=expect, seed=seed).passed
 
 
+@pytest.mark.parametrize(("length", "state"), [({}, "FAIL"), ({"for": "20m"}, "PASS")], ids=["for good", "for a while"])
+def test_a_run_waits_for_a_start_on_a_frozen_node_only_if_the_freeze_ends(length: Data, state: str) -> None:
+    on_w1 = {"placement": {"constraints": ["node.hostname == w1"]}}
+    freeze = {"at": "6s", "freeze": "w1", **length}
+
+    result = run(on_w1, freeze, x_sim={"start": "10s"}, expect=[{"service": "web", "tasks": 1, "state": "running"}])
+
+    assert result.verdicts[0].state == state
+    assert result.ended_at < 3600 * SECOND
+
+
 def test_a_run_does_not_wait_for_a_worker_that_is_cut_off() -> None:
     assert run({"replicas": 3}, {"at": "10s", "partition": "w1"}).ended_at < 90 * SECOND
 
