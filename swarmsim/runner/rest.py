@@ -137,9 +137,9 @@ class RestWatch:
     def _tasks_in_progress(self) -> Iterator[Task]:
         for name, engine in self._cluster.engines.items():
             yield from engine.tasks_in_progress()
-            agent, throttle = self._cluster.nodes[name].agent, self._cluster.hosts[name].throttle
-            is_frozen = throttle is not None and throttle.frozen  # it then never sees that a container has started
-            if agent is not None and agent.manager and not is_frozen:
+            agent = self._cluster.nodes[name].agent
+            # A frozen agent never sees that a container has started.
+            if agent is not None and agent.manager and not self._cluster.hosts[name].is_frozen:
                 managed = agent.worker.tasks.values()
                 yield from (each.task for each in managed if each.status.state is TaskState.STARTING)
 

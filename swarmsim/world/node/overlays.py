@@ -106,7 +106,7 @@ class OverlayMembers:
         silent = self._faults[-1].silent
         if node:
             host = self._network.hosts[node]
-            is_silent = not host.up or (host.throttle is not None and host.throttle.frozen)
+            is_silent = not host.up or host.is_frozen
             if not is_silent and node not in silent:
                 return
             silent = {name: seq for name, seq in silent.items() if name != node} | ({node: cause} if is_silent else {})

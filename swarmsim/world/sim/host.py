@@ -71,6 +71,10 @@ class Host:
         network.hosts[name] = self
 
     @property
+    def is_frozen(self) -> bool:
+        return self.throttle is not None and self.throttle.frozen
+
+    @property
     def wall_clock(self) -> Micros:
         """The time of day according to this host, including clock faults."""
         now = self.env.now

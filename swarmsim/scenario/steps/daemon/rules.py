@@ -84,7 +84,7 @@ class Daemon:
 
     @property
     def frozen(self) -> bool:
-        return self.host.throttle is not None and self.host.throttle.frozen
+        return self.host.is_frozen
 
     @property
     def address(self) -> str:
