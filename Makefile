@@ -12,18 +12,28 @@ BIN := $(VENV)/bin
 INSTALL := $(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
 SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
-.PHONY: help demo test lint test-fast test-slow test-times test-all nightly frontend lowest bench bench-largest real docs notebooks docs/images/page.png clean
+# The simulator, the main path of every command, and the project's guards.
+QUICK_FOLDERS := api swarm world trace scenario runner everyday analysis/checks analysis/history analysis/judging \
+	smoke project releases
+
+ifdef ALL
+SELECTION := -m 'not nightly'
+LEFT_OUT := nightly tests (make nightly)
+else
+SELECTION := -m 'not slow and not nightly' $(addprefix tests/,$(QUICK_FOLDERS))
+LEFT_OUT := slow tests and folders outside QUICK_FOLDERS (make test ALL=1), and nightly tests (make nightly)
+endif
+
+.PHONY: help demo test lint test-fast nightly frontend lowest bench bench-largest real docs notebooks docs/images/page.png clean
 .DELETE_ON_ERROR:
 
 help:
 	@echo 'make demo       run a scenario; its report is in out/'
-	@echo 'make test       lint, types, import contracts, and the tests that are not marked slow'
+	@echo 'make test       lint, types, import contracts, and the quick tests'
+	@echo 'make test ALL=1 the same with all the tests of CI (needs Node, chromium and the docker CLI)'
 	@echo 'make lint       only lint, types and import contracts'
-	@echo 'make test-fast  only the tests that are not marked slow'
-	@echo 'make test-slow  the tests that are marked slow (some need chromium or the docker CLI)'
-	@echo 'make test-times measure all tests again, which decides which of them are slow'
-	@echo 'make test-all   everything: make test, make frontend and make test-slow'
-	@echo 'make nightly    all tests, with the long searches in full'
+	@echo 'make test-fast  only the quick tests'
+	@echo 'make nightly    all tests, with the long searches in full; TESTS=FOLDER runs only those'
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make bench      time the simulator'
@@ -42,6 +52,7 @@ demo: $(VENV)/.installed
 # mypy uses one core, so it runs beside the tests.
 test: $(VENV)/.installed-test
 	@$(MAKE) --no-print-directory --jobs 2 lint test-fast
+	@echo 'Left out: $(LEFT_OUT)'
 
 lint: $(VENV)/.installed-test
 	$(BIN)/ruff check .
@@ -50,19 +61,12 @@ lint: $(VENV)/.installed-test
 	$(BIN)/mypy --package tests.real --package docs.generate
 	$(BIN)/lint-imports --no-logo
 
-test-fast: $(VENV)/.installed-test
-	$(BIN)/python -m pytest -m 'not slow' --dist worksteal $(PYTEST_ARGS)
+# The browser tests use axe-core from node_modules.
+test-fast: $(VENV)/.installed-test $(if $(ALL),node_modules/.package-lock.json)
+	$(BIN)/python -m pytest $(SELECTION) --dist worksteal $(PYTEST_ARGS)
 
-test-slow: $(VENV)/.installed-test
-	$(BIN)/python -m pytest -m slow $(if $(SHARD),--shard $(SHARD)) --dist worksteal $(PYTEST_ARGS)
-
-test-times: $(VENV)/.installed-test
-	$(BIN)/python -m pytest --record-times --dist worksteal $(PYTEST_ARGS)
-
-test-all: test frontend test-slow
-
-nightly: $(VENV)/.installed-test
-	SWARMSIM_NIGHTLY=1 $(BIN)/python -m pytest $(if $(SHARD),--shard $(SHARD)) --dist worksteal $(PYTEST_ARGS)
+nightly: $(VENV)/.installed-test node_modules/.package-lock.json
+	SWARMSIM_NIGHTLY=1 $(BIN)/python -m pytest $(TESTS) --dist worksteal $(PYTEST_ARGS)
 
 frontend: node_modules/.package-lock.json
 	node_modules/.bin/biome ci --error-on-warnings

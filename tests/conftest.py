@@ -17,7 +17,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from swarmsim.cli import app
-from tests.support import cpu_times, skips
+from tests.support import skips
 from tests.support.command import Command, Ran
 from tests.support.repeatable import hide_literals
 
@@ -32,21 +32,10 @@ gc.set_threshold(100_000, 10, 10)
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files instead of comparing with them")
-    parser.addoption("--record-times", action="store_true", help="write the tests' CPU times (see `make test-times`)")
-    parser.addoption("--shard", metavar="N/M", help="run only the Nth of M parts that take about equally long")
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    if config.getoption("--record-times"):
-        config.pluginmanager.register(cpu_times.Recorder())
-
-
-@pytest.hookimpl(tryfirst=True)  # before `-m` selects, and before the plugin of Hypothesis reads the modules
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    cpu_times.mark_slow_cases(items)
-    if shard := config.getoption("--shard"):
-        number, count = map(int, shard.split("/"))
-        items[:] = cpu_times.in_shard(items, number, count)
+@pytest.hookimpl(tryfirst=True)  # before the plugin of Hypothesis reads the modules
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     if any(uses_hypothesis(item.path) for item in items):
         hide_literals()
 

@@ -19,10 +19,6 @@ jobs:
   ci:
     runs-on: ubuntu-latest
     timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        part: [quick, slow 1/3, slow 2/3, slow 3/3]
     # .ci/run installs Chromium, the docker CLI and Node from Debian, but only as root. The runner's own user is not
     # root; the user of this container is. --init reaps the processes that the tests kill.
     container:
@@ -32,7 +28,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: .ci/run ${{ matrix.part }}
+      - run: .ci/run
 
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -41,7 +37,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1/3, 2/3, 3/3]
+        # The last job has all the other folders, so a new one needs no line here.
+        folders:
+          - tests/laws
+          - tests/witness tests/long_runs tests/real
+          - tests --ignore tests/laws --ignore tests/witness --ignore tests/long_runs --ignore tests/real
     container:
       image: python:3.11-bookworm
       options: --init --shm-size 1g
@@ -49,7 +49,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: .ci/run nightly ${{ matrix.shard }}
+      - run: .ci/run nightly ${{ matrix.folders }}
 
   newest-python:
     runs-on: ubuntu-latest
@@ -62,3 +62,5 @@ jobs:
         with:
           persist-credentials: false
       - run: make test
+      # The simulated clock of a user's program replaces private parts of `threading`, which any release may change.
+      - run: .venv/bin/python -m pytest tests/tools/scripts/test_waits.py

@@ -24,10 +24,10 @@ from swarmsim.analysis.report.why import explain
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.trace.reader import read_trace
+from tests.support import nightly
 
 Data = dict[str, Any]
 
-QUICK_SEEDS, MORE_SEEDS = range(4), range(4, 60)
 SECOND = 1_000_000
 
 
@@ -75,7 +75,7 @@ def one_line(text: str) -> str:
     return " ".join(text.split())
 
 
-@pytest.fixture(scope="module", params=[*QUICK_SEEDS, *(pytest.param(n, marks=pytest.mark.slow) for n in MORE_SEEDS)])
+@pytest.fixture(scope="module", params=nightly.first(12, range(60)))
 def seed(request: pytest.FixtureRequest) -> int:
     return int(request.param)
 
@@ -161,9 +161,7 @@ def test_renaming_the_nodes_changes_no_verdict(seed: int, original: swarmsim.Res
     assert summary(judge(original.scenario, trace), history) == summary(original.verdicts, original.history)
 
 
-@pytest.mark.parametrize(
-    "seeds", [QUICK_SEEDS, pytest.param(MORE_SEEDS, marks=pytest.mark.slow)], ids=["quick", "more"]
-)
+@pytest.mark.parametrize("seeds", nightly.first(1, [range(12), range(12, 60)]), ids=["quick", "more"])
 def test_if_reachable_within_passes_no_requests_are_lost_for_longer_than_its_limit(seeds: range) -> None:
     """This holds for requests to all nodes if they are part of the run, and in any case for the client's node."""
     passes = 0

@@ -96,7 +96,7 @@ def minimize_until(actions, scenario, fails):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("bug", nightly.sample(bugs.RAFT, 30))
+@pytest.mark.parametrize("bug", nightly.sample(6, bugs.RAFT))
 def test_the_default_check_finds_a_typical_bug_with_few_actions(tmp_path, monkeypatch, bug):
     row = bugs.TABLE["raft"][bug]
     actions = row.get("actions", 6)

@@ -71,7 +71,7 @@ def broken_by_schedules(file, stage, first_seed, until=()):
                 yield failure.rule
 
 
-@pytest.mark.parametrize("bug", bugs.RAFT)
+@pytest.mark.parametrize("bug", nightly.sample(20, bugs.RAFT))
 def test_the_schedules_alone_find_every_bug(tmp_path, bug):
     row = bugs.TABLE["raft"][bug]
     file, rule = save_with(tmp_path, bug), bugs.rule_of(row)

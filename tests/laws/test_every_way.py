@@ -17,8 +17,8 @@ import pytest
 import swarmsim
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.scenario.options.overrides import Overrides
+from tests.support import nightly
 from tests.support.command import Command
-from tests.support.nightly import size
 
 Keys = dict[str, Any]
 FILE = "case.yaml"
@@ -124,7 +124,7 @@ def cheap_tools(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarmsim.cli.commands.sweep.figure_path", lambda *_: None)
 
 
-@pytest.mark.parametrize("seed", range(1, size(12, 1000) + 1))
+@pytest.mark.parametrize("seed", nightly.first(6, range(1, 1001)))
 def test_every_way_to_run_a_file_agrees(command: Command, seed: int) -> None:
     random = Random(seed)
     keys, options = random_case(random)

@@ -44,7 +44,7 @@ def is_hit_indirectly(service: str | None, label: str, history: History) -> bool
     return any(related.last_related(history, relation, before, loss.at) is None for loss in losses)
 
 
-@pytest.mark.parametrize("seed", range(nightly.size(20, 1000)))
+@pytest.mark.parametrize("seed", nightly.first(8, range(1000)))
 def test_a_later_fault_does_not_change_the_verdict_on_an_outage_that_has_ended(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)

@@ -43,7 +43,7 @@ def states(result: swarmsim.Result) -> dict[str, str]:
     return {verdict.name: verdict.state for verdict in result.verdicts}
 
 
-@pytest.mark.parametrize("seed", [*range(nightly.size(30, 1000)), ROUTE_RETURNS_LATE])
+@pytest.mark.parametrize("seed", [*nightly.first(12, range(1000)), ROUTE_RETURNS_LATE])
 def test_a_run_that_ends_by_itself_has_the_verdicts_of_a_much_longer_one(seed: int) -> None:
     data = case(seed)
 

@@ -58,7 +58,7 @@ def is_exception(e: BoundExpectation, history: History) -> bool:
     return True
 
 
-@pytest.mark.parametrize("seed", range(nightly.size(25, 1000)))
+@pytest.mark.parametrize("seed", nightly.first(8, range(1000)))
 def test_a_looser_expectation_passes_if_a_tighter_one_does(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)

@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from tests.support.nightly import size
+from tests.support import nightly
 
 Keys = dict[str, Any]
 SERVICES: list[Keys] = [
@@ -169,7 +169,7 @@ def states(result: swarmsim.Result, form: Form) -> list[str]:
     return [*worst, *by_name.values()]
 
 
-@pytest.mark.parametrize("seed", range(size(18, 1000)))
+@pytest.mark.parametrize("seed", nightly.first(18, range(1000)))
 def test_a_shorthand_means_its_expansion(seed: int, tmp_path: Path) -> None:
     case, file = Case(seed), tmp_path / "case.yaml"
 

@@ -64,7 +64,7 @@ def unexplained_outages(history: History) -> list[Period]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(nightly.size(3, 200)))
+@pytest.mark.parametrize("seed", nightly.first(1, range(200)))
 def test_a_year_of_failures_violates_no_invariant(seed: int) -> None:
     result = swarmsim.run(year(seed))
 

@@ -14,9 +14,13 @@ from nbclient import NotebookClient
 from nbformat import NotebookNode
 from nbformat.v4 import new_code_cell
 
+from tests.support import nightly
+
 FOLDER = Path(__file__).parents[2] / "notebooks"
 SOURCES = sorted(path for path in FOLDER.glob("*.py") if not path.name.startswith("_"))
 EXERCISE = FOLDER / "placement-exercise.py"
+FIRST_STORY = FOLDER / "first-story.py"
+OTHER_STORIES = [path for path in SOURCES if path not in (FIRST_STORY, EXERCISE)]
 STALE = "is stale; write it again with `make notebooks`"
 
 each_notebook = pytest.mark.parametrize("source", SOURCES, ids=lambda source: source.stem)
@@ -71,14 +75,14 @@ def test_notebook_is_self_contained_and_includes_its_outputs(source: Path) -> No
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("source", [path for path in SOURCES if path != EXERCISE], ids=lambda source: source.stem)
+@pytest.mark.parametrize("source", nightly.first(1, [FIRST_STORY, *OTHER_STORIES]), ids=lambda source: source.stem)
 def test_source_runs_and_prints_the_committed_output(source: Path) -> None:
     fresh = executed(jupytext.read(source))
 
     assert printed(fresh) == printed(committed(source)), f"{source.stem}.ipynb {STALE}"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_exercise_prints_the_committed_output_and_only_its_solution_is_useful_and_correct() -> None:
     notebook = jupytext.read(EXERCISE)
     solution = re.search(r"`(min\(nodes, .*?\))`", EXERCISE.read_text(encoding="utf-8"))

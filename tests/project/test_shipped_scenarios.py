@@ -42,6 +42,8 @@ from swarmsim.tools.sweep.grid import run_grid
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 from tests.support import nightly
 
+pytestmark = pytest.mark.slow
+
 FILES = sorted((Path(__file__).parents[2] / "scenarios").rglob("*.yaml"))
 FIRST_MUTANTS = tomllib.loads(Path(__file__).with_name("first_mutants.toml").read_text(encoding="utf-8"))
 LETTERS = {BLUE.lower(): "L", ORANGE.lower(): "C", SKY.lower(): "F"}
@@ -137,7 +139,7 @@ class Running:
         self.by_service[e.service] = self.by_service.get(e.service, 0) + change
 
 
-@pytest.fixture(scope="module", params=FILES, ids=lambda path: path.stem)
+@pytest.fixture(scope="module", params=nightly.sample(30, FILES), ids=lambda path: path.stem)
 def path(request: pytest.FixtureRequest) -> Path:
     """With this scope, the tests of one scenario run one after another, and can share the result of `reported`."""
     file: Path = request.param
@@ -150,7 +152,7 @@ def reported(path: Path, seed: int) -> tuple[swarmsim.Result, Page]:
     return result, Page(result)
 
 
-@pytest.mark.parametrize("seed", nightly.size([1], [1, 2]))
+@pytest.mark.parametrize("seed", nightly.first(1, [1, 2]))
 def test_page_figure_and_checks_agree(path: Path, seed: int) -> None:
     """All three must agree on the leader, on the members of the Raft group, and on the number of containers."""
     result, page = reported(path, seed)
@@ -222,7 +224,6 @@ def test_terminal_figure_viewer_and_sweep_show_the_same_outages(path: Path) -> N
             assert swept[measure] == max((service[key] for service in recorded.values()), default=0), measure
 
 
-@pytest.mark.slow
 def test_every_shipped_expectation_can_fail(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     first = {name: MUTANTS[name] for name in FIRST_MUTANTS.get(path.stem, ())}
     monkeypatch.setattr("swarmsim.tools.suite.mutate.MUTANTS", first | MUTANTS)

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.support import nightly
+
 ROOT = Path(__file__).parents[2]
 #: A command at the start of a line or within a sentence.
 COMMAND = re.compile(r"^(?:\$ )?(swarmsim [a-z].*)$|`(swarmsim [a-z][^`\n]* [^`\n]+)`", re.MULTILINE)
@@ -19,9 +21,9 @@ COMMAND = re.compile(r"^(?:\$ )?(swarmsim [a-z].*)$|`(swarmsim [a-z][^`\n]* [^`\
 NAMED_FILE = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 #: The exit code of each command of a page, in order. A command that finds a failure exits with 1.
 EXIT_CODES = {
+    "docs/first-election.md": [0, 0, 1, 0],
     "README.md": [0, 0, 1, 0, 0, 0, 0, 1, 1, 0],
     "docs/first-stack.md": [0, 0, 0, 0],
-    "docs/first-election.md": [0, 0, 1, 0],
     "docs/first-scheduler.md": [1, 0, 0, 1],
     "docs/crash-points.md": [0, 1, 0],
 }
@@ -67,7 +69,7 @@ def test_the_wheel_has_the_manual_and_its_index(installed: dict[str, str], tmp_p
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("page", EXIT_CODES)
+@pytest.mark.parametrize("page", nightly.first(1, EXIT_CODES))
 def test_commands_of_a_page_work_in_order(page: str, installed: dict[str, str], tmp_path: Path) -> None:
     """Commands that run until Ctrl-C, or need a real swarm, are skipped."""
     text = (ROOT / page).read_text(encoding="utf-8")

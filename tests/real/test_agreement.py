@@ -1,6 +1,6 @@
 """The simulator agrees with recordings of real daemons as closely as the manual states. No daemon is needed.
 
-`SWARMSIM_NIGHTLY=1 pytest --rewrite` stores the scores in `golden/`, from which `make docs` generates
+`pytest --rewrite` stores the scores in `golden/`, from which `make docs` generates
 docs/reference/agreement.md.
 """
 
@@ -43,6 +43,10 @@ MIN_TYPICAL = 0.7
 MAX_MEDIAN_RANGE = 10.3
 #: A demoted manager rejoined, and two nodes stayed unreachable (see agreement.py).
 UNEXPLAINED = {"generated-16.1"}
+#: The number of a folder's scenarios whose durations CI compares.
+SAMPLE_SIZE = 4
+
+sample_and_whole = pytest.mark.parametrize("is_whole", nightly.first(1, [False, True]), ids=["sample", "whole"])
 
 
 def as_csv(results: list[Agreement]) -> str:
@@ -50,9 +54,10 @@ def as_csv(results: list[Agreement]) -> str:
 
 
 @cache
-def agreements_in(folder: Path) -> list[Agreement]:
-    """Only a nightly run compares all the scenarios."""
-    return list(agreements(nightly.sample(sorted(folder.glob("*.yaml")), 8 if folder == RECORDINGS else 7)))
+def agreements_in(folder: Path, is_whole: bool) -> list[Agreement]:
+    files = sorted(folder.glob("*.yaml"))
+    sample = [files[step * len(files) // SAMPLE_SIZE] for step in range(SAMPLE_SIZE)]
+    return list(agreements(files if is_whole else sample))
 
 
 def election(without_leader: float) -> Recording:
@@ -145,13 +150,14 @@ def test_returning_manager_takes_as_long_as_a_real_one(name: str) -> None:
 
 
 @pytest.mark.slow
-def test_agreement_table_in_the_manual_is_up_to_date(golden: Callable[[str, str], None]) -> None:
-    results = agreements_in(RECORDINGS)
+@sample_and_whole
+def test_agreement_table_in_the_manual_is_up_to_date(golden: Callable[[str, str], None], is_whole: bool) -> None:
+    results = agreements_in(RECORDINGS, is_whole)
     durations = [duration for result in results for duration in result.durations]
 
     assert sum(duration.is_within for duration in durations) >= MIN_AGREEMENT * len(durations)
     differences = [f"{line}\n" for result in results for line in misses(result)]
-    if nightly.IS_NIGHTLY:
+    if is_whole:
         golden("agreement.csv", as_csv(results))
         golden("differences.txt", "".join(differences))
     else:
@@ -160,22 +166,24 @@ def test_agreement_table_in_the_manual_is_up_to_date(golden: Callable[[str, str]
 
 
 @pytest.mark.slow
-def test_scenarios_that_were_not_used_for_tuning_agree(golden: Callable[[str, str], None]) -> None:
-    results = agreements_in(RECORDINGS / "unseen")
+@sample_and_whole
+def test_scenarios_that_were_not_used_for_tuning_agree(golden: Callable[[str, str], None], is_whole: bool) -> None:
+    results = agreements_in(RECORDINGS / "unseen", is_whole)
     times = [duration for result in results for duration in result.durations]
 
-    assert len(results) == nightly.size(14, 40)
+    assert len(results) == (40 if is_whole else 2 * SAMPLE_SIZE)
     assert [result.run for result in results if result.differences] == []
     assert sum(duration.is_within for duration in times) >= MIN_AGREEMENT * len(times)
-    if nightly.IS_NIGHTLY:
+    if is_whole:
         golden("agreement-unseen.csv", as_csv(results))
 
 
 @pytest.mark.slow
-def test_most_real_durations_are_typical_of_a_narrow_range_of_seeds() -> None:
-    results = agreements_in(RECORDINGS) + agreements_in(RECORDINGS / "unseen")
+@sample_and_whole
+def test_most_real_durations_are_typical_of_a_narrow_range_of_seeds(is_whole: bool) -> None:
+    results = agreements_in(RECORDINGS, is_whole) + agreements_in(RECORDINGS / "unseen", is_whole)
     times = [duration for result in results for duration in result.durations]
 
     assert sum(duration.is_typical() for duration in times) >= MIN_TYPICAL * len(times)
-    if nightly.IS_NIGHTLY:  # the limit is that of all scenarios
+    if is_whole:  # the limit is that of all scenarios
         assert median(duration.high - duration.low for duration in times) <= MAX_MEDIAN_RANGE

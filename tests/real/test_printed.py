@@ -68,7 +68,7 @@ def test_an_end_state_that_no_seed_has_is_reported() -> None:
     }
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_scenarios_that_combine_the_faults_agree() -> None:
     """These were recorded after the model was written. Do not tune it on them."""
     results = list(printed_agreements(sorted((RECORDINGS / "combined").glob("*.yaml"))))

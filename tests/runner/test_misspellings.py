@@ -93,6 +93,6 @@ def test_no_misspelt_name_gives_a_silent_pass(name: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("file", nightly.sample(SCENARIOS, 20), ids=lambda file: file.stem)
+@pytest.mark.parametrize("file", nightly.sample(5, SCENARIOS), ids=lambda file: file.stem)
 def test_no_sample_of_misspelt_names_gives_a_silent_pass(file: Path) -> None:
     assert silent_typos(file, count=25) == []

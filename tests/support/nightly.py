@@ -1,20 +1,37 @@
-"""Sizes the long searches. CI runs a fixed part of each, and `make nightly` runs them in full."""
+"""Divides bulk between CI and `make nightly`: long lists of seeds, generated cases, recordings and scenarios.
+
+`first` and `sample` mark the cases that CI leaves out. `size` is for a search that is a single test, such as one of
+Hypothesis, and so has no cases to mark.
+"""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Collection
+from collections.abc import Collection, Container, Iterable
 from typing import TypeVar
 
+import pytest
+
 T = TypeVar("T")
-IS_NIGHTLY = os.environ.get("SWARMSIM_NIGHTLY") == "1"
+
+
+def first(count: int, cases: Iterable[object]) -> list[object]:
+    """Return all cases as test parameters. Those after the first `count` are marked `nightly`."""
+    return _marked_except(range(count), cases)
+
+
+def sample(count: int, cases: Collection[object]) -> list[object]:
+    """Return all cases as test parameters. They are marked `nightly`, except for `count` evenly spaced ones."""
+    return _marked_except({step * len(cases) // count for step in range(count)}, cases)
 
 
 def size(usual: T, nightly: T) -> T:
-    return nightly if IS_NIGHTLY else usual
+    """Return the size of a search, which is larger in `make nightly`."""
+    return nightly if os.environ.get("SWARMSIM_NIGHTLY") == "1" else usual
 
 
-def sample(cases: Collection[T], count: int) -> list[T]:
-    """Return that many evenly spaced cases, or all of them in a nightly run."""
-    kept = {position * len(cases) // count for position in range(count)}
-    return [case for position, case in enumerate(cases) if IS_NIGHTLY or position in kept]
+def _marked_except(positions: Container[int], cases: Iterable[object]) -> list[object]:
+    return [
+        case if position in positions else pytest.param(case, marks=pytest.mark.nightly)
+        for position, case in enumerate(cases)
+    ]

@@ -23,17 +23,12 @@ from .sampler import observe
 from .scenarios import scenario
 from .variations import varied_scenario
 
-FEW_SEEDS = range(1, 5)
-MORE_SEEDS = [range(first, first + 48) for first in range(5, nightly.size(53, 1013), 48)]
-
-
-@pytest.mark.parametrize("seed", FEW_SEEDS)
-def test_both_judges_agree_on_the_first_scenarios(seed: int) -> None:
-    assert disagreements(seed, answers(seed)) == []
+#: tests/smoke/test_witness.py has the seeds before these.
+MORE_SEEDS = [range(5, 17), range(17, 53), *(range(first, first + 48) for first in range(53, 1013, 48))]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", MORE_SEEDS, ids=str)
+@pytest.mark.parametrize("seeds", nightly.first(1, MORE_SEEDS), ids=str)
 def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
     results = {seed: answers(seed) for seed in seeds}
 

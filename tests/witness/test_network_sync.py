@@ -7,6 +7,7 @@ from random import Random
 import pytest
 
 from swarmsim.trace.events import NetworkSyncAwaited
+from tests.support import nightly
 from .compare import answers, disagreements
 from .judge import Keys
 from .sampler import observe
@@ -29,7 +30,7 @@ def start_beside_silent_node(seed: int) -> Keys:
     return {"seed": seed, "cluster": cluster, "networks": {"net": {}}, "services": services, "timeline": timeline}
 
 
-@pytest.mark.parametrize("seed", range(1, 21))
+@pytest.mark.parametrize("seed", nightly.first(5, range(1, 21)))
 def test_judges_agree_while_a_task_waits_for_a_network_sync(seed: int) -> None:
     result, _ = observe(start_beside_silent_node(seed))
 

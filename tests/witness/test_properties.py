@@ -14,9 +14,7 @@ from .judge import duration, time_of
 from .sampler import observe
 from .scenarios import Keys, scenario
 
-seeded = pytest.mark.parametrize(
-    "seeds", [range(1, 4), pytest.param(range(4, nightly.size(14, 24)), marks=pytest.mark.slow)], ids=["quick", "more"]
-)
+seeded = pytest.mark.parametrize("seeds", nightly.first(1, [range(1, 4), range(4, 24)]), ids=["quick", "more"])
 
 #: None of these can change a container, a task or the state of a node. No constraint mentions the label.
 UNRELATED = [

@@ -16,9 +16,7 @@ from .judge import duration
 from .scenarios import Keys, scenario
 from .variations import varied_scenario
 
-seeded = pytest.mark.parametrize(
-    "seeds", [range(3, 4), pytest.param(range(4, nightly.size(14, 24)), marks=pytest.mark.slow)], ids=["quick", "more"]
-)
+seeded = pytest.mark.parametrize("seeds", nightly.first(1, [range(3, 4), range(4, 24)]), ids=["quick", "more"])
 
 #: For each way to slow a swarm down: where the setting is, and a fast and a slow value.
 SLOWDOWNS = {
@@ -141,9 +139,7 @@ def test_a_slower_swarm_can_escape_a_restart(slowdown: str, entry: Keys, limit: 
     assert states(with_setting(spec, path, fast)) + states(with_setting(spec, path, slow)) == ["FAIL", "PASS"]
 
 
-@pytest.mark.parametrize(
-    "seeds", [range(2, 3), pytest.param(range(8, 20), marks=pytest.mark.slow)], ids=["quick", "more"]
-)
+@pytest.mark.parametrize("seeds", nightly.first(1, [range(2, 3), range(8, 20)]), ids=["quick", "more"])
 def test_run_without_duration_gives_the_same_restored_within_verdict_as_a_longer_run(seeds: range) -> None:
     """Each expectation has a run of its own, so that no other expectation keeps the run going."""
     counts: Counter[str] = Counter()

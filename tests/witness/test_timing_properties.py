@@ -14,7 +14,7 @@ from .scenarios import Keys
 
 seeded = pytest.mark.parametrize(
     "seeds",
-    [range(6, 10), pytest.param(range(10, nightly.size(18, 35)), marks=pytest.mark.slow)],
+    nightly.first(1, [range(6, 10), range(10, 35)]),
     ids=["quick", "more"],
 )
 

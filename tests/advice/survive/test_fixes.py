@@ -15,8 +15,8 @@ from tests.support import nightly
 
 ROOT = Path(__file__).parents[3]
 STACKS = [
-    Path(__file__).with_name("ten.yml"),
     *(ROOT / "scenarios" / name for name in ("shop.yml", "voting-app.yml")),
+    Path(__file__).with_name("ten.yml"),
     *(
         ROOT / "tests/scenario/compose/stacks" / f"{name}.yml"
         for name in ("blog", "monitoring", "polls", "relay", "legacy")
@@ -94,7 +94,7 @@ def test_the_override_keeps_a_name_that_yaml_would_read_as_a_boolean(survive: Su
     assert "'on':" in Path("fix.yml").read_text()
 
 
-@pytest.mark.parametrize("stack", nightly.size(STACKS[1:2], STACKS), ids=lambda path: path.stem)
+@pytest.mark.parametrize("stack", nightly.first(1, STACKS), ids=lambda path: path.stem)
 def test_the_override_does_what_it_claims_and_docker_accepts_it(
     stack: Path, survive: Survive, monkeypatch: pytest.MonkeyPatch
 ) -> None:

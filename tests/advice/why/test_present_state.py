@@ -195,7 +195,7 @@ def test_a_limitation_has_the_name_that_a_run_gives_it(ask: Ask, versions: Any, 
     assert limitation(ask("why dump.json app --json")) == name
 
 
-@pytest.mark.parametrize("seed", range(nightly.size(4, 24)))
+@pytest.mark.parametrize("seed", nightly.first(2, range(24)))
 def test_an_unrelated_service_changes_no_answer(ask: Ask, seed: int) -> None:
     choose = random.Random(seed).choice
     versions = choose([STUCK, (*STUCK, STUCK[1])]) if seed % 2 else [edge(f"edge:{n}", mode="global") for n in (1, 2)]

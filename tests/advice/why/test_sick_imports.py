@@ -182,7 +182,7 @@ def hides_a_failure(result: Result) -> bool:
     return bool(doomed - failed or doomed & running)
 
 
-@pytest.mark.parametrize("seed", range(nightly.size(24, 80)))
+@pytest.mark.parametrize("seed", nightly.first(10, range(80)))
 def test_an_import_ends_like_the_swarm_from_which_it_was_taken(ask: Ask, seed: int) -> None:
     scenario, moment = generated(seed)
     with serve(scenario, seed) as swarm:

@@ -17,7 +17,6 @@ from swarmsim.tools.play import classroom
 from swarmsim.tools.play.lessons import lesson_files, load_lesson
 from swarmsim.tools.play.playground import Playground, extension
 from swarmsim.tools.play.session import EXAMPLE, RAFT
-from tests.support import nightly
 from tests.tools.play.serving import served
 from .driver import chromium, press, tab
 
@@ -390,7 +389,13 @@ def fill_form(page: Page, verb: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("is_raft", "by_keyboard"), [(False, False), (True, True), *nightly.size([], [(False, True), (True, False)])]
+    ("is_raft", "by_keyboard"),
+    [
+        (False, False),
+        (True, True),
+        pytest.param(False, True, marks=pytest.mark.nightly),
+        pytest.param(True, False, marks=pytest.mark.nightly),
+    ],
 )
 def test_each_action_of_the_dialog_does_that_action_and_no_other(
     browser: Browser, is_raft: bool, by_keyboard: bool

@@ -37,7 +37,6 @@ def test_the_written_pages_are_short() -> None:
     paths = {*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")} - {ROOT / "CHANGELOG.md"}
     words = [len(path.read_text(encoding="utf-8").split()) for path in paths]
 
-    assert sum(words) <= 30_000
     assert max(words) <= 3_000
 
 

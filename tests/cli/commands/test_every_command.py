@@ -74,42 +74,6 @@ def test_every_command_is_tested_here() -> None:
     assert sorted([*LINES, *WITHOUT_FILES]) == sorted(COMMANDS)
 
 
-#: The main path of a command, with its exit code and a part of what it prints. tests/support/cpu_times.py names the
-#: tests of the commands that need a dump or a server.
-MAIN_PATHS = {
-    "plan": (LINES["plan"][0], 0, "PASS: 1 replaced"),
-    "survive": (LINES["survive"][0], 0, "PASS"),
-    "run": ("late.yaml", 1, "again: swarmsim run late.yaml"),
-    "test": ("app.yml late.yaml -j1", 1, "1 passed"),
-    "validate": ("app.yml", 0, "app.yml"),
-    "why": ("app.yml api", 0, "api"),
-    "diff": ("app.yml --seed 1 --seed 2", 1, "differ"),
-    "sweep": ("app.yml --seed 1 --set cluster.workers=1,2 -j1", 0, "workers"),
-    "replay": ("trace.jsonl", 0, "trace.html"),
-    "learn": ("01-elections --check", 0, "PASS"),
-    "explore": ("--seed 1 -j1", 0, "PASS"),
-    "shrink": ("late.yaml", 0, "late.small.yaml"),
-    "lab check": (LINES["lab check"][0], 1, "score: 0 of 1 stages"),
-    "lab grade": (LINES["lab grade"][0], 1, "0 of 25 points"),
-    "new": ("mine.yaml", 0, "mine.yaml"),
-    "docs": ("why", 0, "# Find out why"),
-    "list": ("scenarios", 0, "worker-crash"),
-    "examples": ("copies", 0, "copies"),
-    "schema": ("", 0, '"timeline"'),
-    "lab start": ("reconciler own", 0, "reconciler.py"),
-}
-
-
-@pytest.mark.parametrize("name", MAIN_PATHS)
-def test_the_main_path_of_a_command_works(command: Command, name: str) -> None:
-    arguments, code, text = MAIN_PATHS[name]
-
-    done = command(f"{name} {arguments}")
-
-    assert done.code == code, done.err
-    assert text in done.out
-
-
 def test_every_command_is_listed(command: Command) -> None:
     assert sorted(re.findall(r"(?m)^(.+?)  +[A-Z]", command("list commands").out)) == sorted(COMMANDS)
 

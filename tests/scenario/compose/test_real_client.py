@@ -28,6 +28,7 @@ from tests.scenario.compose.real_client import (
     side_files,
 )
 from tests.scenario.compose.real_stack import REDEPLOY_RECORDING, record
+from tests.support import nightly
 
 _REMEDY = "`.ci/run` installs it" if shutil.which("micromamba") else "there is no micromamba to install it"
 pytestmark = pytest.mark.skipif(not has_client_28(), reason=f"needs Docker's client 28; {_REMEDY}")
@@ -85,7 +86,7 @@ def mutant(seed: int) -> Any:
     return data
 
 
-@pytest.mark.parametrize("seed", range(60))
+@pytest.mark.parametrize("seed", nightly.first(20, range(60)))
 def test_a_mutated_file_matches_the_real_client(seed: int, manager: Manager, tmp_path: Path) -> None:
     (tmp_path / "none.env").write_text("A=1\n")
     (tmp_path / "f").write_text("x")

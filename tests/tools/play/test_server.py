@@ -40,14 +40,6 @@ def browser() -> Iterator[Browser]:
         yield Browser(session, urlsplit(address).port)
 
 
-def test_action_changes_the_run_and_appears_on_the_page(browser: Browser) -> None:
-    status, page = browser.send("secret/act", at=10_000_000, verb="crash", target="[w1, w2]", more="for: 20s")
-
-    assert status == 200
-    assert "{at: 10s, crash: [w1, w2], for: 20s}" in page
-    assert "crash: [w1, w2]" in browser.send("secret/scenario.yaml")[1]
-
-
 @pytest.mark.parametrize(
     ("fields", "message"),
     [

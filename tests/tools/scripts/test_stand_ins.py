@@ -22,7 +22,7 @@ from tests.tools.scripts.runs import needs_new_bash
 pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")
 BUSYBOX, FAKETIME = shutil.which("busybox"), shutil.which("faketime")
 FLAVORS = ["gnu", pytest.param("busybox", marks=pytest.mark.skipif(not BUSYBOX, reason="needs busybox"))]
-COUNTS = [4, pytest.param(nightly.size(50, 150), marks=pytest.mark.slow)]
+COUNTS = nightly.first(1, [20, 150])
 
 
 class Outcome(NamedTuple):
@@ -193,7 +193,7 @@ MOMENTS = st.sampled_from([1_735_689_600, 1_743_285_600, 1_709_209_815])
 
 
 @pytest.mark.skipif(not FAKETIME, reason="needs faketime")
-@pytest.mark.parametrize("count", [COUNTS[0], pytest.param(nightly.size(100, 400), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("count", nightly.first(1, [30, 400]))
 @pytest.mark.parametrize("flavor", FLAVORS)
 def test_date_prints_what_the_original_would_at_that_time(benches: dict[str, Bench], flavor: str, count: int) -> None:
     bench, texts = benches[flavor], GNU_TEXTS if flavor == "gnu" else BUSYBOX_TEXTS
@@ -263,7 +263,7 @@ STATEMENTS = [
 ]
 
 
-@pytest.mark.parametrize("count", [25, pytest.param(500, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("count", nightly.first(1, [100, 500]))
 @needs_new_bash
 def test_bash_scripts_behave_as_without_the_startup_file(benches: dict[str, Bench], count: int) -> None:
     bench = benches["gnu"]

@@ -5,12 +5,14 @@ from __future__ import annotations
 import http.client
 import json
 import os
+import re
 import shutil
 import socket
 import sys
 from contextlib import closing
 from pathlib import Path
 from typing import Any, NamedTuple
+from urllib.parse import quote
 
 import pytest
 
@@ -70,6 +72,15 @@ def send(swarm: ServedSwarm, line: str, body: Any = None, on: str | None = None,
 def service(name: str = "web", replicas: int = 2, image: str = "nginx:1.27", **more: Any) -> dict[str, Any]:
     mode = {"Replicated": {"Replicas": replicas}}
     return {"Name": name, "TaskTemplate": {"ContainerSpec": {"Image": image}}, "Mode": mode, **more}
+
+
+def filters(**values: Any) -> str:
+    return "?filters=" + quote(json.dumps({re.sub("(?<=.)_", "-", key): value for key, value in values.items()}))
+
+
+def update(swarm: ServedSwarm, path: str, body: Any, query: str = "") -> Any:
+    version = send(swarm, f"GET {path}").data["Version"]["Index"]
+    return send(swarm, f"POST {path}/update?version={version}{query}", body)
 
 
 def with_swarmsim(folder: Path) -> dict[str, str]:

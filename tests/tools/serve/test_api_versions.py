@@ -10,10 +10,9 @@ from typing import Any
 import pytest
 
 from swarmsim.tools.scripts.testing import ServedSwarm
-from tests.tools.serve.clients import send, service
+from tests.tools.serve.clients import filters, send, service, update
 from tests.tools.serve.test_edge_cases import template
 from tests.tools.serve.test_host import assert_replays
-from tests.tools.serve.test_routes import filters, update
 
 MIB = 1 << 20
 LIMITS = {"Limits": {"MemoryBytes": 64 * MIB}}

@@ -10,8 +10,7 @@ import pytest
 from swarmsim.errors import SwarmsimError
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve import memory_limit
-from tests.tools.serve.clients import send, service
-from tests.tools.serve.test_routes import filters, update
+from tests.tools.serve.clients import filters, send, service, update
 
 
 @pytest.fixture

@@ -78,7 +78,7 @@ def count_covering(groups: list[Group], results: list[MeanUptime]) -> int:
     return sum(low is not None and high is not None and low <= true <= high for low, high in bounds)
 
 
-@pytest.mark.parametrize("seeds", nightly.size([1, 3, 20], [1, 3, 20, 100, 500]))
+@pytest.mark.parametrize("seeds", nightly.first(3, [1, 3, 20, 100, 500]))
 @pytest.mark.parametrize("case", CASES)
 def test_the_interval_holds_the_true_value_even_if_the_runs_are_too_few(case: str, seeds: int) -> None:
     assert count_covering(CASES[case], batches(CASES[case], seeds)) >= 180

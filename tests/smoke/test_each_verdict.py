@@ -1,4 +1,4 @@
-"""A small scenario for each way in which a run can end, with its whole report. All of them are part of `make test`.
+"""A small scenario for each way in which a run can end, with its whole report.
 
 `task transitions` and `secrets stay` fail only if swarmsim itself is broken, so their own tests write traces by hand.
 """

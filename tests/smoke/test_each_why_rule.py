@@ -1,4 +1,4 @@
-"""The smallest swarm for each problem that `why` names, with its whole report. All of them are part of `make test`."""
+"""The smallest swarm for each problem that `why` names, with its whole report."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from swarmsim.advice.why import report
+from tests.advice.why.dumps import CRASHES, DATABASE, W1_OFF, host_port, on, rewrite, save_dump
 from tests.support.command import Command
-from .dumps import CRASHES, DATABASE, W1_OFF, host_port, on, rewrite, save_dump
 
 CODES = re.findall(r"`([a-z-]+)`", (report.__doc__ or "").partition("The codes are")[2])
 
@@ -112,4 +112,4 @@ def test_the_problem_is_reported(code: str, command: Command, golden: Callable[[
     data = json.loads(Path("why.json").read_text(encoding="utf-8"))
     problems = [problem for each in (*data["services"], *data["nodes"]) for problem in each["problems"]]
     assert code in [problem["code"] for problem in problems or [data["swarm"]]]
-    golden(f"rules/{code}.txt", ran.out if data["swarm"] else f"{ran.out}\n{run_of_the_import(command)}")
+    golden(f"why/{code}.txt", ran.out if data["swarm"] else f"{ran.out}\n{run_of_the_import(command)}")

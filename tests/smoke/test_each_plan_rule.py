@@ -1,4 +1,4 @@
-"""The smallest deploy for each rule of `plan`, with its whole report. All of them are part of `make test`."""
+"""The smallest deploy for each rule of `plan`, with its whole report."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from typing import Any, NamedTuple
 import pytest
 
 from swarmsim.advice.plan.rules import RULES
+from tests.advice.plan.conftest import ONE_NODE, POSTGRES, Services, on, write
 from tests.advice.why.dumps import CRASHES, save_dump
 from tests.support.command import Command
-from .conftest import ONE_NODE, POSTGRES, Services, on, write
 
 
 class Deploy(NamedTuple):
@@ -103,4 +103,4 @@ def test_the_rule_is_reported(rule: str, command: Command, golden: Callable[[str
     assert f"{deploy.level}[{rule}]" in ran.out
     assert rule in Path("plan.md").read_text(encoding="utf-8")
     assert ran.code == int("error[" in ran.out)
-    golden(f"rules/{rule}.txt", ran.out)
+    golden(f"plan/{rule}.txt", ran.out)

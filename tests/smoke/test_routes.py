@@ -20,7 +20,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.tools.scripts.testing import ServedSwarm
 from swarmsim.tools.serve.discovery import SOCKET_DIR_VARIABLE, call_server
 from swarmsim.tools.serve.protocol import MAX_BODY
-from tests.tools.serve.clients import TIMEOUT, client, connect, send, service
+from tests.tools.serve.clients import TIMEOUT, client, connect, filters, send, service, update
 
 INIT = {"ListenAddr": "0.0.0.0:2377"}
 
@@ -31,17 +31,8 @@ def swarm() -> Iterator[ServedSwarm]:
         yield served
 
 
-def filters(**values: Any) -> str:
-    return "?filters=" + quote(json.dumps({re.sub("(?<=.)_", "-", key): value for key, value in values.items()}))
-
-
 def secret(name: str, data: bytes) -> dict[str, str]:
     return {"Name": name, "Data": base64.b64encode(data).decode()}
-
-
-def update(swarm: ServedSwarm, path: str, body: Any, query: str = "") -> Any:
-    version = send(swarm, f"GET {path}").data["Version"]["Index"]
-    return send(swarm, f"POST {path}/update?version={version}{query}", body)
 
 
 def join(swarm: ServedSwarm, host: str, manager: str, role: str = "Worker") -> Any:

@@ -1,4 +1,4 @@
-"""The smallest stack for each finding of `survive`, with its report. All of them are part of `make test`."""
+"""The smallest stack for each finding of `survive`, with its report."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 import pytest
 
 from swarmsim.scenario.compose.findings import Cause
+from tests.advice.survive.conftest import STATELESS, Survive, on
 from tests.advice.why.dumps import save_dump
 from tests.support.command import Command
-from .conftest import STATELESS, Survive, on
 
 
 class Case(NamedTuple):
@@ -132,7 +132,7 @@ def test_the_finding_is_reported(cause: Cause, survive: Survive, golden: Callabl
     out = survive(case.services, f"{case.options} --all", **case.top or {})
 
     assert cause in [name for name, _ in out.findings]
-    golden(f"rules/{cause}.txt", "\n".join(out.lines) + "\n")
+    golden(f"survive/{cause}.txt", "\n".join(out.lines) + "\n")
 
 
 def test_a_broken_service_of_an_import_is_reported(command: Command, survive: Survive) -> None:
