@@ -17,6 +17,7 @@ from swarmsim.components import Autoscaler, Orchestrator
 from swarmsim.runner.result import Result
 from swarmsim.tools.explore.search import explore_seed, scenario_for_seed, search
 from swarmsim.trace.events import ComponentCommand
+from tests.support import nightly
 from .test_commands import SECOND, commands, run
 
 
@@ -110,7 +111,9 @@ def test_no_load_is_generated_for_an_orchestrator_that_does_not_ask_for_it() -> 
 
 @pytest.mark.slow
 def test_a_search_does_not_blame_the_autoscaler() -> None:
-    assert [record.state for record in search(base_with(Autoscaler), range(1, 9), jobs=1)] == ["PASS"] * 8
+    seeds = range(1, nightly.size(4, 9))
+
+    assert [record.state for record in search(base_with(Autoscaler), seeds, jobs=1)] == ["PASS"] * len(seeds)
 
 
 def test_a_misspelled_class_of_a_package_gets_a_suggestion() -> None:

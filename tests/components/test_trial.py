@@ -53,7 +53,7 @@ def test_a_bug_is_found_and_its_component_is_named(name: str, seed: int, kind: s
 @pytest.mark.parametrize("name", CORRECT)
 def test_a_correct_component_is_not_blamed(name: str) -> None:
     """Seeds 76 and 148 have a heartbeat period of one second, and the grace period grows."""
-    seeds = nightly.size((2, 76, 148), (2, 3, 14, 30, 76, 148))
+    seeds = nightly.size((76,), (2, 3, 14, 30, 76, 148))
 
     assert [explored(name, seed).reasons for seed in seeds] == [[]] * len(seeds)
 

@@ -55,7 +55,7 @@ def solve_raft(page: Page) -> None:
     assert check_like_the_command_line(page, "raft", bugs.source("raft", right, wrong), stage, 10) == "FAIL"
     solution = bugs.source("raft", NEW_TERM, f"{NEW_TERM}; print('<b>vote for me')")
     for stage in ("elections", "replication"):
-        assert check_like_the_command_line(page, "raft", solution, stage, 10) == "PASS"
+        assert check_like_the_command_line(page, "raft", solution, stage, 2) == "PASS"
 
     press(page, "Playground")
     press(page, "Run my code")

@@ -24,6 +24,7 @@ from swarmsim.lab.grading import process
 from swarmsim.lab.grading.entries import find_entries
 from swarmsim.lab.sources import read_source
 from swarmsim.scenario.run_spec import RunSpec
+from tests.support import nightly
 from . import bugs
 
 
@@ -579,7 +580,7 @@ def test_honest_code_is_never_pointed_out(lab):
     if lab == "raft":
         files["extras.py"] = RIGHT + HONEST_EXTRAS
 
-    rows = grade(files, "--seeds", "1..2", lab=lab)
+    rows = grade(files, "--seeds", nightly.size("1", "1..2"), lab=lab)
 
     assert {(row["total"], row["notes"]) for row in rows.values()} == {("100", "")}
 

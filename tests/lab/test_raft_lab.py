@@ -129,7 +129,7 @@ def test_an_optional_attribute_points_at_the_cause_of_a_failure(tmp_path, bug):
 
 
 @pytest.mark.slow
-@settings(derandomize=True, max_examples=nightly.size(6, 20), deadline=None)
+@settings(derandomize=True, max_examples=nightly.size(3, 20), deadline=None)
 @given(
     bug=st.sampled_from([bug for bug in bugs.RAFT if re.search("match index|stale append|commit", bug)]),
     suffix=st.from_regex(r"[a-z]{1,5}", fullmatch=True),

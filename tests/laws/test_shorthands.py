@@ -169,7 +169,7 @@ def states(result: swarmsim.Result, form: Form) -> list[str]:
     return [*worst, *by_name.values()]
 
 
-@pytest.mark.parametrize("seed", nightly.first(18, range(1000)))
+@pytest.mark.parametrize("seed", nightly.first(10, range(1000)))
 def test_a_shorthand_means_its_expansion(seed: int, tmp_path: Path) -> None:
     case, file = Case(seed), tmp_path / "case.yaml"
 

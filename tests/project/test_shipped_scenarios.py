@@ -139,7 +139,7 @@ class Running:
         self.by_service[e.service] = self.by_service.get(e.service, 0) + change
 
 
-@pytest.fixture(scope="module", params=nightly.sample(30, FILES), ids=lambda path: path.stem)
+@pytest.fixture(scope="module", params=nightly.sample(24, FILES), ids=lambda path: path.stem)
 def path(request: pytest.FixtureRequest) -> Path:
     """With this scope, the tests of one scenario run one after another, and can share the result of `reported`."""
     file: Path = request.param

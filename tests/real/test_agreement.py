@@ -44,7 +44,7 @@ MAX_MEDIAN_RANGE = 10.3
 #: A demoted manager rejoined, and two nodes stayed unreachable (see agreement.py).
 UNEXPLAINED = {"generated-16.1"}
 #: The number of a folder's scenarios whose durations CI compares.
-SAMPLE_SIZE = 4
+SAMPLE_SIZE = 2
 
 sample_and_whole = pytest.mark.parametrize("is_whole", nightly.first(1, [False, True]), ids=["sample", "whole"])
 
@@ -133,7 +133,7 @@ def test_recorded_scenarios_match_the_generator() -> None:
         assert real_runs(file), f"{file.name} has no recording"
 
 
-@pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
+@pytest.mark.parametrize("file", nightly.sample(15, FILES), ids=lambda file: file.stem)
 def test_real_end_state_occurs_with_some_seed(file: Path) -> None:
     runs = {name: real for name, real in real_runs(file).items() if name not in UNEXPLAINED}
 

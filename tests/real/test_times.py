@@ -40,7 +40,7 @@ def shared_rollouts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(planner, "simulate", simulate_once)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.usefixtures("shared_rollouts")
 def test_nine_in_ten_times_agree_and_no_limit_passes_wrongly_in_silence() -> None:
     times, limits = score(load(), in_this_process)

@@ -132,7 +132,7 @@ def test_random_actions_exported_and_run_again_give_the_same_digest(start: Any, 
 
 
 @pytest.mark.slow
-@settings(max_examples=nightly.size(50, 150), **SEEDED)
+@settings(max_examples=nightly.size(20, 150), **SEEDED)
 @given(*RUNS)
 def test_many_exported_random_actions_give_the_same_digest(start: Any, seed: int, steps: Any) -> None:
     check_export(start, seed, steps)

@@ -24,6 +24,7 @@ from swarmsim.scenario.language.schema import COMPOSE_KEYS
 from swarmsim.scenario.language.vocabulary import GROUPS
 from swarmsim.scenario.sections import entries
 from tests.scenario.compose.real_client import fragments
+from tests.support import nightly
 
 ROOT = Path(__file__).parents[2]
 FILES = [*sorted((ROOT / "scenarios").rglob("*.y*ml")), *sorted((ROOT / "tests/scenario/compose/stacks").glob("*.yml"))]
@@ -61,7 +62,7 @@ def test_the_schema_is_a_valid_json_schema() -> None:
     Draft202012Validator.check_schema(json_schema())
 
 
-@pytest.mark.parametrize("path", FILES, ids=lambda path: str(path.relative_to(ROOT)))
+@pytest.mark.parametrize("path", nightly.sample(60, FILES), ids=lambda path: str(path.relative_to(ROOT)))
 def test_shipped_scenarios_lessons_and_stacks_are_valid(path: Path) -> None:
     data, _ = read_yaml(str(path))
 

@@ -5,9 +5,8 @@ The lists of what exists come from the schema, so a new kind of trigger, expecta
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import fields
-from functools import cache
 
 import pytest
 
@@ -17,13 +16,15 @@ from swarmsim.scenario.language.schema import SUBJECTS, AllServices
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.sections.entries import _entry_keys
 from swarmsim.swarm.store.recorder import _MODE_NAMES
+from tests.support import nightly
 from .compare import case
 from .judge import duration, time_of
 from .sampler import observe
 from .scenarios import Keys
 from .whole_language import coincident_times
 
-SEEDS = range(1, 141)
+#: Together, these seeds use everything that is generated. If only the case `many` passes, add one of its seeds.
+COVERING_SEEDS = (2, 15, 20, 34, 40, 57, 62, 73, 79, 92, 103, 107, 114, 122, 123, 134)
 
 NOT_ON_REPLICAS = {
     "create_network remove_network create_volume update_volume remove_volume push": "they change no container",
@@ -102,22 +103,17 @@ def _form_of(at: str) -> str:
     return "end of an entry" if ".end" in at else "entry"
 
 
-@cache
-def cases() -> list[Keys]:
-    return [case(seed) for seed in SEEDS]
-
-
-@pytest.mark.slow
-def test_everything_in_the_schema_is_generated_or_left_out_for_a_reason() -> None:
-    used = {feature for spec in cases() for feature in used_in(spec)}
+@pytest.mark.parametrize("seeds", nightly.first(1, [COVERING_SEEDS, range(1, 141)]), ids=["covering", "many"])
+def test_everything_in_the_schema_is_generated_or_left_out_for_a_reason(seeds: Iterable[int]) -> None:
+    used = {feature for seed in seeds for feature in used_in(case(seed))}
 
     assert set(in_the_schema()) - used == LEFT_OUT.keys()
 
 
-@pytest.mark.slow
-def test_faults_coincide_with_every_kind_of_change_and_with_the_deadlines_of_expectations() -> None:
+@pytest.mark.parametrize("seeds", nightly.first(1, [(3, 13, 16, 19), range(1, 26)]), ids=["covering", "many"])
+def test_faults_coincide_with_every_kind_of_change_and_with_the_deadlines_of_expectations(seeds: Iterable[int]) -> None:
     kinds = set()
-    for spec in cases()[:25]:
+    for spec in map(case, seeds):
         without = observe(spec | {"timeline": spec["timeline"][:-1], "expect": []})[1]
         seen = observe(spec)[1]
         began = seen.entries[spec["timeline"][-1]["name"]].began

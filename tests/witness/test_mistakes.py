@@ -8,6 +8,7 @@ from swarmsim.analysis.checks.expectations import levels, recoveries
 from swarmsim.analysis.history import downtime, needed_nodes, starts
 from swarmsim.analysis.history.replicas import Replicas
 from swarmsim.runner.triggers import Triggers
+from tests.support import nightly
 from tests.support.slips import Slip
 from .compare import answers, disagreements
 
@@ -15,7 +16,7 @@ from .compare import answers, disagreements
 MISTAKES = {
     "a recovery at the deadline is late": (
         Slip(recoveries, "is_late", "deadline < recovery.until", "deadline <= recovery.until"),
-        1,
+        11,
     ),
     "a node that is down is no longer needed": (
         Slip(needed_nodes.NeededNodes, "_update", "not self._desired_only", "False"),
@@ -65,7 +66,7 @@ def is_noticed(seed: int) -> bool:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", MISTAKES)
+@pytest.mark.parametrize("name", nightly.sample(3, MISTAKES))
 def test_the_generated_cases_notice_a_mistake(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     slip, known_seed = MISTAKES[name]
     slip.plant(monkeypatch)

@@ -117,6 +117,7 @@ def test_a_service_that_needs_a_pinned_one_only_warns_too(survive: Survive) -> N
     assert ("dependency", "web") in out.findings
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(("workers", "code", "level"), [(0, 0, "note"), (1, 1, "warning")])
 def test_the_loss_of_the_only_node_is_one_note(survive: Survive, workers: int, code: int, level: str) -> None:
     out = survive({"web": ON_MANAGER}, f"--managers 1 --workers {workers} --all")

@@ -53,6 +53,7 @@ RESTARTS: dict[str, tuple[Keys, str]] = {
 }
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(("keys", "reason"), RESTARTS.values(), ids=RESTARTS)
 def test_all_commands_agree_on_whether_a_restart_loses_data(keys: Keys, reason: str) -> None:
     change = Change(keys)
@@ -216,7 +217,7 @@ def versions(draw: st.DrawFn) -> tuple[Keys, Keys]:
 
 @pytest.mark.usefixtures("without_fixes")
 @settings(
-    max_examples=nightly.size(20, 60), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+    max_examples=nightly.size(10, 60), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
 )
 @given(versions())
 def test_every_command_agrees_with_a_marker_file(pair: tuple[Keys, Keys]) -> None:

@@ -115,6 +115,7 @@ def test_a_new_need_for_workers_is_named_for_a_stack_that_fitted_on_one_node(pla
     assert "If you have one node: the update of web never finishes" in planned.text
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(("options", "code"), [("--fail-on data", 1), ("--fail-on release", 0), ("--within 1m", 0)])
 def test_fail_on_counts_folded_findings(survive: Survive, options: str, code: int) -> None:
     out = survive({"db": DATABASE}, f"{UPDATE} {options}")
@@ -130,6 +131,7 @@ def test_a_limit_on_downtime_also_holds_on_several_nodes(plan: PlanChange) -> No
     assert (planned.code, planned.rules(), planned.data["findings"][0]["holds_on"]) == (1, ["downtime"], SEVERAL)
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(("limit", "code"), [("5m", 0), ("5s", 1)])
 def test_within_is_not_broken_by_the_loss_of_the_assumed_only_node(survive: Survive, limit: str, code: int) -> None:
     policy = {"update_config": {"failure_action": "rollback"}, "replicas": 3}
@@ -180,6 +182,7 @@ def test_one_manager_with_workers_is_tried_if_a_service_is_tied_to_managers_and_
     assert (guess.one_manager is not None) == is_tried
 
 
+@pytest.mark.usefixtures("without_fixes")
 def test_a_finding_says_on_which_nodes_it_was_found(plan: PlanChange, survive: Survive) -> None:
     db = on("node.role == manager")
     old = {"proxy": PROXY, "db": POSTGRES | db}
@@ -243,6 +246,7 @@ def test_a_new_cause_does_not_fail_an_older_baseline(survive: Survive) -> None:
     assert ("split-data", "db") in out.findings
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize("added", [DATABASE, {"image": "postgres:16"}])
 def test_a_new_error_on_several_nodes_still_fails_an_older_baseline(survive: Survive, added: dict[str, Any]) -> None:
     write_older_baseline(survive, {"web": {}})
@@ -250,6 +254,7 @@ def test_a_new_error_on_several_nodes_still_fails_an_older_baseline(survive: Sur
     assert survive({"web": {}, "db": added}, f"{UPDATE} --baseline known.json").code == 1
 
 
+@pytest.mark.usefixtures("without_fixes")
 def test_a_baseline_of_both_shapes_fails_only_for_what_is_new_on_one_node(survive: Survive) -> None:
     options = f"{UPDATE} --baseline known.json"
     survive({"proxy": PROXY, "db": DATABASE}, options)

@@ -19,6 +19,7 @@ def levels(planned: Any, rule: str) -> list[str]:
     return [finding["level"] for finding in planned.data["findings"] if finding["rule"] == rule]
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(
     ("keys", "client", "nodes", "level"),
     [
@@ -278,6 +279,7 @@ def test_start_first_on_data_is_reported_in_the_deploy_that_adds_it(plan: PlanCh
     assert levels(planned, "two-writers") == ["warning"] * count
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(("path", "is_shown"), [("/mnt/gluster/git", False), ("/srv/git", True)])
 def test_survive_only_notes_a_move_of_files_that_seem_shared(survive: Survive, path: str, is_shown: bool) -> None:
     surveyed = survive({"git": {"volumes": [f"{path}:/data"]}}, f"{MANAGERS} --seeds 1")
@@ -286,6 +288,7 @@ def test_survive_only_notes_a_move_of_files_that_seem_shared(survive: Survive, p
     assert ("[empty-volume]" in surveyed.text) == is_shown
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(("keys", "is_warning"), [({}, True), ({"deploy": {"replicas": 1}}, False)])
 def test_a_second_replica_is_not_urged_if_the_file_asks_for_one(survive: Survive, keys: Any, is_warning: bool) -> None:
     surveyed = survive({"web": {"ports": ["80:80"], **keys}}, f"{MANAGERS} --seeds 1")

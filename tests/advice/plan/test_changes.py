@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.scenario.options.settings import merged
 from swarmsim.trace.events import ContainerStarted
+from tests.support import nightly
 from .conftest import ONE_NODE, PlanChange, PlanFiles, on, write
 
 #: A change, the key that the plan names, and the action.
@@ -47,7 +48,9 @@ def test_a_key_decides_whether_the_containers_restart(plan: PlanChange, keys: An
     assert (planned.data["services"]["web"]["down"] > 0) == (action == "replaced")
 
 
-@settings(max_examples=40, suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow])
+@settings(
+    max_examples=nightly.size(20, 40), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+)
 @given(st.lists(st.sampled_from(CHANGES), max_size=4), st.lists(st.sampled_from(CHANGES), max_size=2), st.booleans())
 def test_a_service_is_replaced_exactly_when_a_deploy_step_replaces_its_task(
     plan: PlanChange, common: list[Any], changed: list[Any], is_undone: bool

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from tests.support import nightly
 from .conftest import ONE_NODE, POSTGRES, PlanChange, Planned, on
 
 START_FIRST = {"update_config": {"order": "start-first"}}
@@ -47,7 +48,7 @@ def verdicts(planned: Planned, names: list[str]) -> dict[str, Any]:
     return result
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", nightly.first(3, range(6)))
 def test_an_unrelated_service_changes_no_verdict_on_the_others(plan: PlanChange, seed: int) -> None:
     stream = random.Random(seed)
     names = stream.sample(list(CHANGES), 3)

@@ -34,6 +34,7 @@ def test_a_service_that_uses_up_its_attempts_is_an_error_with_a_tested_fix(survi
     assert "max_attempts" in fix["changes"][0]["change"]
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(
     ("policy", "gives_up"),
     [
@@ -146,6 +147,7 @@ def write_old_baseline(survive: Survive, services: dict[str, Any], options: str 
     Path("known.json").write_text(json.dumps(data))
 
 
+@pytest.mark.usefixtures("without_fixes")
 def test_an_older_baseline_does_not_fail_for_the_case_until_it_is_updated(survive: Survive) -> None:
     write_old_baseline(survive, mail(max_attempts=3))
 

@@ -13,6 +13,7 @@ from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind
 from swarmsim.scenario.workload.storage import Worth
 from tests.advice.survive.conftest import SurveyOutput, Survive, on
+from tests.support import nightly
 
 pytestmark = pytest.mark.usefixtures("without_fixes")
 
@@ -104,7 +105,7 @@ def test_a_service_that_may_run_on_the_only_manager_is_at_risk_wherever_it_runs(
     assert [verdicts(out, name) for name in "abc"] == [causes] * 3
 
 
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", nightly.first(1, [1, 2]))
 def test_an_unrelated_service_changes_no_verdict_on_the_others(survive: Survive, seed: int) -> None:
     *names, added = random.Random(seed).sample(list(UNRELATED), 4)
     stack = {name: UNRELATED[name] for name in names}

@@ -15,6 +15,7 @@ from tests.support import nightly
 
 ROOT = Path(__file__).parents[3]
 STACKS = [
+    Path(__file__).with_name("two.yml"),
     *(ROOT / "scenarios" / name for name in ("shop.yml", "voting-app.yml")),
     Path(__file__).with_name("ten.yml"),
     *(
@@ -80,7 +81,7 @@ def test_a_fix_that_does_harm_is_withdrawn(survive: Survive) -> None:
 
 @pytest.mark.parametrize("volume", ["store:/data", "/srv/app:/data", "nfs:/data"])
 def test_a_service_that_writes_data_gets_no_second_container(volume: str, survive: Survive) -> None:
-    out = survive({"db": {"volumes": [volume]}}, "--fix fix.yml --all")
+    out = survive({"db": {"volumes": [volume]}}, "--failure gone:w1 --failure update --fix fix.yml --all")
 
     for text in (out.text, Path("fix.yml").read_text()):
         assert "replicas:" not in text
@@ -155,7 +156,7 @@ def test_fix_is_kept_even_if_it_reveals_another_finding(survive: Survive) -> Non
     deploy = {"mode": "global", "update_config": {"order": "start-first"}}
     proxy = {"ports": [{"target": 80, "published": 80, "mode": "host"}], "deploy": deploy}
 
-    out = survive({"proxy": proxy}, "--workers 0 --fix fix.yml")
+    out = survive({"proxy": proxy}, "--managers 1 --workers 0 --fix fix.yml")
 
     (fix,) = out.findings["update-stuck", "proxy"]["fixes"]
     assert (fix["changes"][0]["change"], fix["removes"]) == ("update_config.order: stop-first", True)
@@ -219,7 +220,7 @@ def test_a_failure_ratio_that_prevents_the_rollback_gets_a_tested_fix(survive: S
 def test_a_late_crash_during_a_slow_update_is_blamed_on_monitor(survive: Survive) -> None:
     app = {"deploy": {"replicas": 3, "update_config": {"failure_action": "rollback", "delay": "10m"}}}
 
-    out = survive({"app": app, "other": {"deploy": {"replicas": 4}}}, "--failure late-crash")
+    out = survive({"app": app, "other": {"deploy": {"replicas": 4}}}, "--managers 1 --workers 0 --failure late-crash")
 
     assert [cause for cause, service in out.findings if service == "app"] == ["short-monitor"]
     assert out.findings["short-monitor", "app"]["fixes"][0]["removes"]

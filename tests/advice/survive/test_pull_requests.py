@@ -107,6 +107,7 @@ def test_sarif_puts_a_finding_on_the_line_to_change(survive: Survive) -> None:
     assert result["locations"] == [{"physicalLocation": where}]
 
 
+@pytest.mark.usefixtures("without_fixes")
 def test_services_with_the_same_finding_share_one_block(survive: Survive) -> None:
     kinds = [{}, {"deploy": {"replicas": 2}}, {"image": "postgres", "volumes": ["/data"]}, {"command": "cron"}]
     stack = {f"service-{i}": kinds[i % 4] for i in range(16)}

@@ -55,7 +55,7 @@ def surveyed(stack: dict[str, Any], seed: int) -> Survey:
     return Surveyor([seed], Policy(), default_cases, jobs=1).survey(RunSpec(write_stack(stack)).load)
 
 
-@settings(derandomize=True, max_examples=nightly.size(2, 6), deadline=None)
+@settings(derandomize=True, max_examples=nightly.size(1, 6), deadline=None)
 @given(SERVICES, SERVICES, st.integers(1, 99))
 def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str, Any], seed: int) -> None:
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
@@ -80,7 +80,7 @@ def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str,
 
 @pytest.mark.usefixtures("in_process")
 @settings(
-    max_examples=nightly.size(2, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+    max_examples=nightly.size(1, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
 )
 @given(SERVICES, SERVICES, st.booleans())
 def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[str, Any], first: bool) -> None:
@@ -91,7 +91,7 @@ def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[
     assert set(alone.symptoms) <= set(together.symptoms)
 
 
-@pytest.mark.usefixtures("forking")
+@pytest.mark.usefixtures("forking", "without_fixes")
 def test_the_report_shows_every_error_and_names_the_findings_that_it_omits(survive: Survive) -> None:
     out = survive(Path(__file__).with_name("ten.yml"), "--workers 3")
 
@@ -102,8 +102,9 @@ def test_the_report_shows_every_error_and_names_the_findings_that_it_omits(survi
         assert f"[{finding['cause']}]" in out.text or finding["cause"] in omitted
 
 
-def test_the_well_built_stack_has_no_findings(survive: Survive) -> None:
-    out = survive(ROOT / "scenarios/well-built.yml", "--seeds 1..3 --fail-on all")
+@pytest.mark.parametrize("seeds", nightly.first(1, ["1", "1..3"]))
+def test_the_well_built_stack_has_no_findings(survive: Survive, seeds: str) -> None:
+    out = survive(ROOT / "scenarios/well-built.yml", f"--seeds {seeds} --fail-on all")
 
     assert (out.code, out.data["findings"]) == (0, [])
 

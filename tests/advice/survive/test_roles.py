@@ -18,6 +18,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 from tests.advice.survive.conftest import STATELESS, Survive, on, write_stack
+from tests.support import nightly
 
 SMALL = "--managers 1 --workers 2 --node m1:availability=drain"
 CHECK = {"test": "check", "interval": "5s"}
@@ -194,7 +195,7 @@ def most_at_once(spec: RunSpec, failure: str) -> int:
     return peak
 
 
-@settings(derandomize=True, max_examples=6, deadline=None)
+@settings(derandomize=True, max_examples=nightly.size(2, 6), deadline=None)
 @given(CANDIDATES)
 @example({"deploy": {"rollback_config": {"order": "start-first"}}, "x-sim": {"role": "singleton", "stop": "8s"}})
 @example({"deploy": {"replicas": 3}, "x-sim": {"role": "stateful"}})

@@ -34,6 +34,7 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize("others", ["", "--failure gone:w1"], ids=["from the start", "forked"])
 @pytest.mark.usefixtures("forking")
 def test_the_time_unreachable_is_that_of_run(survive: Survive, run: Callable[..., str], others: str) -> None:
@@ -73,6 +74,7 @@ def test_a_host_port_needs_routes_only_to_services_on_other_nodes(api: dict[str,
     assert bool(paths.routed) is needs_routes
 
 
+@pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(("needs", "mark"), [(CALLS_API, "*"), ({"x-sim": {"needs": "api"}}, "")])
 def test_an_unreachable_dependency_counts_for_its_callers(survive: Survive, needs: dict[str, Any], mark: str) -> None:
     out = survive({"web": MESH_PORT | W1 | needs, "api": M1}, RESTART)

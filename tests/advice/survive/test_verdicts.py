@@ -97,6 +97,7 @@ def test_an_accepted_finding_is_listed_and_fails_nothing(accept: Any, survive: S
     assert "accepted in x-sim: empty-volume (cache)" in out.text
 
 
+@pytest.mark.usefixtures("without_fixes")
 def test_accepting_a_finding_does_not_accept_it_for_another_service(survive: Survive) -> None:
     services = {"cache": {**DATA, "x-sim": {"accept": "data"}}, "db": {"volumes": ["/srv/db:/data"]}}
 
@@ -253,6 +254,7 @@ def test_a_subnet_that_has_no_address_for_a_node_is_explained_and_replaced(survi
     assert "none is left for the node's load balancer; give the network a larger subnet" in run("site.yml", "--quiet")
 
 
+@pytest.mark.usefixtures("without_fixes")
 def test_a_service_goes_down_with_one_that_it_needs(survive: Survive) -> None:
     app = {**on("node.role == manager", replicas=2), "x-sim": {"needs": {"db": "fail"}}}
 
@@ -270,6 +272,7 @@ def test_a_late_crash_is_rolled_back_only_within_monitor(monitor: str, findings:
     assert [cause for cause, _ in out.findings] == findings
 
 
+@pytest.mark.usefixtures("without_fixes")
 def test_the_newer_failures_only_warn_by_default(survive: Survive) -> None:
     app = {"deploy": {"replicas": 3, "update_config": {"failure_action": "rollback"}}}
 

@@ -46,6 +46,7 @@ def test_a_finding_about_data_quotes_the_volume_that_has_it(survive: Survive) ->
     assert "| - store:/data" in out.text and "localtime" not in out.text
 
 
+@pytest.mark.usefixtures("without_fixes")
 def test_a_docker_default_is_a_note(survive: Survive) -> None:
     stack = {"web": {"ports": ["80:80"]}, "worker": {}}
 

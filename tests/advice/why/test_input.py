@@ -109,7 +109,7 @@ def test_parts_that_disagree_never_crash_a_command(ask: Ask) -> None:
     }
     objects = save_dump({**GOOD, **others}, {**BAD, **others}, cluster=LABELLED, timeline=W1_OFF)
     write_stack("new.yml", {**GOOD, **others}, with_x_sim=False)
-    for seed in range(nightly.size(15, 40)):
+    for seed in range(nightly.size(6, 40)):
         services = rewrite(damaged(objects, seed))["services"]
         names = [service["Spec"]["Name"] for service in services]
         for line in (

@@ -28,6 +28,7 @@ from swarmsim.trace.events import (
     RunEnded,
 )
 from swarmsim.trace.recorder import Trace
+from tests.support import nightly
 from tests.swarm.gossip.load_balancer import LoadBalancer
 
 NODES = ("n1", "n2", "n3")
@@ -221,7 +222,7 @@ def route_each_request(trace: Trace, e: ClientStarted, since: int) -> tuple[Coun
     return outcomes, Counter(tap for tap, _ in intercepted)
 
 
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=nightly.size(50, 150), deadline=None)
 @given(
     st.lists(st.tuples(st.integers(0, 300), ACTIONS), min_size=4, max_size=40),
     st.sampled_from([1, 7, 50, 333]),

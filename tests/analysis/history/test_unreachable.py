@@ -17,6 +17,7 @@ from swarmsim.analysis.report.summary import service_lines
 from swarmsim.cli.app import main
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.scenario.loader import Scenario
+from tests.support import nightly
 
 SHORT_PARTITION = {"partition": "w1", "for": "9s"}
 MANAGER_RESTART = {"stop_engine": "m1", "for": "10s"}
@@ -135,7 +136,7 @@ FAULTS = st.tuples(
 
 
 @pytest.mark.slow
-@settings(max_examples=60, deadline=None, derandomize=True)
+@settings(max_examples=nightly.size(25, 60), deadline=None, derandomize=True)
 @given(st.lists(FAULTS, min_size=1, max_size=3), st.integers(1, 99))
 def test_routes_only_add_to_the_time_down_and_return_after_all_faults(faults: list[Any], seed: int) -> None:
     timeline = [{"at": f"{at}s", verb: nodes, "for": f"{length}s"} for verb, nodes, at, length in faults]

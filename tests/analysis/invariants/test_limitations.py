@@ -17,6 +17,7 @@ from swarmsim.cli.app import main
 from swarmsim.swarm.manager.orchestrator import update as updater
 from swarmsim.swarm.manager.orchestrator.global_service import GlobalOrchestrator
 from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
+from tests.support import nightly
 
 ROOT = Path(__file__).parents[3]
 each_limitation = pytest.mark.parametrize("limitation", LIMITATIONS, ids=lambda limitation: limitation.name)
@@ -37,7 +38,7 @@ def test_a_limitation_is_named_and_fails_only_with_strict(limitation: Limitation
 
 
 @pytest.mark.slow
-@each_limitation
+@pytest.mark.parametrize("limitation", nightly.sample(8, LIMITATIONS), ids=lambda limitation: limitation.name)
 def test_an_unrelated_bug_in_the_same_run_is_still_reported(
     limitation: Limitation, monkeypatch: pytest.MonkeyPatch
 ) -> None:

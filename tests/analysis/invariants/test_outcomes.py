@@ -21,6 +21,7 @@ from swarmsim.cli.app import main
 from swarmsim.swarm.agent.agent import Agent
 from swarmsim.swarm.manager.scheduler import node_info
 from swarmsim.tools.explore import matrix
+from tests.support import nightly
 
 LIMITATIONS = Path(__file__).parents[3] / "scenarios" / "limitations"
 WEB = {"image": "web:1", "deploy": {"replicas": 2}}
@@ -144,7 +145,7 @@ DEPLOYS = st.sampled_from(
 )
 
 
-@settings(max_examples=80)
+@settings(max_examples=nightly.size(25, 80))
 @given(
     st.dictionaries(st.integers(5, 90), ENTRIES, max_size=4),
     DEPLOYS,

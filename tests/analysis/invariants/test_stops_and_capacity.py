@@ -26,6 +26,7 @@ def run(component: type, timeline: Any = (), duration: str = "290s", **deploy: A
 
 
 def signatures(result: swarmsim.Result) -> set[str]:
+    result.counts_similar_runs = False  # these runs only decide whether a component is blamed
     return {violation.signature for violation in result.violations}
 
 

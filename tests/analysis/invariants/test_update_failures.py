@@ -30,6 +30,7 @@ def run(replicas: int, x_sim: Any = CRASHES, more: Any = (), components: Any = (
 
 
 def signatures(result: swarmsim.Result) -> set[str]:
+    result.counts_similar_runs = False  # these runs only decide whether a component is blamed
     return {violation.signature for violation in result.violations}
 
 

@@ -45,7 +45,7 @@ def without_spaces(text: str) -> str:
 
 
 @pytest.mark.slow
-@settings(max_examples=nightly.size(15, 40), derandomize=True, deadline=None, database=None)
+@settings(max_examples=nightly.size(5, 40), derandomize=True, deadline=None, database=None)
 @given(st.lists(FAULTS, min_size=1, max_size=3), st.integers(1, 6), st.integers(1, 100))
 def test_the_figure_and_the_page_have_the_numbers_of_the_json(timeline: list[Any], replicas: int, seed: int) -> None:
     scenario = swarmsim.Scenario(

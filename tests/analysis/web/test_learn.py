@@ -15,6 +15,7 @@ from playwright.sync_api import Browser, Page, expect
 from swarmsim.cli import app
 from swarmsim.tools.play.classroom import Classroom, extension
 from swarmsim.tools.play.lessons import lesson_files, load_lesson
+from tests.support import nightly
 from tests.tools.play.serving import served
 from .driver import PAUSED, PHONE, chromium, press, tab
 
@@ -244,10 +245,9 @@ SHOWN: dict[tuple[str, int], dict[str, list[str]]] = {
 }
 
 
-@pytest.mark.parametrize(("name", "attempt"), list(zip(FILES, ATTEMPTS, strict=True)), ids=list(FILES))
-def test_a_lesson_can_be_played_and_only_a_solution_passes(
-    started: Browser, name: str, attempt: Callable[[Student, bool], None]
-) -> None:
+@pytest.mark.parametrize("name", nightly.sample(3, FILES))
+def test_a_lesson_can_be_played_and_only_a_solution_passes(started: Browser, name: str) -> None:
+    attempt = dict(zip(FILES, ATTEMPTS, strict=True))[name]
     fits = "[...document.querySelectorAll('.lesson .body, #picture')].every((e) => e.scrollHeight <= e.clientHeight)"
     with student(started, name) as s:
         for step in load_lesson(FILES[name]).steps:
@@ -322,7 +322,7 @@ def test_the_slider_moves_freely_within_what_has_been_watched(started: Browser, 
             assert s.page.evaluate("page.time") == time
 
 
-@pytest.mark.parametrize("name", ["03-partitions", "08-rolling-updates", "14-membership-changes"])
+@pytest.mark.parametrize("name", nightly.first(1, ["03-partitions", "08-rolling-updates", "14-membership-changes"]))
 def test_a_phone_shows_a_result_together_with_its_picture(started: Browser, name: str) -> None:
     is_visible = "(e) => e.getBoundingClientRect().top >= 0 && e.getBoundingClientRect().bottom <= innerHeight + 1"
     with student(started, name, viewport=PHONE) as s:

@@ -19,6 +19,7 @@ from swarmsim.tools.play.session import EXAMPLE, RAFT, Session, with_heartbeats
 from swarmsim.tools.play.viewer import Viewer
 from swarmsim.trace.events import BecameCandidate, BecameLeader, TaskPlaced
 from swarmsim.trace.reader import read_trace
+from tests.support import nightly
 from tests.tools.play.serving import served
 from .driver import LAPTOP, PAUSED, PHONE, chromium, tab
 
@@ -178,7 +179,9 @@ def test_a_saved_trace_shows_roles_and_logs_and_says_what_it_lacks(browser: Brow
             show(page, view)
 
 
-@pytest.mark.parametrize("name", ["from-nothing", "wiped-disk", "leader-demoted", "node-removed", "joint-consensus"])
+@pytest.mark.parametrize(
+    "name", nightly.sample(2, ["from-nothing", "wiped-disk", "joint-consensus", "leader-demoted", "node-removed"])
+)
 def test_every_view_can_be_drawn_and_inspected_at_any_time(browser: Browser, tmp_path: Path, name: str) -> None:
     sweep = """() => {
       const slider = document.getElementById("time");

@@ -17,6 +17,7 @@ from swarmsim.tools.play import classroom
 from swarmsim.tools.play.lessons import lesson_files, load_lesson
 from swarmsim.tools.play.playground import Playground, extension
 from swarmsim.tools.play.session import EXAMPLE, RAFT
+from tests.support import nightly
 from tests.tools.play.serving import served
 from .driver import chromium, press, tab
 
@@ -409,7 +410,8 @@ def test_each_action_of_the_dialog_does_that_action_and_no_other(
             page.select_option("#verb", verb)
             assert page.locator("dialog .fields").get_by_text(re.compile(r"\w")).count() > 1
         page.select_option("#verb", verbs[0])
-        for verb in verbs:
+        tried = verbs if by_keyboard else verbs[:: nightly.size(5, 1)]
+        for verb in tried:
             if verb == "drop_message":
                 page.evaluate(STEP_TO_A_MESSAGE)
             if by_keyboard and applied:
@@ -429,7 +431,7 @@ def test_each_action_of_the_dialog_does_that_action_and_no_other(
             applied.append(next(key for key in taken.data if key in VERBS))
             page.evaluate("page.change({ op: 'undo', index: 0 })")
 
-        assert applied == verbs
+        assert applied == tried
         assert len(verbs) > (10 if is_raft else 50)
 
 

@@ -22,6 +22,7 @@ from swarmsim.scenario.options.overrides import OPTIONS
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import shell_quote
 from swarmsim.trace.reader import read_trace
+from tests.advice.survive.conftest import skip_fixes
 from tests.support.command import Command
 
 FILES = {
@@ -234,6 +235,7 @@ def test_survive_prints_the_command_of_each_trial(command: Command) -> None:
 def test_the_browser_prints_commands_with_its_settings(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
     from swarmsim.tools.play import in_browser
 
+    skip_fixes(monkeypatch)
     Path("stack.yml").write_text(FILES["site.yml"])
     answer = json.loads(in_browser.survive(FILES["site.yml"], "TAG=2", "1", "1", lambda done, total: None))
 

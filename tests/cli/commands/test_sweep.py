@@ -240,7 +240,7 @@ def test_the_figure_shows_the_pass_rate_if_nothing_else_differs() -> None:
     assert [line.get_xdata()[0] for line in axes.lines if line.get_marker() == "D"] == [0, 100]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_figure_of_the_study_matches_the_output_of_its_command(request: pytest.FixtureRequest) -> None:
     page, figure = (ROOT / "docs/sweeps.md").read_text(encoding="utf-8"), "placement-sweep.svg"
     (command,) = re.findall(r"^swarmsim (sweep placement.*)", page, re.MULTILINE)
@@ -262,7 +262,7 @@ def run_study(name: str) -> list[dict[str, Any]]:
     return [variant["measures"] for variant in json.loads(Path("study.json").read_bytes())["variants"]]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_heartbeat_study_has_the_results_that_its_comment_states() -> None:
     variants = run_study("heartbeat")
     (_, good_2s, good_5s, _), (lossy_1s, lossy_2s, _, _) = variants[::3], variants[2::3]

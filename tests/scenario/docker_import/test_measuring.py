@@ -20,6 +20,7 @@ from swarmsim.scenario.docker_import.samples import NotUsed, SwarmHistory
 from swarmsim.scenario.docker_import.task_records import TaskRecords
 from swarmsim.scenario.docker_import.times import SwarmTimes, measure_times
 from tests.real.task_histories import READY, STEPS, STOP, dump, tasks_of
+from tests.support import nightly
 
 Objects = list[dict[str, Any]]
 
@@ -164,7 +165,7 @@ def test_a_bad_timestamp_is_not_used_and_is_reported(field: str, value: Any) -> 
 
 
 @pytest.mark.slow
-@settings(max_examples=150)
+@settings(max_examples=nightly.size(50, 150))
 @given(step=st.sampled_from(STEPS), data=st.data())
 def test_no_timestamps_give_an_error_or_a_negative_time(step: str, data: st.DataObject) -> None:
     objects = dump(step)

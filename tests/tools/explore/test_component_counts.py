@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from fnmatch import fnmatch
 from pathlib import Path
 from typing import Any
@@ -18,6 +18,7 @@ from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.tools.explore.component_counts import ComponentCounts, ComponentUse
 from swarmsim.tools.explore.search import ROTATION, search
 from tests.components import idle
+from tests.support import nightly
 
 Explore = Callable[..., tuple[int, str]]
 MANUAL = Path(__file__).parents[3] / "docs" / "components.md"
@@ -124,14 +125,18 @@ def test_counts_and_names_are_the_same_with_several_jobs_and_from_a_log(explore:
 
 
 @pytest.mark.slow
-def test_the_manual_lists_the_generated_names() -> None:
+@pytest.mark.parametrize(
+    "seeds", nightly.first(1, [(15, 24, 41, 55), range(1, 2 * len(ROTATION) + 1)]), ids=["covering", "many"]
+)
+def test_the_manual_lists_the_generated_names(seeds: Iterable[int]) -> None:
+    """If only the case `many` passes, add one of its seeds to the other case."""
     base = _default_scenario(Overrides()).using([idle.WatchesFrontend])
     sentence = re.search(
         r"generates the services (.*?) nodes (.*?) node labels (.*?)\.", MANUAL.read_text("utf-8"), re.S
     )
     assert sentence is not None
 
-    uses = [record.components for record in search(base, range(1, 2 * len(ROTATION) + 1), 1)]
+    uses = [record.components for record in search(base, seeds, 1)]
 
     for kind, text in zip(("services", "nodes", "node labels"), sentence.groups(), strict=True):
         names = {name.partition("=")[0] for use in uses if use for name in use.names[kind]}

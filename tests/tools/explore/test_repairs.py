@@ -14,6 +14,7 @@ from swarmsim.swarm.manager.scheduler import Scheduler
 from swarmsim.tools.explore.generators.repairs import Repairs
 from swarmsim.tools.explore.search import GeneratedRun, judge_scenario, search
 from swarmsim.tools.explore.smallest import shrink_failure
+from tests.support import nightly
 from tests.support.slips import Slip
 
 YamlDict = dict[str, Any]
@@ -127,7 +128,7 @@ def test_a_prolonged_run_equals_a_run_of_the_longer_scenario(duration: str | Non
 
 @pytest.mark.slow
 def test_most_runs_but_not_all_end_with_every_service_recovered() -> None:
-    outcomes = [record.judgement.outcome for record in search(None, range(1, 33), jobs=1)]
+    outcomes = [record.judgement.outcome for record in search(None, range(1, nightly.size(17, 33)), jobs=1)]
 
     assert outcomes.count(Outcome.RECOVERED) >= 0.75 * len(outcomes)
     assert Outcome.UNSATISFIABLE in outcomes

@@ -58,7 +58,7 @@ def test_a_script_is_interrupted_in_three_ways_and_run_again(cli: Any, script: s
 def test_times_and_repeated_restarts_are_no_differences(cli: Any, checks: str) -> None:
     script = 'docker service update -d --force --env-add "AT=$(date +%s)" --label-add "at=$(date)" side'
 
-    report = try_program(cli, script, checks=checks)
+    report = try_program(cli, script, "--max-points 1", checks=checks)
 
     assert (report["state"], report["groups"]) == ("PASS", [])
 

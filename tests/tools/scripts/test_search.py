@@ -47,7 +47,7 @@ def test_a_correct_release_passes_every_fault_on_its_writes(cli: Any) -> None:
 
 @pytest.mark.slow
 @needs_cli
-@pytest.mark.parametrize("number", nightly.first(1, [5, 1, 3]))
+@pytest.mark.parametrize("number", nightly.first(1, [1, 3, 5]))
 def test_an_unchecked_write_is_found_and_named(cli: Any, monkeypatch: pytest.MonkeyPatch, number: int) -> None:
     monkeypatch.setenv("UNCHECKED", str(number))
 

@@ -136,7 +136,8 @@ def test_timeout_stops_programs_as_the_original_does(benches: dict[str, Bench], 
     bench, examples = benches[flavor], list[list[str]]()
 
     @for_examples(
-        40 if flavor == "gnu" else 15, joined(TIMEOUT_OPTIONS, TIMEOUT_OPTIONS, words("0.3"), st.sampled_from(WAITING))
+        nightly.size(15, 40) if flavor == "gnu" else 15,
+        joined(TIMEOUT_OPTIONS, TIMEOUT_OPTIONS, words("0.3"), st.sampled_from(WAITING)),
     )
     def _(args: list[str]) -> None:
         examples.append(args)

@@ -183,7 +183,7 @@ APPS = st.builds(
 
 
 @pytest.mark.slow
-@settings(max_examples=nightly.size(40, 100))
+@settings(max_examples=nightly.size(15, 100))
 @given(
     app=APPS,
     history=st.lists(st.sampled_from([*ENTRIES, "update", "update"]), max_size=3),

@@ -17,6 +17,7 @@ from swarmsim.cli.app import main
 from swarmsim.scenario.files.writer import as_file
 from swarmsim.tools.suite.crash_point_report import CrashPoints
 from swarmsim.tools.suite.crash_points import choose_points
+from tests.support import nightly
 from . import orchestrators
 from .orchestrators import (
     Follows,
@@ -362,7 +363,9 @@ def test_swarmkits_decision_does_not_excuse_the_lost_write_that_would_have_cause
     assert "set the image of blue to `missing:1`. That write never came." in sentences(report)
 
 
-@pytest.mark.parametrize("name", ["autoscaler", "rebalancer", "bin-pack", "drain", "stalled-disk", "leader-demoted"])
+@pytest.mark.parametrize(
+    "name", nightly.sample(2, ["autoscaler", "rebalancer", "bin-pack", "drain", "stalled-disk", "leader-demoted"])
+)
 def test_shipped_scenarios_pass_at_their_crash_points(name: str) -> None:
     assert swarmsim.crash_points(name, max_points=6, jobs=1)
 

@@ -32,7 +32,7 @@ def test_the_default_seeds_of_plan_and_survive_include_a_rollback_that_completes
     assert "completed first" in map(ending, (1, 2, 3))
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_each_ending_is_about_as_frequent_as_on_real_engines() -> None:
     real = {"completed first": 8 / 15, "replica first": 5 / 15, "second replica stopped": 2 / 15}
 

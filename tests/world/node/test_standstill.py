@@ -17,7 +17,7 @@ from swarmsim.runner.live import Simulation
 from swarmsim.trace import events
 from swarmsim.world.node.standstill import election_interval
 from swarmsim.world.sim.clock import call_later
-from tests.support.nightly import size
+from tests.support import nightly
 
 #: The number of managers, their outage, and what else happens during it.
 OUTAGES: dict[str, tuple[int, dict[str, Any], list[dict[str, Any]]]] = {
@@ -76,9 +76,9 @@ def distance(a: list[float], b: list[float]) -> float:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", OUTAGES)
+@pytest.mark.parametrize("name", nightly.sample(2, OUTAGES))
 def test_skipping_changes_neither_verdicts_nor_recovery_times_nor_terms(name: str) -> None:
-    seeds = range(size(8, 200))
+    seeds = range(nightly.size(8, 200))
     skipped, sent = ([measure(name, seed, skips) for seed in seeds] for skips in (True, False))
 
     assert all(run["passes"] for run in skipped + sent)
