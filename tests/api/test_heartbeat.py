@@ -19,6 +19,7 @@ class Clock:
         self.now = now
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mean", [DEFAULT_PERIOD, SECOND // 2, 60 * SECOND])
 @pytest.mark.parametrize(
     ("slept_at", "woke_at"), [(FIRST_HOUR - 400 * SECOND,) * 2, (FIRST_HOUR,) * 2, (0, MILLENNIUM)]

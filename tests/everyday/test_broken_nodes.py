@@ -30,6 +30,7 @@ def outcome(result: Result) -> tuple[str, set[str]]:
     return result.judgement.outcome.name, {finding.name for finding in result.judgement.findings}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "state", "error"),
     [
@@ -80,6 +81,7 @@ def test_an_update_pauses_at_the_first_task_on_a_broken_node() -> None:
     assert result.history.services.by_name["web"].update.now.name == "PAUSED"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("web", "cluster"),
     [
@@ -140,6 +142,7 @@ def test_a_stalled_disk_is_still_refused_on_a_worker() -> None:
         swarmsim.Scenario(cluster=WORKERS, timeline=[{"at": "1s", "disk": "w1", "is": "stalled"}])
 
 
+@pytest.mark.slow
 def test_a_broken_node_is_the_reason_at_every_moment_of_a_retry() -> None:
     first = run({"db": service(on("w2"))}, BROKEN, KILL, duration="200s")
     failed_at = times(first, TaskChanged, was=TaskState.STARTING, now=TaskState.FAILED)[-2]

@@ -44,6 +44,7 @@ def test_a_reused_connection_gets_a_caveat_and_keeps_the_digest() -> None:
 CRASH = {"at": "10s", "crash": "w1"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", ["restored_within", "reachable_within"])
 @pytest.mark.parametrize(
     ("deploy", "command", "reason"),
@@ -66,6 +67,7 @@ def test_an_outage_that_only_a_command_ended_gets_a_caveat(
     assert back.caveat == (reason and f"the outage that began at 10.0 s ended only because {reason}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("updates", "caveat"),
     [

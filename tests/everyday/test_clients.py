@@ -34,6 +34,7 @@ def test_traefik_loses_requests_until_its_next_refresh() -> None:
     assert "proxy bypasses the virtual IP: it lists the tasks of web every 15 s" in page(result)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("proxy", "labels"),
     [

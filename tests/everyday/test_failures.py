@@ -18,6 +18,7 @@ from .world import SHIPPED, on, page, run, service, serving, times, verdict
 CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "5s", "retries": 3}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", sorted(SHIPPED.glob("*.yaml")), ids=lambda file: file.stem)
 def test_shipped_scenarios_pass(file: Path) -> None:
     assert swarmsim.run(str(file), gossip=False).passed

@@ -67,6 +67,7 @@ def test_an_outage_cascades_and_why_follows_the_chain_to_the_fault() -> None:
     assert "api.1 fails requests: no answer from db" in page(result)
 
 
+@pytest.mark.slow
 def test_an_old_container_behind_a_partition_does_not_fail_the_run() -> None:
     workers = {"placement": {"constraints": ["node.role == worker"]}}
     services = {"db": service(on("m1")), "app": service(workers, needs={"db": "fail"})}
@@ -222,6 +223,7 @@ def test_invalid_dependency_is_rejected_with_its_line(needs: str, error: str, tm
     assert error in str(raised.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("more", "reaction", "starts"),
     [({}, "exit", True), (CHECK, "fail", True), (CHECK, "unhealthy", False), (CHECK, "exit", False)],

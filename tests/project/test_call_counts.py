@@ -75,6 +75,7 @@ def record_count(name: str, calls: int) -> None:
     file.write_text(re.sub(rf"(?m)^    {name}: [\d_]+,$", f"    {name}: {calls:_},", text), encoding="utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("run", CALLS, ids=lambda run: run.__name__)
 def test_function_calls_grow_by_at_most_three_percent(run: Callable[[], None], pytestconfig: pytest.Config) -> None:
     calls = count_calls(run)

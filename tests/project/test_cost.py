@@ -35,6 +35,7 @@ def test_cost_of_an_idle_swarm_does_not_grow_with_time() -> None:
     assert short.env.count_scheduled() == long.env.count_scheduled()
 
 
+@pytest.mark.slow
 def test_a_year_of_renewed_certificates_and_keys_costs_at_most_60_000_events() -> None:
     """Keys change twice a day, and each node renews its certificate every 45 to 72 days. It takes about a second."""
     cluster = Cluster(describe(3, 5), 1)
@@ -84,6 +85,7 @@ def startup_events(workers: int, tasks: int) -> int:
     return result.sim_events
 
 
+@pytest.mark.slow
 def test_a_task_costs_as_many_events_in_a_large_swarm_as_in_a_small_one() -> None:
     """A service without ports or networks causes no scan of all tasks or nodes."""
     few, many = startup_events(5, 100), startup_events(50, 1_000)
@@ -142,6 +144,7 @@ def test_memory_per_node_does_not_grow_with_the_swarm() -> None:
     assert (large - middle) / 500 < 40_000
 
 
+@pytest.mark.slow
 def test_a_full_network_is_explained_once_for_each_node(monkeypatch: pytest.MonkeyPatch) -> None:
     """The explanation is not repeated for each task. Owners of addresses are named only if there are few."""
     from swarmsim.swarm.manager.allocator import allocator, explanation

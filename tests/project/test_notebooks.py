@@ -54,6 +54,7 @@ def test_first_story_notebook_exists() -> None:
     assert "first-story" in [source.stem for source in SOURCES]
 
 
+@pytest.mark.slow
 @each_notebook
 def test_a_notebook_has_the_cells_of_its_source(source: Path) -> None:
     assert cells(committed(source)) == cells(jupytext.read(source)), f"{source.stem}.ipynb {STALE}"

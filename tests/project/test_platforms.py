@@ -43,6 +43,7 @@ def number(result):
 """
 
 
+@pytest.mark.slow
 def test_the_package_uses_no_posix_only_name_without_a_fallback() -> None:
     names = "|".join(rf"{module}\.({names.replace(' ', '|')})" for module, names in POSIX_ONLY.items())
     pattern = re.compile(rf"\b({names}|import (fcntl|resource|termios|pwd))\b")

@@ -96,6 +96,7 @@ def test_clear_reference_is_accepted(line: str) -> None:
 DOCKER = re.compile(r"\b(?:[Dd]ocker|Docker's (?:own )?client|docker/cli|moby|engine) v?(2\d\.\d+(?:\.\d+)?)\b")
 
 
+@pytest.mark.slow
 def test_only_one_version_of_docker_is_named() -> None:
     """`docker node ls` shows this version. Only a paragraph about a comparison may name the earlier reference."""
     mentions = {

@@ -25,6 +25,7 @@ def examples() -> list[list[int]]:
     return drawn
 
 
+@pytest.mark.slow
 def test_a_newly_imported_module_changes_no_example(monkeypatch: pytest.MonkeyPatch) -> None:
     before = examples()
 

@@ -48,6 +48,7 @@ def python(arguments: list[str], folder: Path, env: dict[str, str]) -> subproces
     )
 
 
+@pytest.mark.slow
 def test_the_wheel_has_the_examples(installed: dict[str, str], tmp_path: Path) -> None:
     where = python(["-c", "import swarmsim; print(swarmsim.__file__)"], tmp_path, installed)
     copied = python(["-m", "swarmsim", "examples", "."], tmp_path, installed)
@@ -60,6 +61,7 @@ def test_the_wheel_has_the_examples(installed: dict[str, str], tmp_path: Path) -
         }
 
 
+@pytest.mark.slow
 def test_the_wheel_has_the_manual_and_its_index(installed: dict[str, str], tmp_path: Path) -> None:
     listed = python(["-m", "swarmsim", "docs"], tmp_path, installed)
     changelog = python(["-m", "swarmsim", "docs", "changelog"], tmp_path, installed)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 import swarmsim
 from swarmsim.trace.events import ContainerExited, ContainerStarted, ImagePulled
 
@@ -44,6 +46,7 @@ def test_a_lesson_assumes_fixed_times() -> None:
     assert starts_and_stops({}, **{"x-lesson": {}}) == starts_and_stops({"start": "500ms", "stop": "500ms"})
 
 
+@pytest.mark.slow
 def test_a_lesson_keeps_a_given_range() -> None:
     times = {"start": "1s..3s", "stop": "1s..3s"}
 

@@ -34,6 +34,7 @@ def test_two_job_orchestrators_that_undo_each_others_work_end_the_run() -> None:
     assert str(result.verdicts[0].state) == "FAIL"
 
 
+@pytest.mark.slow
 def test_container_that_fails_immediately_is_restarted_until_the_run_ends() -> None:
     crashes = {"pull": "0s", "start": "0s", "run": "0s", "exit": 1}
     result = run({"x-sim": crashes, "deploy": {"restart_policy": {"delay": "0s"}}}, duration="60s")

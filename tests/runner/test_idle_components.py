@@ -28,6 +28,7 @@ def untested(result: swarmsim.Result) -> list[str]:
     return [warning.subject for warning in result.unused if warning.kind == COMPONENT]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "keys"),
     [
@@ -91,6 +92,7 @@ def test_a_component_may_stay_idle_if_all_expectations_say_that_nothing_happens(
     assert untested(run(idle.ScalesFrontend, expect=[unchanged, {"leader_changes": 0}])) == ["ScalesFrontend"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "code"),
     [

@@ -100,6 +100,7 @@ def test_repr_shows_the_leader_nodes_and_services(swarm: swarmsim.Cluster) -> No
     assert swarm.service_ls() in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("slip", "message"),
     [

@@ -28,6 +28,7 @@ def strictly(result: swarmsim.Result) -> str:
     return replace(result, strict=True).state
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expect", "timeline"),
     [(RESTORED, [MISS]), (RESTORED, [MISS, KILL]), ({"service": "db", "serving": 1, "from": "steady"}, [MISS])],
@@ -116,6 +117,7 @@ def client(at: str, lasts: str) -> Data:
     return {"at": at, "request": "web", "rate": "10/s", "to": "m1", "for": lasts}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("timeline", "reason"),
     [

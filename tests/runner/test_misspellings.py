@@ -85,6 +85,7 @@ def silent_typos(file: Path, count: int | None) -> list[Typo]:
     return [typo for typo in candidates[:count] if is_silent(before, typo)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["worker-crash", "voting-app", "volume-never-published", "partition-worker"])
 def test_no_misspelt_name_gives_a_silent_pass(name: str) -> None:
     [file] = (file for file in SCENARIOS if file.stem == name)

@@ -50,6 +50,7 @@ def timelines(draw: st.DrawFn) -> dict[str, Entry]:
     return entries
 
 
+@pytest.mark.slow
 @seed(1)
 @given(timelines(), st.data())
 def test_counts_match_a_scan_of_all_entries(entries: dict[str, Entry], data: st.DataObject) -> None:

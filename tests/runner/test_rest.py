@@ -27,6 +27,7 @@ def test_a_run_waits_for_an_update_that_is_still_monitored(mode: Data, delay: st
     assert run(mode | {"update_config": {"delay": delay}}, UPDATE, expect=[COMPLETED]).passed
 
 
+@pytest.mark.slow
 def test_a_crash_loop_does_not_end_the_wait_for_another_service() -> None:
     web = {"image": "web:1", "deploy": {"replicas": 2, "update_config": {"delay": "10m"}}}
     services = {"web": web, "loop": {"image": "loop:1", "x-sim": {"run": "2s", "exit": 1}}}

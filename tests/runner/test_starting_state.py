@@ -31,6 +31,7 @@ def serving(result: Result) -> list[str]:
     return sorted(result.history.tasks.by_id[task].last.image.partition("@")[0] for task in tasks)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("step", "images"),
     [

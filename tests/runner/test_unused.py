@@ -71,6 +71,7 @@ FAULTS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gossip", [True, False])
 @pytest.mark.parametrize("case", FAULTS)
 def test_fault_is_reported_only_if_it_had_no_effect(case: str, gossip: bool) -> None:
@@ -87,6 +88,7 @@ def test_a_fault_after_stop_at_is_not_reported() -> None:
 BIND = {"volumes": ["/srv/a:/a"]}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("key", "value", "idle", "busy", "entries"),
     [
@@ -127,6 +129,7 @@ def test_every_x_sim_key_has_a_rule() -> None:
     assert set(READ_BY) == set(ContainerBehaviour.__slots__) - only_for_advice
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_stack", [False, True])
 @pytest.mark.parametrize(
     ("setting", "is_unused"),
@@ -189,6 +192,7 @@ def test_a_method_is_reported_only_in_runs_that_did_not_call_it() -> None:
     assert unused(UPDATE, components=[Hasty]) == ["Hasty.dealy_after"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("base", [base for base in REPLACEABLE if base is not Placement])
 def test_exactly_the_methods_that_did_not_run_are_reported(base: type) -> None:
     called = set()
@@ -263,6 +267,7 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
 STOP = "warning: `services.web.x-sim.stop` was not used: no container of the service was stopped"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     [

@@ -33,6 +33,7 @@ UPDATE = [{"at": "10s", "update": "web", "image": "web:2"}]
 IN_ZONE_A = placed(constraints=["node.labels.zone == a"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("make", "right", "wrong"),
     [

@@ -45,6 +45,7 @@ def learned_elsewhere(result: Result) -> Iterator[bool]:
     return (r.event.node != places[r.event.task] for r in result.trace.of(EndpointLearned))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_skipping_gossip_changes_no_other_result(seed: int) -> None:
     scenario = swarmsim.Scenario(**FAULTY)
@@ -69,6 +70,7 @@ def test_batch_run_and_single_run_give_the_same_digest() -> None:
     assert run_one(RunSpec(file), 2).digest == swarmsim.run(file, 2).digest
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("more", "needed"),
     [

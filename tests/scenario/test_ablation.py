@@ -27,6 +27,7 @@ def failed(scenario: Scenario, seed: int) -> list[str]:
     return [verdict.name for verdict in swarmsim.run(scenario, seed).verdicts if str(verdict.state) == "FAIL"]
 
 
+@pytest.mark.slow
 @by_file
 def test_the_problem_occurs_without_the_rule(file: Path) -> None:
     scenario = load(file)
@@ -36,6 +37,7 @@ def test_the_problem_occurs_without_the_rule(file: Path) -> None:
     assert results == dict.fromkeys(SEEDS, "PASS")
 
 
+@pytest.mark.slow
 @by_file
 def test_the_problem_does_not_occur_with_the_rule(file: Path) -> None:
     """Only this rule is enabled. A scenario may disable others, so that they do not mask the problem."""
@@ -125,6 +127,7 @@ def test_same_seed_gives_the_same_run_with_rules_off() -> None:
 INCIDENTS = FOLDER.parent / "incidents"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("file", "quirk"),
     [
@@ -146,6 +149,7 @@ def test_incident_of_stale_tasks_never_ends_without_orphaning() -> None:
     assert failed(scenario, seed=1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", sorted(INCIDENTS.glob("*.yaml")), ids=lambda file: file.stem)
 def test_incident_scenario_passes(file: Path) -> None:
     results = {seed: swarmsim.run(load(file), seed).state for seed in SEEDS}

@@ -75,6 +75,7 @@ STACKS: dict[str, tuple[list[str], str]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("requirement", STACKS)
 def test_every_service_finds_a_node(requirement: str, tmp_path: Path) -> None:
     bodies, top = STACKS[requirement]

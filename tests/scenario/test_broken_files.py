@@ -508,6 +508,7 @@ def check(path: Path, line: int, part: str, capsys: pytest.CaptureFixture[str]) 
     assert part in first, first
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rule", AFTER_HEAD)
 def test_a_mistake_is_reported_with_its_line(rule: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     text, line, part = AFTER_HEAD[rule]
@@ -583,6 +584,7 @@ def test_a_binary_file_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture
     check(path, 0, "", capsys)
 
 
+@pytest.mark.slow
 def test_a_huge_file_is_rejected(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """A file above 1 MiB is refused without being read."""
     path = tmp_path / "huge.yaml"

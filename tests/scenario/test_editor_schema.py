@@ -62,6 +62,7 @@ def test_the_schema_is_a_valid_json_schema() -> None:
     Draft202012Validator.check_schema(json_schema())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", nightly.sample(60, FILES), ids=lambda path: str(path.relative_to(ROOT)))
 def test_shipped_scenarios_lessons_and_stacks_are_valid(path: Path) -> None:
     data, _ = read_yaml(str(path))

@@ -77,6 +77,7 @@ def test_each_slot_is_killed_by_itself_even_if_it_is_added_later() -> None:
     assert starts(result, "web.1") == starts(run({"kill": "web.1", "mtbf": "3h"}), "web.1")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("verb", [verb for verb in VERBS if issubclass(VERBS[verb], Fault) and verb != "drop_message"])
 def test_every_fault_takes_a_rate(verb: str) -> None:
     entry = yaml.safe_load(f"{{{VERBS[verb].example}}}") | {"mtbf": "10s"}
@@ -90,6 +91,7 @@ def test_every_fault_takes_a_rate(verb: str) -> None:
     assert {fault.kind for fault in faults(result)} == {verb}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("checks", ["standard", "invariants"])
 @pytest.mark.parametrize(
     "timeline",
@@ -118,6 +120,7 @@ def test_an_open_repair_does_not_hide_a_service_that_is_gone() -> None:
     assert run(CRASHES | {"mttr": "100d"}, services={"db": db}, strict=True).state == "FAIL"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expect", "state"),
     [
@@ -181,6 +184,7 @@ def test_a_live_simulation_can_be_exported() -> None:
     assert swarmsim.run(swarmsim.Scenario(**result.scenario.data), gossip=False).digest == result.digest
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_a_rate_means_the_entries_that_it_draws(seed: int) -> None:
     drawn = run(CRASHES, {"kill": "web", "mtbf": "8h"}, seed=seed)
@@ -191,6 +195,7 @@ def test_a_rate_means_the_entries_that_it_draws(seed: int) -> None:
     assert [r.at for r in written.trace.of(ContainerStarted)] == [r.at for r in drawn.trace.of(ContainerStarted)]
 
 
+@pytest.mark.slow
 def test_shrinking_keeps_only_the_failure_that_matters() -> None:
     shrunk = shrink(scenario(CRASHES, expect=[{"service": "db", "uptime": "99.9%"}]), 1)
 

@@ -160,6 +160,7 @@ ROLLING = {"at": "10s", "crash": "w1..w2", "for": "20s", "parallel": 1}
 FLAPPING = {"at": "10s", "crash": "w1", "for": "20s", "times": 2, "every": "1m"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("repeated", "use", "kinds"),
     [

@@ -141,6 +141,7 @@ def test_waiting_for_a_node_whose_reboot_was_not_noticed_gets_a_warning(length: 
     assert [warning.kind for warning in result.unused] == kinds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "steps",
     [

@@ -52,6 +52,7 @@ def counts(changes: list[Row]) -> Counter[str]:
     return Counter(f"{r['state']}/{r['desired']}" for r in changes if r["action"] != "REMOVE")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", NAMES)
 def test_a_situation_meets_its_expectations(name: str, seed: int) -> None:

@@ -78,6 +78,7 @@ def _stack(name: str) -> dict[str, Any]:
     }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", NEEDS)
 def test_a_stack_survives_the_loss_of_a_worker_or_reports_its_unplaced_tasks(name: str) -> None:
     pending = NEEDS[name].pending

@@ -35,6 +35,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("crash.yaml").write_text(SCENARIO)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("override", ["off", "on", "missing", "component", "entry"])
 def test_every_override_is_kept_by_but_and_by_a_saved_file(override: str) -> None:
     plain = load("crash.yaml")

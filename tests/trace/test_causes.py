@@ -99,6 +99,7 @@ def in_order(expected: list[type], actual: list[type]) -> bool:
 
 
 # ---- effects of one fault ----
+@pytest.mark.slow
 @pytest.mark.parametrize("name", DOWN)
 def test_node_down_traces_back_to_the_fault(name: str) -> None:
     """HeartbeatExpired and the node's change to DOWN both lead back to the fault."""

@@ -26,6 +26,7 @@ def as_in_0_4_0(line: str) -> str:
     return json.dumps({key: value for key, value in data.items() if key not in added})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("entry", "field", "values"),
     [

@@ -14,6 +14,7 @@ from swarmsim.trace.reader import read_trace
 ROOT = Path(__file__).parents[2]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["worker-crash", "voting-app", "ablation/commit-own-term", "situations/node-removed"])
 def test_saved_trace_round_trips(name: str) -> None:
     trace = swarmsim.run(str(ROOT / "scenarios" / f"{name}.yaml")).trace

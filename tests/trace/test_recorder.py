@@ -105,6 +105,7 @@ def as_json(value: Any) -> Any:
     return [as_json(part) for part in value] if isinstance(value, tuple) else value
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("cls", EVENTS, ids=lambda cls: cls.__name__)
 def test_line_matches_json_dumps_with_sorted_keys(cls: type) -> None:
     """Compare the generated formatter with `json.dumps` for arbitrary field values."""

@@ -121,6 +121,7 @@ def has_a_lying_disk(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(HostDisk, "_settle", lambda self, last: None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("broken", "setup", "property"),
     [
@@ -142,6 +143,7 @@ def test_raft_safety_detects_a_member_that_breaks_a_rule(
     assert any(property in raft_violations(setup, seed, property) for seed in (1, 2, 3, 4))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("setup", [RIVALS, LEFT_BEHIND, POWER_CUTS], ids=["rivals", "left behind", "power cuts"])
 @pytest.mark.parametrize("weaken", [None, forgets_the_lease], ids=["whole", "without the lease"])
 def test_correct_raft_is_safe_in_the_same_scenarios(monkeypatch: pytest.MonkeyPatch, setup: Any, weaken: Any) -> None:
@@ -264,6 +266,7 @@ KILL = {"at": "10s", "kill": "web.1"}
 LEADER = {"at": "10s", "crash": "m1"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("broken", "entries", "duration", "seen"),
     [

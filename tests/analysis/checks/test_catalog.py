@@ -26,6 +26,7 @@ class Holds(Invariant):
         return True
 
 
+@pytest.mark.slow
 def test_the_listed_verdicts_are_those_of_real_runs() -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1},

@@ -111,6 +111,7 @@ def swarm(size: int, rounds: int) -> Trace:
     return story.trace
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("make", "trace"),
     [

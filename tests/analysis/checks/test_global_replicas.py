@@ -24,6 +24,7 @@ def run(timeline: list[Any], *expect: Any, deploy: Any = None, cluster: Any = No
     return swarmsim.run(scenario, gossip=False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lasts", [{}, {"for": "25s"}, {"for": "5m"}], ids=["for ever", "25s", "5m"])
 @pytest.mark.parametrize("verb", ["crash", "stop_engine", "partition"])
 def test_a_node_that_is_away_for_too_long_fails_a_named_service_and_is_a_caveat_for_all(verb: str, lasts: Any) -> None:
@@ -50,6 +51,7 @@ def test_the_measures_do_not_end_when_the_node_is_marked_down() -> None:
     assert result.history.as_desired.downtime["web"].recovered
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("expect", [NAMED, ALL, NAMED | {"after": "crash.end"}, ALL | {"after": "crash"}], ids=str)
 @pytest.mark.parametrize(
     "obstacle", [{"partition": "w1", "port": 2377}, {"pause": "w1"}, {"wipe": "w1", "what": "swarm"}], ids=str

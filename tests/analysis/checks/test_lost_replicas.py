@@ -39,6 +39,7 @@ def strict_text(result: swarmsim.Result) -> str:
     return next((verdict.seen for verdict in replace(result, strict=True).verdicts if verdict.name == "strict"), "")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 5))
 @pytest.mark.parametrize("fault", [{"crash": "one of workers"}, {"partition": "one of workers", "for": "60s"}])
 def test_a_fault_that_waits_for_the_last_replica_causes_an_outage(fault: Data, seed: int) -> None:
@@ -69,6 +70,7 @@ def test_a_start_in_the_same_microsecond_does_not_hide_a_loss(verb: str, victim:
     assert result.history.downtime["web"].outages[0].since == starts[2].at
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("web", [THREE, global_service()], ids=["replicated", "global"])
 def test_a_container_that_the_managers_have_given_up_does_not_stand_in_for_another_replica(web: Data) -> None:
     abandon = {"at": "10s", "partition": "w1", "port": 2377, "for": "2m"}
@@ -80,6 +82,7 @@ def test_a_container_that_the_managers_have_given_up_does_not_stand_in_for_anoth
     assert result.history.downtime["web"].outages[0].since == 60_000_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("policy", "fault"),
     [
@@ -255,6 +258,7 @@ def test_the_return_of_a_node_does_not_begin_a_new_outage(policy: Data) -> None:
     assert states(run(global_service(**policy), timeline, {"restored_within": "25s", "after": "crash"})) == ["FAIL"]
 
 
+@pytest.mark.slow
 def test_strict_does_not_blame_an_old_fault_if_the_run_ends_just_after_an_exit() -> None:
     web = {"x-sim": {"run": "2s", "exit": 1}}
     timeline = [{"at": "20s", "partition": "m1", "for": "30s"}]

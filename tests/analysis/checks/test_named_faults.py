@@ -34,6 +34,7 @@ def failure(deploy: Data, timeline: list[Data], expect: Data, **keys: Any) -> st
     return verdict.seen
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "has_caveat"),
     [
@@ -60,6 +61,7 @@ def test_too_few_lost_requests_name_the_fault_that_was_ignored() -> None:
     assert "does not apply `loss w1`" in failure(GLOBAL, [CLIENT, {"at": "12s", "for": "2s", **LOSS}], {"lost": "1.."})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", ["running", "serving"])
 @pytest.mark.parametrize("places", [{"nodes": "w3"}, {"nodes": "workers", "per": "node"}], ids=str)
 @pytest.mark.parametrize("deploy", [GLOBAL, {"replicas": 3, "placement": {"max_replicas_per_node": 1}}], ids=str)
@@ -98,6 +100,7 @@ def test_a_fault_is_blamed_for_a_task_that_would_have_fitted() -> None:
     assert "That was due to `crash w1`" in failure(LARGE | {"replicas": 0}, timeline, {"running": 3})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "expect", [{"restored_within": "20s"}, {"node": "crash.target", "running": 1, "within": "20s"}], ids=str
 )

@@ -29,6 +29,7 @@ def scenario(expect: Keys, *timeline: Keys) -> Scenario:
     return Scenario(cluster=CLUSTER, services=services, timeline=list(timeline), expect=[{"service": "web", **expect}])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("expect", "timeline", "state"),
     [
@@ -105,6 +106,7 @@ def test_no_decision_is_named_that_could_not_have_filled_the_place(
     assert "The scheduler placed" not in explanation.text
 
 
+@pytest.mark.slow
 def test_a_placement_is_blamed_with_its_decision() -> None:
     (problem,) = swarmsim.run(scenario({"running": "..1", "per": "node"}), components=[BinPack]).violations
 

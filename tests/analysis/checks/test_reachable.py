@@ -43,6 +43,7 @@ HIDDEN = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fault", "cause"), HIDDEN)
 def test_a_restored_service_that_clients_cannot_reach_says_so_and_fails_if_strict(fault: Data, cause: str) -> None:
     result = run(RESTORED, fault)
@@ -53,6 +54,7 @@ def test_a_restored_service_that_clients_cannot_reach_says_so_and_fails_if_stric
     assert replace(result, strict=True).state == "FAIL"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("fault", "cause"), HIDDEN)
 def test_reachable_within_fails_while_the_route_is_missing(fault: Data, cause: str) -> None:
     verdict = run(REACHABLE, fault).verdicts[0]
@@ -145,6 +147,7 @@ def test_requests_to_a_node_that_is_off_do_not_count_for_reachable_within() -> N
     assert run(REACHABLE, {"crash": "w2", "for": "2m"}, requests).passed
 
 
+@pytest.mark.slow
 def test_test_prints_the_caveat_of_a_passing_file(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "blocked.yaml"
     path.write_text(json.dumps(scenario(RESTORED, BLOCKED_OVERLAY).data))
@@ -162,6 +165,7 @@ def test_why_explains_an_unreachable_replica() -> None:
 
 
 # ---- serving ----
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("port", "serving"), [({}, "FAIL"), ({"port": 4789}, "FAIL"), ({"port": 7946}, "FAIL"), ({"port": 2377}, "PASS")]
 )
@@ -195,6 +199,7 @@ def with_needs(*timeline: Data, encrypted: bool = False) -> str:
     return str(result.verdicts[0].state)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("port", "encrypted", "state"),
     [(7946, False, "FAIL"), (4789, False, "FAIL"), ("esp", True, "FAIL"), ("esp", False, "PASS"), (4789, True, "PASS")],

@@ -39,6 +39,7 @@ LATER = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("later", LATER)
 def test_a_crashing_release_fails_as_long_as_it_is_deployed(later: str) -> None:
     assert states(*LATER[later]) == ["FAIL"]

@@ -39,6 +39,7 @@ def at(time: str, **entry: Any) -> Data:
 
 
 # ---- services ----
+@pytest.mark.slow
 @pytest.mark.parametrize("verb", ["crash", "partition", "stop_engine"])
 def test_a_swarm_that_replaces_the_replicas_passes_and_one_without_room_fails(verb: str) -> None:
     fault = {"at": "10s", verb: "w1", "for": "2m"}
@@ -192,12 +193,14 @@ def test_a_run_is_extended_only_a_limited_number_of_times(monkeypatch: pytest.Mo
 
 
 # ---- crash loops ----
+@pytest.mark.slow
 @pytest.mark.parametrize("lifetime", ["200ms", "15s", "10s..5m", "10m"])
 @pytest.mark.parametrize("code", [0, 1])
 def test_containers_that_keep_exiting_are_not_restored(lifetime: str, code: int) -> None:
     assert of_web("30s", web={**WEB, "x-sim": {"run": lifetime, "exit": code}}).state == "FAIL"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "state"), [("30s", "PASS"), ("3s", "FAIL")])
 @pytest.mark.parametrize(("lifetime", "duration"), [("11m", "1h"), ("24h", "3d"), ("24h", "24h1m")])
 def test_each_rare_exit_is_an_outage_of_its_own(lifetime: str, duration: str, limit: str, state: str) -> None:
@@ -209,6 +212,7 @@ def test_no_duration_makes_a_crash_loop_pass(duration: str, state: str) -> None:
     assert of_web("30s", web=CRASHING, duration=duration).state == state
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("times", [{}, {"run": "2s", "start": "1s..9s"}, {"run": "3s", "listen": "5s"}])
 def test_a_crash_loop_that_is_older_than_from_fails(times: Data) -> None:
     web = {**WEB, "x-sim": {**CRASHING["x-sim"], **times}}
@@ -248,6 +252,7 @@ def test_containers_that_push_each_other_out_of_memory_are_a_crash_loop() -> Non
 
 
 # ---- the leader ----
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_a_leader_that_is_cut_off_does_not_count(seed: int) -> None:
     fault = at("10s", partition="leader")
@@ -256,6 +261,7 @@ def test_a_leader_that_is_cut_off_does_not_count(seed: int) -> None:
     assert of_leader("60s", fault, seed=seed).state == "PASS"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "fault",
     [

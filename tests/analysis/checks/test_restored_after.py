@@ -21,6 +21,7 @@ def run(expect: Data, *timeline: Data, start: str = "1s", **keys: Any) -> swarms
     return swarmsim.run(swarmsim.Scenario(timeline=list(timeline), expect=[expect], **keys), gossip=False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", KEYS)
 @pytest.mark.parametrize("subject", [{}, {"service": "db"}, {"service": "web"}])
 def test_services_that_are_back_by_the_deadline_pass_without_a_warning(key: str, subject: Data) -> None:
@@ -126,6 +127,7 @@ AGENT = {"agent": {"image": "agent:1", "deploy": {"mode": "global"}}}
 PINNED = {"agent": {"image": "agent:1", "deploy": {"placement": {"constraints": ["node.hostname==w2"]}}}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "state"), [("1s", "FAIL"), ("20s", "PASS"), ("60s", "PASS")])
 @pytest.mark.parametrize("pace", [{}, {"every": "90s"}], ids=str)
 @pytest.mark.parametrize("services", [AGENT, PINNED], ids=["global", "pinned"])
@@ -164,6 +166,7 @@ def test_an_expectation_that_ignores_every_outage_says_so() -> None:
     assert "remove `after`" in result.unused[0].reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "later", "state"),
     [

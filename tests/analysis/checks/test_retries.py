@@ -19,6 +19,7 @@ def run(service: dict[str, Any], policy: dict[str, Any], mode: str = "replicated
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("length", [{}, {"duration": "10m"}], ids=["open", "fixed"])
 @pytest.mark.parametrize(
     ("service", "mode"),

@@ -67,6 +67,7 @@ def convergence(*timeline: dict[str, Any]) -> str:
     return next((v.seen for v in swarmsim.run(scenario, 1).verdicts if v.name == "convergence" and v.state is FAIL), "")
 
 
+@pytest.mark.slow
 def test_convergence_fails_if_a_promoted_node_keeps_asking_a_dead_manager(monkeypatch: pytest.MonkeyPatch) -> None:
     replaced: tuple[dict[str, Any], ...] = ({"at": "1s", "crash": "m1"}, {"at": "60s", "promote": "w1"})
     assert convergence(*replaced) == ""

@@ -58,6 +58,7 @@ SLOW_STOPS: dict[str, tuple[list[dict[str, Any]], dict[str, Any]]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("checks", [None, "invariants"])
 @pytest.mark.parametrize("case", SLOW_STOPS)
 def test_a_container_that_stops_within_its_grace_period_is_no_violation(case: str, checks: str | None) -> None:

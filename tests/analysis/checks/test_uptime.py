@@ -11,6 +11,7 @@ from tests.scenario.test_rates import PINNED, Data, run, scenario
 CRASH = {"at": "10m", "crash": "w1", "for": "10m"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "state"),
     [

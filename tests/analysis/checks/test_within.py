@@ -66,6 +66,7 @@ def test_a_condition_that_was_not_broken_must_hold_at_the_deadline_despite_a_rel
     assert first_verdict(timeline, running(3, "30s", "drain")).state == "FAIL"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("verb", ["drain", "stop_engine", "crash"])
 @pytest.mark.parametrize(("scale_at", "state"), [("40s", "PASS"), ("12s", "FAIL")])
 def test_a_condition_that_was_restored_before_a_later_entry_has_passed(verb: str, scale_at: str, state: str) -> None:
@@ -92,6 +93,7 @@ UNRELATED = [
 OTHER = {"image": "other:1"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("entry", UNRELATED)
 def test_an_unrelated_entry_does_not_excuse_a_node_that_goes_down(entry: dict[str, Any]) -> None:
     timeline = [{"at": "10s", "partition": "w4", "for": "60s"}, {"at": "13s", **entry}]
@@ -100,6 +102,7 @@ def test_an_unrelated_entry_does_not_excuse_a_node_that_goes_down(entry: dict[st
     assert first_verdict(timeline, expect, services={"web": WEB, "other": OTHER}).state == "FAIL"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("entry", [*UNRELATED, {"crash": "m3", "for": "1s"}])
 def test_an_unrelated_entry_does_not_excuse_containers_that_exit(entry: dict[str, Any]) -> None:
     crashing = {**WEB, "x-sim": {"run": "10s", "exit": 1}}
@@ -112,6 +115,7 @@ def test_an_unrelated_entry_does_not_excuse_containers_that_exit(entry: dict[str
     assert verdict.state == "FAIL" and "but that held only from" in verdict.seen
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "entry",
     [
@@ -169,6 +173,7 @@ def test_a_recovery_is_not_reported_as_undisturbed() -> None:
     assert not verdict.undisturbed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("at", ["22s", "60s"])
 def test_an_unrelated_entry_does_not_restart_the_bound_of_a_convergence_expectation(at: str) -> None:
     timeline = [{"at": "10s", "crash": "node running web.1"}, {"at": at, "label": "m1", "labels": {"a": "b"}}]
@@ -177,6 +182,7 @@ def test_an_unrelated_entry_does_not_restart_the_bound_of_a_convergence_expectat
     assert first_verdict(timeline, {"convergence": "30s"}).state == "PASS"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("what", "peer", "state"),
     [
@@ -197,6 +203,7 @@ def test_a_partition_of_the_only_manager_is_related_to_its_peers(what: dict[str,
     assert verdict.state == state
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("entry", [{"eavesdrop": "nodes"}, {"join_token": "worker"}, {"create_network": "other"}])
 @pytest.mark.parametrize("wait", ["1ms", "30ms"])
 def test_entry_is_not_related_just_because_a_new_task_is_briefly_pending(entry: dict[str, Any], wait: str) -> None:
@@ -218,6 +225,7 @@ def test_condition_that_the_fault_causes_immediately_did_not_hold_before() -> No
     assert lost.seen == "after 0.0 s, to the end"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "entry",
     [
@@ -249,6 +257,7 @@ def test_a_first_start_that_is_over_before_any_entry_is_not_timed() -> None:
     assert first_verdict(timeline, {"convergence": "10s"}, services=services).state == "PASS"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "entry",
     [
@@ -306,6 +315,7 @@ def test_the_run_also_waits_for_the_containers_of_a_needed_service() -> None:
     assert first_verdict([], running(3, "30s", "0s"), services=services).state == "FAIL"
 
 
+@pytest.mark.slow
 def test_the_run_does_not_wait_for_the_containers_of_an_unrelated_service() -> None:
     services = {"web": WEB, "backup": {"image": "backup:1", "x-sim": {"run": "1h"}}}
 
@@ -342,6 +352,7 @@ def test_every_batch_of_the_anchor_is_judged_unless_one_is_named(after: str, sta
     assert first_verdict(timeline, running(3, "20s", after)).state == state
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("node", "state"),
     [("crash.target", "PASS"), ("w2", "PASS"), ("w4", "FAIL"), ("w1..w3", "PASS"), ("workers", "FAIL")],
@@ -362,6 +373,7 @@ def test_a_run_without_duration_lasts_until_the_deadline_of_the_last_batch() -> 
 FULL = {"web": {"image": "web:1", "deploy": {"replicas": 4, "resources": {"reservations": {"memory": "6G"}}}}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("verb", "what"),
     [("partition", {"running": 4}), ("crash", {"tasks": 4, "state": "running"})],
@@ -399,6 +411,7 @@ def test_a_condition_that_describes_an_outage_has_not_missed_it() -> None:
     assert first_verdict([{"at": "10s", "crash": ["m1", "m2"]}], expect).state == "PASS"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 6))
 def test_a_leader_that_is_cut_off_does_not_pass_for_any_leader(seed: int) -> None:
     expect = {"leader": "any", "within": "3s", "after": "partition"}
@@ -414,6 +427,7 @@ def test_a_leader_that_commits_again_by_the_deadline_was_not_lost(within: str, s
 
 
 # ---- messages ----
+@pytest.mark.slow
 def test_too_many_containers_after_a_partition_point_to_restored_within() -> None:
     timeline = [{"at": "10s", "partition": "node running web.1", "for": "2m"}]
 
@@ -445,6 +459,7 @@ def test_a_state_that_does_not_last_points_to_reached_within() -> None:
     assert first_verdict(UPDATE, {**expect, "reached_within": "5s"}).state == "PASS"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("update", "limit", "duration", "state"),
     [

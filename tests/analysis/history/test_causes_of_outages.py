@@ -68,6 +68,7 @@ def run(web: Data, timeline: list[Data], **keys: Any) -> swarmsim.Result:
     return swarmsim.run(scenario, gossip=False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_the_headline_names_the_reason_that_why_gives_for_most_of_the_outage(case: str) -> None:
     web, timeline, phase, reason = CASES[case]
@@ -87,6 +88,7 @@ def test_a_late_partition_is_charged_only_with_its_own_time() -> None:
     assert 0 < phases["partition"] <= 8_000_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "state"),
     [

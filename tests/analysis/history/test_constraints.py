@@ -58,6 +58,7 @@ def test_two_constraints_that_match_different_nodes_are_both_named() -> None:
     assert text == f"no node meets both constraints: `{SSD}` matches w1; `node.role==manager` matches m1"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["replicated", "global"])
 @pytest.mark.parametrize(
     ("entries", "state"),

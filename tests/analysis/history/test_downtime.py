@@ -163,6 +163,7 @@ def recovery(start: int, *timeline: dict[str, Any], replicas: int = 2) -> float:
     return downtime.longest / S
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("entry", INTERRUPTIONS, ids=lambda entry: " ".join(map(str, entry.items())))
 def test_slower_containers_do_not_shorten_a_recovery_during_the_first_start(entry: dict[str, Any]) -> None:
     fast, slow = (recovery(start, {"at": "10s", **entry}) for start in (1, 20))

@@ -26,6 +26,7 @@ def crash(nodes, at, length):
     return {"at": f"{at}s", "crash": nodes, "for": f"{length}s"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("timeline", "cause"),
     [

@@ -169,6 +169,7 @@ def test_the_timeline_and_why_explain_a_partition() -> None:
     assert why[-1] == f"network at 30.0 s: {sentence}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "status"),
     [

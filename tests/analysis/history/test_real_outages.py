@@ -43,6 +43,7 @@ def exiting_servers(seeds: int) -> list[History]:
     return histories(Scenario(duration="80s", cluster={"managers": 1, "workers": 2}, services=services), seeds)
 
 
+@pytest.mark.slow
 def test_a_server_that_exits_with_0_is_down_until_its_successor_runs() -> None:
     for run in exiting_servers(3):
         assert 43 < run.downtime["solo"].total_down / 1e6 < 49  # really 46 s
@@ -54,6 +55,7 @@ def test_three_such_servers_are_down_when_their_pauses_overlap() -> None:
     assert_covers([run.unreachable["trio"].total_down for run in exiting_servers(30)], 8, 22)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("deploy", "ports", "state"),
     [
@@ -77,6 +79,7 @@ def test_exit_code_0_is_an_outage_unless_the_work_is_done(deploy: dict[str, Any]
     assert (result.state, bool(result.history.downtime["solo"].down)) == (state, state == "FAIL")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("port", "real"), [(4789, (40.0, 40.2)), (7946, (33, 35))])
 def test_a_blocked_port_makes_a_listed_service_unreachable(port: int, real: tuple[float, float]) -> None:
     runs = histories(on_w2({"at": "steady + 6s", "port": port, "for": "40s"}))
@@ -103,6 +106,7 @@ def test_a_cut_of_9_seconds_can_be_over_at_once() -> None:
     assert all(run.services.by_name["store"].listed.values == [0, 1] for run in runs)
 
 
+@pytest.mark.slow
 def test_a_cut_of_40_seconds_never_shows_too_few_replicas() -> None:
     runs = histories(on_w2({"at": "steady + 7s", "for": "40s"}))
 

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarmsim.analysis.history.step_function import StepFunction, joint_spans
 
 
+@pytest.mark.slow
 @settings(max_examples=200, deadline=None)
 @given(st.lists(st.tuples(st.integers(0, 4), st.integers(0, 2)), max_size=30), st.integers(-1, 40), st.integers(0, 60))
 def test_a_step_function_holds_the_last_value_of_each_microsecond(
@@ -29,6 +31,7 @@ def test_a_step_function_holds_the_last_value_of_each_microsecond(
     assert steps.times == sorted(set(steps.times))
 
 
+@pytest.mark.slow
 @given(st.lists(st.lists(st.tuples(st.integers(1, 9), st.integers(0, 3)), max_size=6), min_size=1, max_size=3))
 def test_joint_spans_cover_each_period_in_which_no_value_changes(changes: list[list[tuple[int, int]]]) -> None:
     functions, end = [], 40

@@ -37,6 +37,7 @@ def times(scenario: Scenario, seeds: int = 10) -> list[float]:
     return [swarmsim.run(scenario, seed).history.unreachable["db"].down / 1e6 for seed in range(seeds)]
 
 
+@pytest.mark.slow
 def test_tasks_on_a_restarted_only_manager_are_unreachable_for_about_a_minute() -> None:
     scenario = pinned("m1", MANAGER_RESTART)
     history = swarmsim.run(scenario).history
@@ -114,6 +115,7 @@ def test_gossip_is_skipped_only_where_it_adds_nothing(entry: dict[str, Any]) -> 
     assert history.unreachable == history.downtime
 
 
+@pytest.mark.slow
 def test_run_test_and_sweep_report_the_same_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     Path("s.yaml").write_text(json.dumps(pinned("m1", MANAGER_RESTART).data))

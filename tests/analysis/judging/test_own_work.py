@@ -35,6 +35,7 @@ def attributed(
     return finding.problem
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "failed_at", "written_at"),
     [

@@ -114,6 +114,7 @@ def test_update_settings_keep_nanoseconds_and_do_not_make_tasks_outdated() -> No
     assert not is_outdated(dj.service_spec_from_json(service()), data)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", DEPLOYS)
 def test_scaling_a_stack_service_does_not_make_tasks_outdated(name: str) -> None:
     files, env, _ = DEPLOYS[name]
@@ -294,6 +295,7 @@ def generate(shape: Any, rng: Any, name: str = "") -> Any:
     return rng.choice([False, True] if shape is bool else [0, 1, 1500, 2_000_000])
 
 
+@pytest.mark.slow
 @settings(max_examples=150, derandomize=True, deadline=None)
 @given(st.randoms(use_true_random=True))
 def test_any_valid_service_round_trips(rng: Any) -> None:
@@ -311,6 +313,7 @@ def test_any_valid_service_round_trips(rng: Any) -> None:
     assert dj.service_spec_from_json(back) == spec
 
 
+@pytest.mark.slow
 @settings(max_examples=150, derandomize=True, deadline=None)
 @given(st.randoms(use_true_random=True), st.sampled_from([None, True, -1, 2**70, 1.5, "", "\ud800", [], [None], {}]))
 def test_invalid_value_in_any_field_never_crashes_the_parser(rng: Any, junk: Any) -> None:

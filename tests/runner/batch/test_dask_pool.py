@@ -171,6 +171,7 @@ def _die() -> None:
     os.kill(os.getpid(), signal.SIGKILL)
 
 
+@pytest.mark.slow
 def test_folder_missing_on_a_worker_is_reported(folder: Path, address: str) -> None:
     with on_dask(address), worker_pool(1) as pool:
         folder.rename(folder.with_name("moved"))
@@ -180,6 +181,7 @@ def test_folder_missing_on_a_worker_is_reported(folder: Path, address: str) -> N
             pool.submit(abs, -1).result()
 
 
+@pytest.mark.slow
 def test_unreachable_scheduler_is_reported(
     folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -199,6 +201,7 @@ def test_jobs_option_is_rejected_with_dask(folder: Path, address: str, capsys: p
     assert "--jobs cannot be used" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_endless_run_hits_the_time_limit_in_a_worker_thread(monkeypatch: pytest.MonkeyPatch) -> None:
     """Dask workers execute runs in threads."""
     monkeypatch.setattr("swarmsim.runner.batch.time_limit.CPU_TIME_LIMIT", 0.1)
@@ -212,6 +215,7 @@ def _never_done() -> None:
             pass
 
 
+@pytest.mark.slow
 def test_worker_with_a_different_version_is_reported(address: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarmsim.runner.batch.dask_pool.source_version", lambda: "another")
 

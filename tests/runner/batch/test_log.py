@@ -75,6 +75,7 @@ def append(file: str, text: str) -> None:
         out.write(text)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("file", "named"),
     [
@@ -99,6 +100,7 @@ def test_a_log_is_refused_after_a_change_to_anything_that_the_runs_use(file: str
     assert Path("log").read_bytes() == before
 
 
+@pytest.mark.slow
 def test_a_log_survives_a_change_to_other_files() -> None:
     saved(1, 2)
     append("unrelated.py", "# changed\n")
@@ -142,6 +144,7 @@ def test_results_of_another_version_stay_in_the_file_and_are_not_used(monkeypatc
     assert saved() == [1, 2, 4]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("cut", "left"), [(1, [1, 2]), (5, [1])])
 def test_a_last_line_that_was_partly_written_costs_at_most_its_run(cut: int, left: list[int]) -> None:
     saved(1, 2)
@@ -151,6 +154,7 @@ def test_a_last_line_that_was_partly_written_costs_at_most_its_run(cut: int, lef
     assert saved() == [*left, 3]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["notes", "notes\n", '{"seq": 1}\n', "[1]\n", "\n\nnotes"])
 def test_a_file_that_is_not_a_log_is_left_alone(text: str) -> None:
     Path("log").write_text(text)
@@ -160,6 +164,7 @@ def test_a_file_that_is_not_a_log_is_left_alone(text: str) -> None:
     assert Path("log").read_text() == text
 
 
+@pytest.mark.slow
 def test_damaged_line_is_reported_with_its_number() -> None:
     saved(1)
     append("log", '{"seed": \n{"seed": 2, "wrong": []}\n')
@@ -168,6 +173,7 @@ def test_damaged_line_is_reported_with_its_number() -> None:
         saved()
 
 
+@pytest.mark.slow
 def test_logged_results_are_counted_separately_from_new_runs(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["explore", "--seeds", "2", "--log", "log"]) == 0
     assert "from log" not in capsys.readouterr().out
@@ -176,6 +182,7 @@ def test_logged_results_are_counted_separately_from_new_runs(capsys: pytest.Capt
     assert " · 1 taken from log · 1 run in " in capsys.readouterr().out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("log", "options", "code", "message"),
     [

@@ -50,6 +50,7 @@ def test_the_recording_has_many_accepted_and_many_refused_fragments() -> None:
     assert 250 < refused < 450
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("index", range(len(FRAGMENTS)))
 def test_a_fragment_is_accepted_or_refused_as_by_the_real_client(index: int, folder: Path) -> None:
     fragment = FRAGMENTS[index]

@@ -62,6 +62,7 @@ def test_two_mutated_files_never_crash_the_merge(base: Any, over: Any, tmp_path:
     assert_loads_or_reports(lambda: load_stack([str(file) for file in files], name="st", env={"X": "x"}, stand_in=True))
 
 
+@pytest.mark.slow
 @DATA_SETTINGS
 @given(data=mutants())
 def test_mutated_scenario_sections_never_crash_the_loader(data: Any) -> None:
@@ -71,6 +72,7 @@ def test_mutated_scenario_sections_never_crash_the_loader(data: Any) -> None:
     assert_loads_or_reports(lambda: load_inline(sections, file="s.yaml", base=Path("/nowhere"), env={}, stand_in=True))
 
 
+@pytest.mark.slow
 @DATA_SETTINGS
 @given(patch=st.dictionaries(st.sampled_from(list(FULL_STACK["services"]["web"])), JUNK, max_size=3))
 def test_a_random_update_never_crashes_the_loader(patch: dict[str, Any]) -> None:
@@ -83,6 +85,7 @@ def test_a_random_update_never_crashes_the_loader(patch: dict[str, Any]) -> None
         assert_well_formed(error)
 
 
+@pytest.mark.slow
 @FILE_SETTINGS
 @given(draw=st.data())
 def test_a_file_with_typos_never_crashes_the_loader(draw: st.DataObject, tmp_path: Path) -> None:
@@ -110,6 +113,7 @@ def test_the_unmutated_stack_is_valid() -> None:
     assert [spec.name for spec in stack.services] == ["web", "db"]
 
 
+@pytest.mark.slow
 def test_many_problems_are_collected_quickly() -> None:
     sections = {"services": {"a": {"image": "i", "cap_add": list(range(20_000))}}}
 

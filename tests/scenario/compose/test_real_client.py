@@ -86,6 +86,7 @@ def mutant(seed: int) -> Any:
     return data
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", nightly.first(20, range(60)))
 def test_a_mutated_file_matches_the_real_client(seed: int, manager: Manager, tmp_path: Path) -> None:
     (tmp_path / "none.env").write_text("A=1\n")
@@ -116,6 +117,7 @@ def test_a_mutated_file_matches_the_real_client(seed: int, manager: Manager, tmp
 ACCEPTED = [fragment["text"] for fragment in fragments() if not fragment["said"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("index", range(0, len(ACCEPTED), 8))
 def test_the_specs_of_a_fragment_match_the_real_client(index: int, manager: Manager, tmp_path: Path) -> None:
     """Only every eighth fragment is tested, because each starts a process. We also report the daemon's refusals."""

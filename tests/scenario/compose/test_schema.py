@@ -157,6 +157,7 @@ def test_no_forbidden_key_is_in_the_schema() -> None:
     assert not {*schema.FORBIDDEN} & schema.SERVICE.keys.keys()
 
 
+@pytest.mark.slow
 def test_a_long_list_is_checked_for_duplicates_quickly(tmp_path: Path) -> None:
     hosts = ", ".join(f"h{i}" for i in range(5_000))
 

@@ -53,6 +53,7 @@ def recorded(name: str) -> Any:
 # ---- against the real client -----------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", DEPLOYS)
 def test_services_match_the_requests_of_the_real_client(name: str) -> None:
     specs = {spec.name: spec for spec in load(name).services}

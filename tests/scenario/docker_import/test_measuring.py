@@ -113,6 +113,7 @@ def test_a_pruned_history_gives_an_upper_bound_unless_the_order_is_start_first()
     assert READY["web"] + STOP - 1 <= longest_start(measured["web"]) <= READY["web"] + STOP + 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("error", [-60, 60, -5, 3600])
 @pytest.mark.parametrize("step", ["first-deploy", "update"])
 def test_a_wrong_clock_is_corrected_and_reported(step: str, error: int) -> None:
@@ -150,6 +151,7 @@ def test_a_task_that_waited_for_its_node_is_not_used() -> None:
 BAD = [None, "", "soon", 5, [], "0001-01-01T00:00:00Z", "2099-01-01T00:00:00Z", "2001-01-01T00:00:00Z", "2026-12-28"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("field", ["CreatedAt", "UpdatedAt", "Timestamp"])
 @pytest.mark.parametrize("value", BAD, ids=str)
 def test_a_bad_timestamp_is_not_used_and_is_reported(field: str, value: Any) -> None:
@@ -204,6 +206,7 @@ def with_copies(objects: Objects, count: int) -> Objects:
     return objects + copies
 
 
+@pytest.mark.slow
 def test_function_calls_grow_linearly_with_the_tasks() -> None:
     def calls(count: int) -> int:
         objects = inspected(with_copies(dump("update"), count))

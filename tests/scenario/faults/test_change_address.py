@@ -153,6 +153,7 @@ def test_a_new_swarm_uses_the_new_address() -> None:
     assert advice(result) == []
 
 
+@pytest.mark.slow
 def test_a_restarted_follower_runs_tasks_but_does_not_count_for_the_quorum() -> None:
     """Its agent first tries a random manager. It stays DOWN if that is its own, as in one of four real restarts."""
     results = (run(change("m2"), restart("m2"), managers=3, seed=seed, db=on("m2")) for seed in range(1, 6))

@@ -42,6 +42,7 @@ def hosts_with_containers(result: Any) -> set[str]:
     return {container.node for container in result.cluster.containers()}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "fault",
     [

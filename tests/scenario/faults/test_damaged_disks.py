@@ -160,6 +160,7 @@ def test_a_record_torn_by_a_power_loss_is_truncated_at_startup(seed: int) -> Non
     assert result.cluster.store("m2").index == result.cluster.store("m1").index
 
 
+@pytest.mark.slow
 def test_by_default_half_of_all_power_losses_tear_a_record() -> None:
     crash = {"at": "disk + 2s", "crash": "m2", "for": "5s"}
 
@@ -170,6 +171,7 @@ def test_by_default_half_of_all_power_losses_tear_a_record() -> None:
     assert all(r.passed for r in results)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", [{"torn": False}, {"how": "process"}])
 def test_no_record_is_torn_with_torn_false_or_by_a_process_crash(how: dict[str, Any]) -> None:
     crash = {"at": "disk + 2s", "crash": "m2", "for": "5s", **how}
@@ -314,6 +316,7 @@ def test_a_running_manager_does_not_notice_that_its_log_was_deleted() -> None:
     assert not events_of(result, ProcessPanicked)
 
 
+@pytest.mark.slow
 def test_each_term_has_one_leader_even_after_a_wipe() -> None:
     """A wiped member forgets its vote and may vote twice in a term. The checks stay active."""
     timeline = [

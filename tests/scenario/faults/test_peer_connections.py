@@ -58,6 +58,7 @@ def test_a_follower_whose_kernel_stayed_up_is_dialled_before_its_election_timeou
         assert not list(result.trace.of(BecameLeader))
 
 
+@pytest.mark.slow
 def test_a_follower_that_returns_from_a_power_loss_deposes_the_leader() -> None:
     """The run continues until the connection works, although the swarm converged earlier."""
     elected = [list(run(fault(28, crash="m2"), duration=None, seed=seed).trace.of(BecameLeader)) for seed in (1, 2, 3)]

@@ -30,6 +30,7 @@ def test_managers_that_lose_the_links_among_them_have_no_leader(fault: dict[str,
     assert not result.cluster.leader()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "fault",
     [

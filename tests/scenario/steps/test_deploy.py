@@ -171,6 +171,7 @@ def test_a_deploy_undoes_manual_changes(tmp_path: Path) -> None:
     assert started(result, "st_db") == 2  # restarted by the forced update, but not by the deploy
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("resolve", "image"), [("always", "redis:7"), ("changed", "redis:8"), ("never", "redis:8")])
 def test_an_unchanged_image_is_reset_only_if_resolved(resolve: str, image: str, tmp_path: Path) -> None:
     """The client compares a label of the service, which `docker service update --image` does not change."""
@@ -244,6 +245,7 @@ services:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_initial_stack", [True, False])
 def test_a_deploy_stops_at_the_first_refusal(is_initial_stack: bool, tmp_path: Path) -> None:
     """This also holds for a scenario's initial stack: each service is checked against those created before it."""

@@ -97,6 +97,7 @@ def test_a_refusal_is_recorded_in_the_trace() -> None:
     assert cluster.asked[0][1] == "m2"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("error", "printed"),
     [

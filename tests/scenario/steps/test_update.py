@@ -147,6 +147,7 @@ def nested(path: str, value: Any) -> dict[str, Any]:
     return {key: nested(rest, value) if rest else value}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "old", "empty"),
     [

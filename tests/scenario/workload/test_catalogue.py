@@ -37,6 +37,7 @@ def test_a_row_has_a_source_and_a_version_or_neither(row: KnownImage) -> None:
         assert version_of(ContainerSpec(image_of(row))).numbers[0] >= row.since
 
 
+@pytest.mark.slow
 @every_row
 def test_a_volume_keeps_the_data_at_the_folders_of_a_row_and_not_elsewhere(row: KnownImage) -> None:
     keys: Keys = {"hostname": "main", "command": "--appendonly yes" if row.role.is_cache else ""}

@@ -128,6 +128,7 @@ def test_a_node_without_reachable_peers_retries_slowly() -> None:
 
 
 # ---- convergence ---------------------------------------------------------------------------------------
+@pytest.mark.slow
 @pytest.mark.parametrize("loss", [0.0, 0.1, 0.3])
 @pytest.mark.parametrize("n", [3, 10, 25, 50])
 def test_every_row_reaches_every_node(n: int, loss: float) -> None:
@@ -199,6 +200,7 @@ def test_a_cluster_converges_again_after_a_total_power_loss() -> None:
     assert not world.pending()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("n", "side"), [(3, 1), (5, 2), (10, 1), (10, 5)])
 def test_a_partition_heals(n: int, side: int) -> None:
     """Each side declares the other dead and deletes its rows. All rows are back within 5 seconds of healing."""

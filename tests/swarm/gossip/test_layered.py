@@ -19,6 +19,7 @@ KEYS = st.sampled_from("abcdef")
 CHANGES = st.lists(st.tuples(KEYS, st.none() | st.integers(0, 3)), max_size=12)
 
 
+@pytest.mark.slow
 @given(st.dictionaries(KEYS, st.integers(0, 3)), CHANGES)
 @settings(max_examples=300, derandomize=True, database=None)
 def test_a_layered_table_behaves_like_a_dict(common: dict[str, int], changes: list[tuple[str, int | None]]) -> None:
@@ -60,6 +61,7 @@ def test_possible_differences_include_every_actual_difference(
     assert compared == [key for key in (*common, *tables[0].added()) if key in compared]
 
 
+@pytest.mark.slow
 @given(st.integers(0, 12), st.sets(st.integers(0, 11)), st.lists(KEYS, max_size=3))
 @settings(max_examples=300, derandomize=True, database=None)
 def test_a_name_list_behaves_like_a_list(n: int, without: set[int], more: list[str]) -> None:
@@ -92,6 +94,7 @@ def known(state: GossipState) -> tuple[Any, ...]:
     return sorted([(state.node, state.incarnation), *members]), sorted(networks)
 
 
+@pytest.mark.slow
 def test_digests_are_equal_exactly_when_the_states_are() -> None:
     """This holds for any two nodes, throughout a crash, a restart and the joining of a new network."""
     world = World(6, seed=3)

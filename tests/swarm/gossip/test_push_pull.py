@@ -17,6 +17,7 @@ def test_the_interval_grows_beyond_32_nodes(n: int, seconds: int) -> None:
     assert 30 * interval_scale(n) == seconds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("n", "interval"), [(20, 30), (40, 60), (70, 90)])
 def test_members_are_compared_once_in_an_interval(n: int, interval: int) -> None:
     """While the states may differ, each node contacts one peer. The turns are spread over the interval."""
@@ -78,6 +79,7 @@ def test_workers_find_the_managers_again_after_all_restart_gracefully() -> None:
     assert not world.pending()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("managers", "found"), [(1, True), (4, False)])
 def test_a_failed_node_is_forgotten_after_a_day(managers: int, found: bool) -> None:
     """After a longer partition, the halves find each other only if a node has no other manager on its side."""

@@ -543,6 +543,7 @@ COUNTEREXAMPLES: dict[str, Counterexample] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", COUNTEREXAMPLES)
 def test_random_walk_breaks_a_property_only_without_the_rule(name: str) -> None:
     """The walks are those of `test_state_machine`. None is tailored to its rule: the seed alone determines it."""

@@ -286,6 +286,7 @@ class SetModel:
         return ConfState(a, b, c, d, self.auto)
 
 
+@pytest.mark.slow
 @given(OPERATIONS)
 def test_changer_agrees_with_a_set_model(operations: list[tuple[str, list[tuple[str, int]], bool]]) -> None:
     """A simple model made of sets gives the same configurations and refusals; each result restores to itself."""

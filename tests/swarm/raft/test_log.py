@@ -446,6 +446,7 @@ def test_limit_size_gives_the_longest_prefix_that_fits() -> None:
     assert limit_size([], 0) == []
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sampled_from(["append", "write", "wrote", "commit"]), st.integers(0, 4)), max_size=30))
 def test_writing_the_handed_out_entries_reproduces_the_log(steps: list[tuple[str, int]]) -> None:
     """A disk that performs every write that it is given holds the log up to `unstable_from`."""

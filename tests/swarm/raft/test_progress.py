@@ -217,6 +217,7 @@ def test_window_of_size_zero_is_always_full() -> None:
     assert Inflights(0).full()
 
 
+@pytest.mark.slow
 @given(
     st.integers(1, 6),
     st.integers(0, 300),

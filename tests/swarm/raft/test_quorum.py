@@ -69,6 +69,7 @@ def test_majority_decides_a_vote(voters: list[int], votes: dict[int, bool], resu
     assert majority_vote(voters, votes) is result
 
 
+@pytest.mark.slow
 @given(VOTERS, VOTERS, st.dictionaries(st.integers(1, 8), st.integers(0, 9)))
 def test_commit_index_agrees_with_counting(voters: list[int], outgoing: list[int], acked: dict[int, int]) -> None:
     """A joint configuration commits the smaller index of its two halves, in either order (Raft paper, section 6)."""
@@ -80,6 +81,7 @@ def test_commit_index_agrees_with_counting(voters: list[int], outgoing: list[int
     assert joint_committed(voters, [], acked) == joint_committed(voters, voters, acked) == counted(voters, acked)
 
 
+@pytest.mark.slow
 @given(VOTERS, VOTERS, st.dictionaries(st.integers(1, 8), st.booleans()))
 def test_vote_agrees_with_trying_all_outcomes(voters: list[int], outgoing: list[int], votes: dict[int, bool]) -> None:
     """A joint vote is lost if either half is lost, and won if both halves are won (Raft paper, section 6)."""
@@ -91,6 +93,7 @@ def test_vote_agrees_with_trying_all_outcomes(voters: list[int], outgoing: list[
     assert joint_vote(voters, [], votes) is joint_vote(voters, voters, votes) is halves[0]
 
 
+@pytest.mark.slow
 @given(VOTERS.filter(bool), VOTERS, st.dictionaries(st.integers(1, 7), st.integers(0, 9)))
 def test_leader_computes_the_same_commit_index(voters: list[int], outgoing: list[int], acked: dict[int, int]) -> None:
     """`Server.quorum_committed` does the same arithmetic on match_index, written for speed."""

@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Any
 
 import hypothesis.strategies as st
+import pytest
 from hypothesis import given, settings
 
 from swarmsim.api.objects import Service, Task
@@ -104,6 +105,7 @@ steps = st.lists(
 )
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(steps)
 def test_indexes_agree_with_a_scan(history: Any) -> None:

@@ -156,6 +156,7 @@ def test_a_proposal_names_the_component_that_wrote_it(leader: Leader) -> None:
 jobs = st.lists(st.tuples(st.sampled_from(["write", "read", "fail", "batch"]), st.booleans()), max_size=30)
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(jobs)
 def test_the_lock_is_first_come_first_served(requests: Any) -> None:

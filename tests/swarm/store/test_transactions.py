@@ -209,6 +209,7 @@ acts = st.tuples(
 )
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(st.lists(st.lists(acts, max_size=6), max_size=4))
 def test_transactions_agree_with_a_plain_dictionary(transactions: Any) -> None:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections import defaultdict
 
+import pytest
+
 import swarmsim
 from swarmsim.trace.events import EndpointDropped, EndpointLearned
 
@@ -30,6 +32,7 @@ def test_every_load_balancer_forgets_a_container_that_died() -> None:
         assert {task for task, nodes in nodes_by_task.items() if nodes} == {c.task for c in result.cluster.containers()}
 
 
+@pytest.mark.slow
 def test_a_running_container_is_learned_again_after_a_leave_that_arrived_late() -> None:
     """The leave deletes the row of the container that replaced the killed one; the next comparison restores it."""
 

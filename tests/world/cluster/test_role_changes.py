@@ -69,6 +69,7 @@ def test_workers_of_a_demoted_manager_register_with_another_one(seed: int) -> No
 
 
 # ---- certificates ----------------------------------------------------------------------------------------------
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_worker_can_replace_a_dead_manager(seed: int) -> None:
     """The worker polls for its certificate at the manager that took the request, not at the first known manager."""
@@ -82,6 +83,7 @@ def test_worker_can_replace_a_dead_manager(seed: int) -> None:
 
 
 # ---- the Raft group is for managers --------------------------------------------------------------------------
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_node_that_was_demoted_never_votes_or_leads_again(seed: int) -> None:
     """The manager stops when the role changes, even if the node was partitioned during its demotion (node.go)."""
@@ -113,6 +115,7 @@ def test_a_manager_is_replaced_by_another(seed: int) -> None:
     assert members(result) == {"m1", "m2", "w1"}
 
 
+@pytest.mark.slow
 def test_a_vote_for_a_manager_that_joined_later_survives_a_crash() -> None:
     """The candidate's name is in the recovered log, but not in the snapshot before it."""
     votes = []
@@ -211,6 +214,7 @@ def test_random_manager_is_chosen_among_current_managers() -> None:
     assert result.passed, result.verdicts
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_leader_may_die_while_a_host_joins_again(seed: int) -> None:
     """The host of the new node is unknown until the node has registered."""
@@ -235,6 +239,7 @@ def test_new_manager_knows_all_members_after_catching_up() -> None:
     assert set(raft.members()) == members(result) == {"m1", "m2", "m3", "w1"}
 
 
+@pytest.mark.slow
 def test_demoted_leader_registers_immediately_or_after_its_manager_stops() -> None:
     """Real engines had a worker's certificate after 0.5 to 0.8 s, and registered after 0.4 to 3.6 s or 5.4 to 19 s."""
     took = []
@@ -252,6 +257,7 @@ def seconds_until_it_is_a_worker(result: swarmsim.Result, demoted: int) -> float
     return [r.at for r in result.trace.of(RoleTaken) if r.event.role is NodeRole.WORKER][-1] / SECOND - demoted
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("node", ["m2", "w1"])
 def test_the_first_renewal_of_a_demoted_follower_comes_before_its_role_has_changed(node: str) -> None:
     """Its session is with another manager, and a promotion leaves it open. Real engines retried after 0.7 to 9.9 s."""

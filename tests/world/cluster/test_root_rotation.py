@@ -286,6 +286,7 @@ def test_a_node_that_returns_lets_the_rotation_finish() -> None:
     assert len(issuers(swarm)) == 1
 
 
+@pytest.mark.slow
 def test_new_leader_continues_the_rotation() -> None:
     """A new leader finds all that it needs for the rotation in the store."""
     swarm = Swarm(describe(3, 2))

@@ -135,6 +135,7 @@ def test_a_crash_while_the_key_changes_loses_nothing(after: int) -> None:
     assert swarm.nodes["m2"].manager.storage.log_keys().pending == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["power", "process"])
 def test_repeated_key_rotation_survives_load_and_restarts(how: str) -> None:
     """SwarmKit TestRaftEncryptionKeyRotationStress."""

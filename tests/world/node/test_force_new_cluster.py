@@ -157,6 +157,7 @@ def test_forcing_a_new_cluster_fails_on_a_full_disk() -> None:
     assert states["raft safety"][0] == "PASS"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [4, 7, 8])
 def test_node_that_joins_an_abandoned_swarm_is_not_a_manager_of_the_new_one(seed: int) -> None:
     """Two managers force a new cluster in turn. The third, which was partitioned, joins the first."""

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 import swarmsim
 from swarmsim.trace.events import EndpointLearned, NodeRegistered
 
@@ -25,6 +27,7 @@ def seconds_until_w1_knows_the_task(result: swarmsim.Result) -> float:
     return (learned - registered) / SECOND
 
 
+@pytest.mark.slow
 def test_a_worker_that_registers_before_the_managers_refuses_clients_for_a_minute() -> None:
     """After a power failure of all nodes, two of five real runs had such a worker."""
     late = []

@@ -138,6 +138,7 @@ def cut_off(name: str, minutes: int) -> Cluster:
     return swarm
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["m3", "w1"])
 @pytest.mark.parametrize("minutes", [20, 70])
 def test_node_with_an_expired_certificate_cannot_reconnect(name: str, minutes: int) -> None:
@@ -219,6 +220,7 @@ def test_crashes_and_partitions_cause_no_refused_connections() -> None:
     assert list(swarm.trace.of(ConnectionRefused)) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(IDENTITY.glob("*.yaml")), ids=lambda path: path.stem)
 def test_identity_scenario_passes(path: Path) -> None:
     result = swarmsim.run(str(path))

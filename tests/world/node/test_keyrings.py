@@ -50,6 +50,7 @@ def test_keyrings_are_compatible_after_one_missed_rotation_but_not_after_two(mis
     assert not NO_KEYS.is_compatible(after(missed))
 
 
+@pytest.mark.slow
 def test_a_node_that_missed_two_rotations_is_cut_off_from_gossip_until_its_next_session() -> None:
     result = run({"at": "1h", **FIREWALL, "for": "29h"}, hours=31)
 

@@ -54,6 +54,7 @@ def block(node: str, port: int | str, **keys: Any) -> Entry:
     return {"at": "10s", "partition": node, "port": port, **keys}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "at", "expected"),
     [
@@ -173,6 +174,7 @@ def test_run_is_the_same_with_and_without_gossip(fault: Entry) -> None:
     assert skipped.digest == simulated.digest
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("workers", "dead"), [(2, ["w1"]), (3, ["w1", "w2"]), (7, ["w1"]), (3, ["m1", "w1", "w2"])])
 def test_estimated_detection_time_agrees_with_simulated_gossip(workers: int, dead: list[str]) -> None:
     timeline = [{"at": "1s", "crash": dead}]

@@ -42,6 +42,7 @@ def test_secret_follows_its_task() -> None:
     assert [name for name, agent in agents.items() if agent.secrets] == [container.node]  # type: ignore[attr-defined]
 
 
+@pytest.mark.slow
 def test_secret_data_appears_in_no_output(tmp_path: Path) -> None:
     """Checks the trace, the HTML page, the printed report and the repr of the stored objects."""
     result = swarmsim.run(str(SCENARIO))

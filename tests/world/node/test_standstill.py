@@ -87,6 +87,7 @@ def test_skipping_changes_neither_verdicts_nor_recovery_times_nor_terms(name: st
         assert distance(a, b) < 1.95 * sqrt(2 / len(seeds)), key  # the critical value for 0.1%
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", OUTAGES)
 def test_a_longer_outage_costs_no_more_and_keeps_the_invariants(name: str) -> None:
     short, long = (outage(name, length, checks="invariants").run_to_end() for length in ("1h", "10h"))
@@ -103,6 +104,7 @@ def test_skipped_terms_are_on_the_disk_of_a_survivor_that_crashes() -> None:
     assert (restart.event.node, restart.event.term) == ("m3", pytest.approx(36_000 / 14.5, rel=0.015))
 
 
+@pytest.mark.slow
 def test_reading_the_terms_does_not_change_the_run() -> None:
     read, unread = (outage("two of five left", "5h") for _ in range(2))
     call_later(read.env, lambda _: read.cluster.standstill.catch_up(), NORMAL, 3 * FIRST_HOUR)
@@ -126,6 +128,7 @@ def test_a_leader_that_skips_heartbeats_knows_which_member_is_off() -> None:
     assert not raft.can_remove("m3")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("probes", "until"), [("lazy", 3600), ("exact", 3900)])
 def test_every_election_is_held_in_the_first_hour_or_with_exact_probes(probes: str, until: int) -> None:
     run = simulation(3, [{"at": "10s", "crash": ["m1", "m2"]}], cluster={"probes": probes}, duration="65m")

@@ -42,6 +42,7 @@ def test_every_manager_command_is_covered() -> None:
     assert {s.verb for s in STEPS if not issubclass(s, RaftStep)} == {*COMMANDS, *OTHERS}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("verb", COMMANDS)
 def test_a_worker_refuses_every_swarm_command(verb: str) -> None:
     entry = {"at": "3s", "via": "w1", "refused": "Worker nodes", "name": "asked", **COMMANDS[verb]}

@@ -108,6 +108,7 @@ def test_a_later_write_is_never_undone_by_an_earlier_one_whose_fsync_took_longer
         assert d.read("raft") == {"vote": "m2"}
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(
     st.lists(st.tuples(st.integers(0, 2_000), st.sampled_from("ab"), st.integers(0, 3)), max_size=20),

@@ -77,6 +77,7 @@ def verdicts(name: str, probes: str, seed: int) -> list[tuple[str, str]]:
     return [(v.name, str(v.state)) for v in result(name, probes, seed).verdicts]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize("name", ["nothing", "scale"])
 def test_both_modes_make_the_same_store_changes_without_a_fault(name: str, seed: int) -> None:
@@ -86,6 +87,7 @@ def test_both_modes_make_the_same_store_changes_without_a_fault(name: str, seed:
     assert verdicts(name, "lazy", seed) == verdicts(name, "exact", seed)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize("name", RUNS)
 def test_both_modes_reach_the_same_final_state(name: str, seed: int) -> None:

@@ -126,6 +126,7 @@ def test_a_process_that_wakes_a_machine_is_the_active_one_afterwards() -> None:
     assert cluster.env.run(process) is process
 
 
+@pytest.mark.slow
 def test_only_the_clock_uses_private_attributes_of_simpy() -> None:
     package = Path(swarmsim.__file__).parent
     private = re.compile(r"(?<!self)\._(ok|value|defused|queue|eid|now|active_proc|resume|target|generator)\b")

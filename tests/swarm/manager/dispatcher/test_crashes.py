@@ -83,6 +83,7 @@ def node_states(cluster: Cluster, name: str, at: int = 0) -> list[tuple[NodeStat
     return [(r.event.state, r.event.message) for r in after(cluster, NodeChanged, at) if r.event.node == name]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize("how", ["process", "power"])
 def test_after_a_leaders_crash_only_the_old_leader_goes_down(seed: int, how: str) -> None:

@@ -2,6 +2,8 @@
 
 from typing import Any
 
+import pytest
+
 from swarmsim.api.messages import SessionRequest, UpdateTaskStatusRequest
 from swarmsim.api.objects import TaskStatus
 from swarmsim.api.states import TaskState
@@ -131,6 +133,7 @@ def test_one_batch_writes_the_task_statuses_of_all_nodes_and_then_the_nodes() ->
     assert world.manager.answers[id].session_id
 
 
+@pytest.mark.slow
 def test_a_batch_of_ten_thousand_statuses_is_processed_immediately() -> None:
     """The limit is `maxBatchItems`."""
     tasks = [task(f"t{i}") for i in range(MAX_BATCH_ITEMS)]

@@ -262,6 +262,7 @@ JOB_STEPS = st.lists(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(
     JOB_STEPS,

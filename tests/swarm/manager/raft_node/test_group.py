@@ -91,6 +91,7 @@ def test_restarting_all_managers_loses_no_data(apart: int, how: str) -> None:
     assert [services(cluster, name) for name in cluster.managers] == [["one", "two"]] * 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 6))
 def test_random_kills_lose_nothing_that_was_acknowledged(seed: int) -> None:
     """All stores end up equal and hold every acknowledged service (TestStress, here also with power cuts)."""

@@ -31,6 +31,7 @@ def progress_state(cluster: Cluster) -> ProgressState:
     return member(cluster, "m1").raw.progress[3].state
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("datagrams", [False, True])
 @pytest.mark.parametrize("how", ["process", "power"])
 def test_a_snapshot_that_is_lost_is_sent_again(how: str, datagrams: bool) -> None:
@@ -49,6 +50,7 @@ def test_a_snapshot_that_is_lost_is_sent_again(how: str, datagrams: bool) -> Non
     assert cluster.leader() == "m1"
 
 
+@pytest.mark.slow
 def test_the_leader_learns_that_a_snapshot_arrived_before_it_is_installed() -> None:
     """The call that carries it is answered on arrival; the member acknowledges the snapshot when it is on the disk."""
     cluster = member_behind()

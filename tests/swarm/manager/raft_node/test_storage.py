@@ -203,6 +203,7 @@ def test_after_a_repair_the_same_index_is_written_again() -> None:
     assert disk.start().entries[-1] == entry(4, term=2)
 
 
+@pytest.mark.slow
 @settings(max_examples=300, deadline=None)
 @given(st.lists(st.tuples(st.integers(1, 3), st.integers(1, 4), st.booleans()), min_size=1, max_size=8), st.data())
 def test_a_write_torn_anywhere_leaves_a_prefix_of_the_log(

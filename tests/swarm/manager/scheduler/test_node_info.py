@@ -145,6 +145,7 @@ def test_places_are_renumbered_when_there_is_no_gap_left(monkeypatch: pytest.Mon
     assert set(swarm.load().values()) == {1}
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sampled_from("arct"), st.integers(0, 5)), max_size=40), st.integers(0, 40))
 def test_changed_nodes_are_listed_once_and_latest_first(actions: list[tuple[str, int]], since: int) -> None:
     """The expected result comes from a plain list of all changes."""
@@ -225,6 +226,7 @@ EVENTS: dict[str, Callable[[Swarm], object]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", EVENTS)
 def test_the_cost_of_an_event_is_independent_of_the_cluster_size(name: str) -> None:
     """Constant work per event; binary searches and shifts inside a list are single calls."""
@@ -251,6 +253,7 @@ ADD_ONE_TASK: dict[str, Callable[[Swarm], object]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ADD_ONE_TASK)
 def test_the_cost_of_placing_a_task_is_independent_of_the_cluster_size(name: str) -> None:
     """The decision tree is cached, so only the changes since its last use are processed."""

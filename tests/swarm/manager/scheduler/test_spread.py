@@ -440,6 +440,7 @@ def test_integers_divide_as_in_go(a: int, b: int, result: tuple[int, int]) -> No
     assert _divide(a, b) == result
 
 
+@pytest.mark.slow
 def test_host_ports_make_a_batch_skip_nodes() -> None:
     for seed in SEEDS:
         holds = running("old", "b", service="other", endpoint=host_port(("tcp", 80)))

@@ -248,6 +248,7 @@ def test_scheduler_and_twin_agree(data: st.DataObject) -> None:
     event("explained" if history.swarm.not_placed() else "all placed")
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 6), min_size=1, max_size=12), st.integers(1, 40), st.integers(0, 99))
 @settings(max_examples=60, deadline=None)
 def test_tasks_placed_one_by_one_go_to_the_least_loaded_node(loads: list[int], count: int, seed: int) -> None:
@@ -276,6 +277,7 @@ def test_a_batch_on_equal_nodes_is_spread_evenly(count: int, load: int, batch: i
     assert sum(after) == count * load + batch
 
 
+@pytest.mark.slow
 @given(st.lists(st.sampled_from("abcd"), min_size=1, max_size=12), st.integers(1, 40), st.integers(0, 99))
 @settings(max_examples=60, deadline=None)
 def test_a_batch_with_a_preference_is_spread_evenly_over_its_values(values: list[str], batch: int, seed: int) -> None:

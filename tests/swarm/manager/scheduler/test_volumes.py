@@ -400,6 +400,7 @@ def permitted(known: Volume, uses: list[tuple[str, bool]]) -> bool:
     return {NONE: len(uses) <= 1, READ_ONLY: not writers, ONE_WRITER: writers <= 1, ALL: True}[mode.sharing]
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(volume_worlds())
 def test_no_volume_is_used_against_its_mode_and_no_task_waits_that_could_run(
