@@ -81,7 +81,7 @@ def test_a_fix_that_does_harm_is_withdrawn(survive: Survive) -> None:
 
 @pytest.mark.parametrize("volume", ["store:/data", "/srv/app:/data", "nfs:/data"])
 def test_a_service_that_writes_data_gets_no_second_container(volume: str, survive: Survive) -> None:
-    out = survive({"db": {"volumes": [volume]}}, "--failure gone:w1 --failure update --fix fix.yml --all")
+    out = survive({"db": {"volumes": [volume]}}, "--fix fix.yml --all")
 
     for text in (out.text, Path("fix.yml").read_text()):
         assert "replicas:" not in text
@@ -156,7 +156,7 @@ def test_fix_is_kept_even_if_it_reveals_another_finding(survive: Survive) -> Non
     deploy = {"mode": "global", "update_config": {"order": "start-first"}}
     proxy = {"ports": [{"target": 80, "published": 80, "mode": "host"}], "deploy": deploy}
 
-    out = survive({"proxy": proxy}, "--managers 1 --workers 0 --fix fix.yml")
+    out = survive({"proxy": proxy}, "--workers 0 --fix fix.yml")
 
     (fix,) = out.findings["update-stuck", "proxy"]["fixes"]
     assert (fix["changes"][0]["change"], fix["removes"]) == ("update_config.order: stop-first", True)
