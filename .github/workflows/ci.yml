@@ -18,7 +18,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     # .ci/run installs Chromium, the docker CLI and Node from Debian, but only as root. The runner's own user is not
     # root; the user of this container is. --init reaps the processes that the tests kill.
     container:
