@@ -17,7 +17,6 @@ from swarmsim.tools.play.forms import verbs
 from swarmsim.tools.play.lessons import lesson_files
 from swarmsim.tools.play.playground import Playground
 from swarmsim.tools.play.session import EXAMPLE
-from tests.support import nightly
 from .test_protocol import S, Tab
 
 STACK = """\
@@ -157,7 +156,7 @@ def test_a_saved_test_passes_for_ten_seeds(nodes: Any, fault: dict[str, str], tm
 
     (tmp_path / "mine.yml").write_text(STACK, encoding="utf-8")
     assert saved["remark"].startswith("It passes with the seeds 1 to 10.")
-    assert all(run_text(saved["file"], tmp_path, seed).passed for seed in range(1, nightly.size(3, 11)))
+    assert all(run_text(saved["file"], tmp_path, seed).passed for seed in range(1, 11))
 
 
 @pytest.mark.slow
