@@ -56,8 +56,7 @@ def as_csv(results: list[Agreement]) -> str:
 @cache
 def agreements_in(folder: Path, is_whole: bool) -> list[Agreement]:
     files = sorted(folder.glob("*.yaml"))
-    sample = [files[step * len(files) // SAMPLE_SIZE] for step in range(SAMPLE_SIZE)]
-    return list(agreements(files if is_whole else sample))
+    return list(agreements(files if is_whole else nightly.evenly_spaced(SAMPLE_SIZE, files)))
 
 
 def election(without_leader: float) -> Recording:

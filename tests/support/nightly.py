@@ -7,7 +7,7 @@ Hypothesis, and so has no cases to mark.
 from __future__ import annotations
 
 import os
-from collections.abc import Collection, Container, Iterable
+from collections.abc import Collection, Container, Iterable, Sequence
 from typing import TypeVar
 
 import pytest
@@ -22,7 +22,12 @@ def first(count: int, cases: Iterable[object]) -> list[object]:
 
 def sample(count: int, cases: Collection[object]) -> list[object]:
     """Return all cases as test parameters. They are marked `nightly`, except for `count` evenly spaced ones."""
-    return _marked_except({step * len(cases) // count for step in range(count)}, cases)
+    return _marked_except(evenly_spaced(count, range(len(cases))), cases)
+
+
+def evenly_spaced(count: int, cases: Sequence[T]) -> list[T]:
+    """Return only the sample, for a test that judges its cases together."""
+    return [cases[step * len(cases) // count] for step in range(count)]
 
 
 def size(usual: T, nightly: T) -> T:
