@@ -8,7 +8,6 @@ from swarmsim.analysis.checks.expectations import levels, recoveries
 from swarmsim.analysis.history import downtime, needed_nodes, starts
 from swarmsim.analysis.history.replicas import Replicas
 from swarmsim.runner.triggers import Triggers
-from tests.support import nightly
 from tests.support.slips import Slip
 from .compare import answers, disagreements
 
@@ -66,7 +65,7 @@ def is_noticed(seed: int) -> bool:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", nightly.sample(3, MISTAKES))
+@pytest.mark.parametrize("name", MISTAKES)
 def test_the_generated_cases_notice_a_mistake(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     slip, known_seed = MISTAKES[name]
     slip.plant(monkeypatch)

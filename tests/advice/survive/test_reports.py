@@ -55,7 +55,7 @@ def surveyed(stack: dict[str, Any], seed: int) -> Survey:
     return Surveyor([seed], Policy(), default_cases, jobs=1).survey(RunSpec(write_stack(stack)).load)
 
 
-@settings(derandomize=True, max_examples=nightly.size(1, 6), deadline=None)
+@settings(derandomize=True, max_examples=nightly.size(2, 6), deadline=None)
 @given(SERVICES, SERVICES, st.integers(1, 99))
 def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str, Any], seed: int) -> None:
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
@@ -80,7 +80,7 @@ def test_summary_figures_match_the_output_of_run(a: dict[str, Any], b: dict[str,
 
 @pytest.mark.usefixtures("in_process")
 @settings(
-    max_examples=nightly.size(1, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+    max_examples=nightly.size(2, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
 )
 @given(SERVICES, SERVICES, st.booleans())
 def test_an_unrelated_service_hides_no_finding(own: dict[str, Any], other: dict[str, Any], first: bool) -> None:

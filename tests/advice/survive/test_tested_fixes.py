@@ -131,7 +131,7 @@ def longest_time_down(command: list[str], failures: list[str], service: str) -> 
 
 
 @settings(
-    max_examples=nightly.size(1, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+    max_examples=nightly.size(2, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
 )
 @given(SERVICES)
 def test_any_offered_fix_has_its_printed_effect_and_deploys_without_an_error(

@@ -76,7 +76,7 @@ def distance(a: list[float], b: list[float]) -> float:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", nightly.sample(2, OUTAGES))
+@pytest.mark.parametrize("name", OUTAGES)
 def test_skipping_changes_neither_verdicts_nor_recovery_times_nor_terms(name: str) -> None:
     seeds = range(nightly.size(8, 200))
     skipped, sent = ([measure(name, seed, skips) for seed in seeds] for skips in (True, False))
