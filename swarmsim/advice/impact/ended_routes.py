@@ -13,7 +13,7 @@ from typing import NamedTuple
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.scenario.compose.convert import NAMESPACE_LABEL
 from swarmsim.scenario.steps.proxy import traefik_options
-from .entry_points import addresses_in, proxies_for, rules_in, settings_of
+from swarmsim.scenario.workload.entry_points import addresses_in, proxies_for, rules_in, settings_of
 from .unrouted import traefiks_for
 
 _Specs = Mapping[str, ServiceSpec]

@@ -1,184 +1,27 @@
-"""Measures downtime as users see it, for each published port and proxy route.
-
-An entry point's *path* lists the services that a request needs. The entry point is down while any of them is down.
-It is also unreachable while one of them is, unless its requests never cross the overlay network.
-
-A port in host mode needs no route, unless its service needs another that can run on a different node. Services that are
-confined to the same node need no route to each other.
-"""
+"""Gives the impact of a run on an entry point. It applies `history.paths` to the forecasts in `services`."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
-from itertools import product
-from typing import NamedTuple
+from functools import partial
 
+from swarmsim.analysis.history.paths import overlaps, path_down
 from swarmsim.analysis.history.step_function import FOREVER, Period
-from swarmsim.api.behaviour import all_dependencies
-from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
-from swarmsim.api.values import Micros
-from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.workload.dependencies import dependencies
-from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.roles import roles
-from swarmsim.scenario.workload.variable_mask import VariableMask
-from swarmsim.world.sim.registry import repository
+from swarmsim.trace.application import PathStep
 from .services import Impact
-
-#: Proxies that are configured by their backends: the proxy's image, and the label or variable that defines a route.
-_ROUTES = (
-    ("traefik", r"traefik\.((http|tcp)\.routers\.[^.]+|([^.]+\.)?frontend)\.rule|traefik\.port"),
-    ("caddy", r"caddy(_\d+)?"),
-    ("docker-flow-proxy", r"com\.df\.service(Domain|Path)(\.\d+)?"),
-    ("nginx-proxy", r"VIRTUAL_HOST"),
-)
-#: The host in a route such as "Host(`shop.example.com`)", "Host:shop.example.com" or "https://shop.example.com".
-_ROUTE_HOST = re.compile(r"(?:Host\w*(?:\(\s*[`\"]|:)|^(?:https?://)?(?=[\w*.${}-]+(?:[,: ]|$)))([a-z*$][\w*.${}-]*)")
-#: The path in a route such as "PathPrefix(`/api`)", "Path:/api" or "/api".
-_ROUTE_PATH = re.compile(r"(?:Path\w*(?:\(\s*[`\"]|:)|^)(/(?:[\w/.-]|\$\{\w+\})+|\$\{\w+\}(?<=\})(?=[`\"]))")
-
-
-class PathStep(NamedTuple):
-    """One service on a path, or several services of which `needed` must be up."""
-
-    services: tuple[str, ...]
-    needed: int = 1
-
-
-class EntryPoint(NamedTuple):
-    name: str  # `shop.example.com/api` or `port 8080`
-    path: tuple[PathStep, ...]
-    has_outside_proxy: bool = False  # the proxy is not part of the stack, and is assumed to be up
-    routed_service: str = ""  # the service to which the proxy forwards; "" for a published port
-
-
-class RequestPaths:
-    """The entry points of one scenario. Their paths include both declared and assumed dependencies."""
-
-    def __init__(self, scenario: Scenario) -> None:
-        self.scenario = scenario
-        self.dependencies = dependencies(scenario)
-        self._needs = {name: [s for dep in deps for s in dep.services] for name, deps in self.dependencies.items()}
-        self.entry_points = list(self._entry_points())
-
-    def behind(self, service: str) -> tuple[PathStep, ...]:
-        """Return the service's direct and indirect dependencies."""
-        names = (service, *all_dependencies(self._needs, service))
-        needed = (dep.services for name in names for dep in self.dependencies[name] if service not in dep.services)
-        return tuple(dict.fromkeys(map(self._step, needed)))
-
-    def needs_routes(self, entry: EntryPoint) -> bool:
-        """Return whether the entry point's requests can cross the overlay network.
-
-        A port in host mode needs no route to its own service. But a node to which others have no route has none to
-        them either, so that service cannot reach the rest of the path unless it is on the same node.
-        """
-        front, *rest = entry.path
-        endpoints = filter(None, (self.scenario.services[name].endpoint for name in front.services))
-        uses_mesh = any(port.publish_mode is not PublishMode.HOST for e in endpoints for port in e.ports)
-        return entry.has_outside_proxy or uses_mesh or any(self.may_be_apart(name, rest) for name in front.services)
-
-    def may_be_apart(self, service: str, path: Sequence[PathStep]) -> bool:
-        """Return whether some service of the path can run on another node than `service`."""
-        others = (name for step in path for name in step.services)
-        return any(len(self._nodes[service] | self._nodes[name]) > 1 for name in others)
-
-    @cached_property
-    def _nodes(self) -> dict[str, set[str]]:
-        scenario = self.scenario
-        return {name: {host.name for host in ServiceFacts(scenario, name).eligible} for name in scenario.services}
-
-    @cached_property
-    def routed(self) -> set[str]:
-        """The services whose clients depend on routes. A data store has clients even if no service names it."""
-        calls = [(name, step) for name in self.scenario.services for step in self.behind(name)]
-        steps = [step for name, step in calls if self.may_be_apart(name, [step])]
-        steps += [step for entry in self.entry_points if self.needs_routes(entry) for step in entry.path]
-        named = {name for _, step in calls for name in step.services}
-        stores = {name for name, role in roles(self.scenario).items() if role.store and name not in named}
-        return stores | {name for step in steps for name in step.services}
-
-    def _step(self, services: tuple[str, ...]) -> PathStep:
-        """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
-        group = roles(self.scenario)[services[0]].group
-        needed = group.members_needed(len(group))
-        return PathStep(group, needed) if len(services) > 1 and len(group) > 1 else PathStep(services)
-
-    def _entry_points(self) -> Iterator[EntryPoint]:
-        specs = [spec for spec in self.scenario.services.values() if spec.mode != Replicated(0)]
-        all_proxies: set[str] = set()
-        mask = VariableMask.of(self.scenario, in_every_key=True)
-        for spec in specs:
-            for image, route in routes_of(spec, mask.apply):
-                proxies = tuple(proxy.name for proxy in proxies_for(spec, image, specs))
-                all_proxies.update(proxies)
-                front = [PathStep(proxies)] if proxies else []
-                path = tuple(dict.fromkeys((*front, PathStep((spec.name,)), *self.behind(spec.name))))
-                yield EntryPoint(route or self.scenario.stack.short_name(spec.name), path, not proxies, spec.name)
-        for spec in specs:
-            if spec.endpoint and spec.endpoint.ports and spec.name not in all_proxies:
-                ports = dict.fromkeys(str(port.published_port or port.target_port) for port in spec.endpoint.ports)
-                name = f"port {','.join(list(ports)[:2])}{'…' if len(ports) > 2 else ''}"
-                yield EntryPoint(name, (PathStep((spec.name,)), *self.behind(spec.name)))
-
-
-def routes_of(spec: ServiceSpec, hide_variables: Callable[[str], str] = str) -> Iterator[tuple[str, str]]:
-    """Yield the image of each kind of proxy that routes to the service, with the first route's host and path."""
-    for image, rules in rules_in(settings_of(spec)).items():
-        addresses = [address for rule in rules for address in addresses_in(hide_variables(rule))]
-        yield image, "".join(next((address for address in addresses if address[0]), addresses[0]))
-
-
-def settings_of(spec: ServiceSpec) -> dict[str, str]:
-    """Return the variables and labels in which a proxy may find a route."""
-    container = spec.task.container
-    env = {key: value for key, _, value in (text.partition("=") for text in container.env)}
-    return {**env, **container.labels, **spec.labels}
-
-
-def rules_in(settings: Mapping[str, str]) -> dict[str, list[str]]:
-    """Return the rules of the routes, by the image of their proxy."""
-    enabled = ((image, pattern) for image, pattern in _ROUTES if settings.get(f"{image}.enable", "").lower() != "false")
-    by_image = {image: [settings[key] for key in settings if re.fullmatch(pattern, key)] for image, pattern in enabled}
-    return {image: rules for image, rules in by_image.items() if rules}
-
-
-def addresses_in(rule: str) -> list[tuple[str, str]]:
-    """Return each host of a rule with each of its paths. Either is "" if the rule has none."""
-    return list(product(_ROUTE_HOST.findall(rule) or [""], _ROUTE_PATH.findall(rule) or [""]))
-
-
-def proxies_for(service: ServiceSpec, image: str, specs: Iterable[ServiceSpec]) -> list[ServiceSpec]:
-    """Return the proxies of the kind `image` among `specs` that can route to the service."""
-    return [proxy for proxy in specs if proxy.mode != Replicated(0) and _is_proxy_for(proxy, image, service)]
-
-
-def _is_proxy_for(proxy: ServiceSpec, image: str, service: ServiceSpec) -> bool:
-    """Return whether `proxy` runs a proxy of the kind `image` that routes to `service`."""
-    networks = {network.target for network in proxy.task.networks}
-    name = repository(proxy.task.container.image).rpartition("/")[2]
-    listens = bool(proxy.endpoint and proxy.endpoint.ports) or "host" in networks
-    # A helper only prepares the real proxy's configuration. It has a similar image and no ports, or is named `init`.
-    is_helper = (name != image and not listens) or "init" in proxy.name
-    is_connected = any(network.target in networks for network in service.task.networks)
-    return image in name and is_connected and not is_helper
 
 
 def path_impact(path: Sequence[PathStep], impacts: Mapping[str, Impact]) -> Impact:
     """Return the longest continuous time during which any step of the path was down."""
-    periods: list[tuple[Micros, Micros]] = []
     longest, crashing = 0, False
     for step in path:
         step_impacts = [impacts.get(name, Impact()) for name in step.services]
         min_down = len(step_impacts) - step.needed + 1
-        periods += _step_periods(step, impacts)
         crashing = crashing or sum(impact.crashing for impact in step_impacts) >= min_down
         if len(step_impacts) == 1:  # `down`, unlike the periods, includes a restart delay that outlasted the run
             longest = max(longest, step_impacts[0].down)
-    merged = _overlaps(periods, 1)
+    merged = path_down(path, partial(_down_periods, impacts))
     if merged and merged[-1][1] == FOREVER:
         return Impact(down=longest, recovers=False, ends_down=True)
     longest = max([longest, *(until - since for since, until in merged)])
@@ -199,12 +42,7 @@ def path_unreachable(
 def step_outages(step: PathStep, impacts: Mapping[str, Impact], unreachable: Mapping[str, Impact]) -> list[Period]:
     """Return the periods in which too few of the step's services were up and reachable."""
     seen = {**impacts, **_down_or_unreachable([step], impacts, unreachable)}
-    return [Period(*period) for period in _step_periods(step, seen)]
-
-
-def _step_periods(step: PathStep, impacts: Mapping[str, Impact]) -> list[tuple[Micros, Micros]]:
-    periods = [period for name in step.services for period in _down_periods(impacts.get(name, Impact()))]
-    return _overlaps(periods, len(step.services) - step.needed + 1)
+    return path_down([step], partial(_down_periods, seen))
 
 
 def _down_or_unreachable(
@@ -215,24 +53,12 @@ def _down_or_unreachable(
     for name in (name for step in path for name in step.services if name in unreachable):
         # A cluster is also down without its quorum, although some members are still reachable.
         own = impacts.get(name, Impact())
-        periods = _overlaps([*_down_periods(own), *_down_periods(unreachable[name])], 1)
+        periods = overlaps([*_down_periods(impacts, name), *_down_periods(unreachable, name)], 1)
         seen[name] = replace(unreachable[name], crashing=own.crashing, down_periods=tuple(periods))
     return seen
 
 
-def _down_periods(impact: Impact) -> list[tuple[Micros, Micros]]:
-    periods = list(impact.down_periods)
-    return [*periods[:-1], (periods[-1][0], FOREVER)] if impact.ends_down else periods
-
-
-def _overlaps(periods: Sequence[tuple[Micros, Micros]], count: int) -> list[tuple[Micros, Micros]]:
-    """Return the intervals in which at least `count` of the periods overlap."""
-    edges = sorted(edge for since, until in periods for edge in ((since, False), (until, True)))
-    intervals, open_now, since = [], 0, 0
-    for at, is_end in edges:
-        open_now += -1 if is_end else 1
-        if not is_end and open_now == count:
-            since = at
-        elif is_end and open_now == count - 1 and at > since:
-            intervals.append((since, at))
-    return intervals
+def _down_periods(impacts: Mapping[str, Impact], name: str) -> list[Period]:
+    impact = impacts.get(name, Impact())
+    periods = [Period(*period) for period in impact.down_periods]
+    return [*periods[:-1], Period(periods[-1].since, FOREVER)] if impact.ends_down else periods

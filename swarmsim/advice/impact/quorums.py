@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from itertools import pairwise
+from collections.abc import Mapping
 
-from swarmsim.analysis.history import History, View
-from swarmsim.analysis.history.step_function import Period
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.paths import member_down_periods, overlaps
 from swarmsim.runner.result import Result
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
@@ -19,14 +18,8 @@ def without_quorum(history: History, group: MemberGroup, size: int, impacts: Map
     if isinstance(group, FailoverGroup):
         per_service, size = 1, len(group)
     too_many = size - group.members_needed(size) + 1
-    missing = [period for name in group for period in _member_down_periods(history, name, per_service)]
-    edges = sorted({at for period in missing for at in period})
-    lost: list[Period] = []
-    for since, until in pairwise(edges):
-        if sum(period.since <= since < period.until for period in missing) >= too_many:
-            if lost and lost[-1].until == since:  # extend the previous period
-                since = lost.pop().since
-            lost.append(Period(since, until))
+    missing = [period for name in group for period in member_down_periods(history, name, per_service)]
+    lost = overlaps(missing, too_many)
     if not lost:
         return Impact()
     forever = lost[-1].until >= history.end and any(not impacts.get(name, Impact()).recovers for name in group)
@@ -43,15 +36,3 @@ def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
             size = facts.replicas or len(facts.eligible)
             by_service[name] = without_quorum(result.history, role.group, size, impacts)
     return by_service
-
-
-def _member_down_periods(history: History, service: str, size: int) -> Iterator[Period]:
-    """Yield each period of downtime once for every member that was down in it."""
-    downtime = history.downtime[service]
-    if size == 1:
-        yield from downtime.down_periods
-        return
-    available = history.replicas.of(service).counts[View.AVAILABLE]
-    for outage in downtime.outages:
-        for since, until, count in available.spans(outage.since, outage.until):
-            yield from [Period(since, until)] * (size - count)

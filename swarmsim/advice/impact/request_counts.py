@@ -16,9 +16,11 @@ from swarmsim.analysis.history.requests import ClientRequests, clients
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.analysis.history.traffic import SERVED
 from swarmsim.api.behaviour import all_dependencies
+from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.text import join_and
+from swarmsim.trace.application import PathStep
 from swarmsim.trace.events import ClientStarted
-from .entry_points import PathStep, RequestPaths, step_outages
+from .entry_points import step_outages
 from .services import Impact
 
 

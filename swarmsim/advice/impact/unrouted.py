@@ -8,10 +8,10 @@ from swarmsim.api.specs import ContainerSpec, Replicated, ServiceSpec, TaskSpec
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.proxy import listing_period
 from swarmsim.scenario.steps.traefik import Mistake, is_exposed, possible_routes
+from swarmsim.scenario.workload.entry_points import proxies_for
 from swarmsim.scenario.workload.flaws import Flaw
 from swarmsim.scenario.workload.variable_mask import variable_uses
 from swarmsim.text import Predicate
-from .entry_points import proxies_for
 
 #: Stands for a Traefik that is not among the known services. Its version is unknown.
 OUTSIDE_TRAEFIK = ServiceSpec("traefik", TaskSpec(ContainerSpec("traefik")))

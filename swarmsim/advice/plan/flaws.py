@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator
 
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
-from swarmsim.advice.impact.entry_points import addresses_in
 from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.api.specs import ContainerSpec
+from swarmsim.scenario.workload.entry_points import addresses_in
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import Flaw, blocks_its_updates, moving_port, second_instance, split_data
 from swarmsim.scenario.workload.variable_mask import VariableMask

@@ -6,13 +6,15 @@ from dataclasses import replace
 from functools import cached_property
 
 from swarmsim.advice.impact.ended_routes import EndedRoute, ended_routes
-from swarmsim.advice.impact.entry_points import EntryPoint, RequestPaths, path_impact
+from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import count_of
+from swarmsim.trace.application import EntryPoint
 from .changes import Action, ServiceChange
 from .comparison import Comparison, published_ports
 from .rollout import Refusal, Rollout, simulate

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from swarmsim.advice.impact.entry_points import RequestPaths
 from swarmsim.advice.impact.request_counts import client_path
 from swarmsim.api.specs import ConfigSpec, Replicated, SecretSpec, ServiceSpec
 from swarmsim.errors import SwarmsimError
@@ -15,6 +14,7 @@ from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.options.overrides import request_entry
 from swarmsim.scenario.steps.proxy import forwarding
 from swarmsim.scenario.steps.request import parse_rate
+from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import MemberGroup, roles
 from .changes import Action

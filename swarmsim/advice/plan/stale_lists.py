@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import Fix
-from swarmsim.advice.impact.entry_points import EntryPoint
 from swarmsim.advice.impact.unrouted import traefiks_for
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.values import Micros
@@ -22,6 +21,7 @@ from swarmsim.scenario.steps.traefik import (
     virtual_ip_change,
 )
 from swarmsim.text import format_range, join_and
+from swarmsim.trace.application import EntryPoint
 from .changes import Action
 from .planner import Plan
 

@@ -6,10 +6,10 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from swarmsim.advice.impact.entry_points import RequestPaths
 from swarmsim.api.health import health_check
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.files.writer import as_flow
+from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask

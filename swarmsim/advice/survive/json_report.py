@@ -38,7 +38,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from swarmsim.advice.findings.finding import Fix
-from swarmsim.advice.impact.entry_points import EntryPoint, path_impact
+from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.services import Impact, unreachable_as_json
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
@@ -46,6 +46,7 @@ from swarmsim.scenario.survival.failure_cases import KINDS
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.scenario.workload.unchecked import unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
+from swarmsim.trace.application import EntryPoint
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .assumptions import assumptions

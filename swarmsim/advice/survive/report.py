@@ -12,7 +12,6 @@ from functools import cached_property
 
 from swarmsim.advice.findings.excerpts import as_mapping
 from swarmsim.advice.findings.finding import Setting
-from swarmsim.advice.impact.entry_points import EntryPoint, PathStep, RequestPaths
 from swarmsim.advice.impact.request_counts import describe_assumed_needs
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.checks.verdict import format_seconds
@@ -23,6 +22,7 @@ from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.run_spec import describe_assumed_cluster
 from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
+from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import ServiceRole, roles
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, describe_nodes
@@ -30,6 +30,7 @@ from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_s
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import count_of, join_and, join_commas
+from swarmsim.trace.application import EntryPoint, PathStep
 from . import sensitivity
 from .assumptions import assumptions
 from .findings import Survey, SurveyFinding, Symptom, group_by_cause

@@ -8,7 +8,6 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
-from swarmsim.advice.impact.entry_points import RequestPaths
 from swarmsim.advice.impact.quorums import quorums
 from swarmsim.advice.impact.request_counts import client_path, count_requests
 from swarmsim.advice.impact.services import Impact, impacts, unreachable_impacts
@@ -26,6 +25,7 @@ from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.survival.failure_cases import FailureCase, kind_of
+from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from swarmsim.advice.findings.finding import Basis
-from swarmsim.advice.impact.entry_points import PathStep, path_unreachable
+from swarmsim.advice.impact.entry_points import path_unreachable
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.history.downtime import MIN_UPTIME
 from swarmsim.api.values import Micros
@@ -20,6 +20,7 @@ from swarmsim.scenario.survival.failure_cases import FailureCase
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import Predicate
+from swarmsim.trace.application import PathStep
 
 #: Identifies a symptom, the effect of one cause on one service, by that cause and service.
 SymptomKey = tuple[Cause, str]

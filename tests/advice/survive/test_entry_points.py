@@ -9,10 +9,12 @@ import pytest
 from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
-from swarmsim.advice.impact.entry_points import PathStep, RequestPaths, path_impact
+from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.services import Impact
 from swarmsim.advice.survive.assumptions import assumptions
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.workload.entry_points import RequestPaths
+from swarmsim.trace.application import PathStep
 from .conftest import Survive, on, write_stack
 
 CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "2s"}}

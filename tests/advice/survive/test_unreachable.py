@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.advice.impact.entry_points import PathStep, RequestPaths, path_unreachable
+from swarmsim.advice.impact.entry_points import path_unreachable
 from swarmsim.advice.impact.services import Impact
 from swarmsim.advice.survive import runs
 from swarmsim.advice.survive.findings import Surveyor
@@ -19,6 +19,8 @@ from swarmsim.advice.survive.trial import Policy
 from swarmsim.advice.survive.unreachable import HEADING
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.survival.failure_cases import FailureCase
+from swarmsim.scenario.workload.entry_points import RequestPaths
+from swarmsim.trace.application import PathStep
 from .conftest import Survive, on, write_stack
 
 M1, W1 = on("node.hostname == m1"), on("node.hostname == w1")

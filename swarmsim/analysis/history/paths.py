@@ -1,0 +1,48 @@
+"""Measures when an entry point was down. Every command uses this measure.
+
+An entry point's *path* lists the services that a request needs. The entry point is down while any of them is down.
+It is also unreachable while one of them is, unless its requests never cross the overlay network.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+
+from swarmsim.trace.application import PathStep
+from . import History
+from .reasons import View
+from .step_function import Period
+
+
+def path_down(path: Sequence[PathStep], down_periods: Callable[[str], Iterable[Period]]) -> list[Period]:
+    """Return the periods in which some step had too few services. `down_periods` gives those of one service."""
+    periods: list[Period] = []
+    for step in path:
+        missing = (period for name in step.services for period in down_periods(name))
+        periods += overlaps(missing, len(step.services) - step.needed + 1)
+    return overlaps(periods, 1)
+
+
+def overlaps(periods: Iterable[Period], count: int) -> list[Period]:
+    """Return the intervals in which at least `count` of the periods overlap."""
+    edges = sorted(edge for since, until in periods for edge in ((since, False), (until, True)))
+    intervals, open_now, since = [], 0, 0
+    for at, is_end in edges:
+        open_now += -1 if is_end else 1
+        if not is_end and open_now == count:
+            since = at
+        elif is_end and open_now == count - 1 and at > since:
+            intervals.append(Period(since, at))
+    return intervals
+
+
+def member_down_periods(history: History, service: str, size: int) -> Iterator[Period]:
+    """Yield each period of downtime once for every member that was down in it."""
+    downtime = history.downtime[service]
+    if size == 1:
+        yield from downtime.down_periods
+        return
+    available = history.replicas.of(service).counts[View.AVAILABLE]
+    for outage in downtime.outages:
+        for since, until, count in available.spans(outage.since, outage.until):
+            yield from [Period(since, until)] * (size - count)
