@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from swarmsim.analysis.history.long_runs import LONG_RUN
 from swarmsim.api.objects import NodeCsiInfo
-from swarmsim.api.specs import ClusterSpec
+from swarmsim.api.specs import ClusterSpec, ServiceSpec
 from swarmsim.api.states import Availability
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.faults import Fault
@@ -31,15 +32,39 @@ def needs_gossip(scenario: Scenario) -> bool:
 
 
 def _uses_routes(scenario: Scenario) -> bool:
-    """Return True if an expectation, a condition or a container's `needs` depends on the routes between nodes."""
+    """Return True if an expectation, a condition, an uptime or a container's `needs` depends on routes."""
     for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
         if isinstance(e, Expectation) and e.subject == "service" and e.aspect in ("serving", *RECOVERY_KEYS):
             return True
-    if any(e.aspect == "uptime" for e in scenario.expect) and _has_key(scenario.data.get("timeline"), "port"):
+    if any(e.aspect == "uptime" and e.subject == "service" for e in scenario.expect) and uptime_counts_routes(scenario):
         return True
-    specs = [*scenario.services.values(), *(spec for stack in scenario.deploys.values() for spec in stack.services)]
+    if _reports_uptime(scenario) and _has_entry_points(scenario):
+        return True
     # A step or the settings of a user's command can also give a service its `needs`.
-    return any(spec.task.container.behaviour.needs for spec in specs) or _has_key(scenario.data, "needs")
+    return any(spec.task.container.behaviour.needs for spec in _all_specs(scenario)) or _has_key(scenario.data, "needs")
+
+
+def uptime_counts_routes(scenario: Scenario) -> bool:
+    """Return False if nodes only crash at a rate and nothing is published. Such a year is faster without gossip."""
+    others = (entry for entry in scenario.timeline if not (entry.rate and entry.verb == "crash"))
+    return (
+        not scenario.has_rates or any(not entry.action.keeps_routes for entry in others) or _has_entry_points(scenario)
+    )
+
+
+def _reports_uptime(scenario: Scenario) -> bool:
+    ends = (entry.at.high + max(entry.duration_range or [0]) for entry in scenario.timeline)
+    return scenario.has_rates or (scenario.duration or max(ends, default=0)) >= LONG_RUN
+
+
+def _has_entry_points(scenario: Scenario) -> bool:
+    from swarmsim.scenario.workload.entry_points import routes_of
+
+    return any(spec.ports or any(routes_of(spec)) for spec in _all_specs(scenario))
+
+
+def _all_specs(scenario: Scenario) -> list[ServiceSpec]:
+    return [*scenario.services.values(), *(spec for stack in scenario.deploys.values() for spec in stack.services)]
 
 
 def _has_key(data: object, key: str) -> bool:

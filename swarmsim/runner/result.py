@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from swarmsim.analysis.web import Page
     from swarmsim.analysis.web.recording import Recording
     from swarmsim.api.specs import ContainerSpec
+    from swarmsim.trace.application import Application
 
 #: Recording messages and timers means repeating the run. With more SimPy events or trace events than these, that takes
 #: seconds, so the HTML report omits the recording.
@@ -82,6 +83,14 @@ class Result:
     #: The verdicts from the time when the controller stopped. They replace those on the whole run.
     verdicts_at_stop: tuple[Verdict, ...] = ()
     is_in_doubt: bool = False  # the user's command did not run as it really would, so a FAIL of the swarm is UNKNOWN
+
+    def __post_init__(self) -> None:
+        self.trace.describe_application = self._describe_application
+
+    def _describe_application(self) -> Application:
+        from .application import describe_application
+
+        return describe_application(self)
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
@@ -310,6 +319,19 @@ class Result:
 
         uptimes = {name: measured_uptime(self.history, name) for name in self.history.services.by_name}
         return {name: uptime.percent if uptime else None for name, uptime in uptimes.items()}
+
+    @cached_property
+    def entry_point_uptime(self) -> dict[str, float | None]:
+        """The same for each published port and proxy route, which is down while a service that it needs is down."""
+        from swarmsim.analysis.history.long_runs import measured_uptime
+
+        uptimes = {path.name: measured_uptime(self.history, path) for path in self.history.application.entry_points}
+        return {name: uptime.percent if uptime else None for name, uptime in uptimes.items()}
+
+    @property
+    def starts_without_data(self) -> dict[str, int]:
+        """How often each service started without its data, if it ever did. An uptime counts that time as up."""
+        return {name: len(times) for name, times in self.history.application.starts_without_data.items()}
 
     @property
     def outages(self) -> dict[str, list[OutageRecord]]:

@@ -1,8 +1,15 @@
-"""Defines the entry points of an application, as plain data."""
+"""Defines what a run's files say about its application and its events do not, such as the entry points.
+
+This is plain data, so that checks and figures need no scenario. `runner/application.py` fills it in. Saved traces have
+these tuples as lists, so add a field only at the end, and give it a default.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import NamedTuple
+
+from swarmsim.api.values import Micros
 
 
 class PathStep(NamedTuple):
@@ -17,3 +24,34 @@ class EntryPoint(NamedTuple):
     path: tuple[PathStep, ...]
     has_outside_proxy: bool = False  # the proxy is not part of the stack, and is assumed to be up
     routed_service: str = ""  # the service to which the proxy forwards; "" for a published port
+
+
+class RequestPath(NamedTuple):
+    """All that the clients of an entry point or of a service depend on."""
+
+    name: str  # unique among the entry points
+    service: str  # the service that answers the requests
+    steps: tuple[PathStep, ...]
+    guessed: tuple[PathStep, ...] = ()  # the steps that no `needs` confirms
+    needs_routes: bool = False  # whether a missing route counts as time down
+    has_outside_proxy: bool = False
+
+    @property
+    def services(self) -> list[str]:
+        return list(dict.fromkeys(name for step in self.steps for name in step.services))
+
+    def without_guesses(self) -> RequestPath:
+        return self._replace(steps=tuple(step for step in self.steps if step not in self.guessed), guessed=())
+
+
+class Application(NamedTuple):
+    """Services have their full names here."""
+
+    entry_points: tuple[RequestPath, ...] = ()
+    paths: Mapping[str, RequestPath] = {}  # by service: its proxies, itself and its dependencies
+    quorums: Mapping[str, tuple[int, int]] = {}  # the members, and how many must be up, if replicas form a cluster
+    unnamed_stores: tuple[str, ...] = ()  # the data stores that no service is known to need
+    starts_without_data: Mapping[str, list[Micros]] = {}  # by service
+    entry_names: Mapping[str, str] = {}  # by the label of each entry or repetition: the entry's name in the file
+    short_names: Mapping[str, str] = {}  # of the services, as `needs` takes them
+    on_all_replicas: tuple[str, ...] = ()  # the names of the faults that hit every replica, however many there are

@@ -21,6 +21,7 @@ from swarmsim._compat import accepts_old_names
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from . import events as catalogue
+from .application import Application
 
 #: Lines are hashed in chunks, because the whole trace as one string would be the largest object in a long run.
 DIGEST_CHUNK_LINES = 1_000
@@ -131,6 +132,8 @@ class Trace:
         self.counts: dict[str, int] = {}  # the number of notes of each kind, even if they are not kept
         self.listeners: list[Callable[[Recorded], None]] = []
         self.verbose = verbose
+        #: Set when the run has ended. It is a function because most runs never need the result.
+        self.describe_application: Callable[[], Application] = Application
         self._digest: str | None = None
         self._by_kind: dict[type, list[Recorded]] = {}
         self._indexed_count = 0  # the number of events in `_by_kind`
@@ -169,6 +172,7 @@ class Trace:
         clone.events = list(self.events)
         clone.notes = list(self.notes)
         clone.counts = dict(self.counts)
+        clone.describe_application = self.describe_application
         return clone
 
     def note(self, kind: str, at: Micros, *fields: Any) -> None:

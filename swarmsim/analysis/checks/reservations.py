@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from swarmsim.api.states import UPDATE_PAUSED, UpdateState
 from swarmsim.text import count_of, join_and
+from ..history.long_runs import is_long
 from .outcome import Outcome
 from .result import RunResult
 
 CAVEAT, ROLLBACK, PAUSE, WARNING = "a caveat", "a rolled-back update", "a paused update", "a warning"
+NO_DATA = "starts without data"
 _ROLLED_BACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED)
 
 
@@ -23,6 +25,8 @@ def find_reservations(result: RunResult) -> dict[str, str]:
         texts[ROLLBACK] = f"the update of {join_and(names)} rolled back"
     if names := [short_name(name) for name, s in services if s.update.now in UPDATE_PAUSED and not s.removed]:
         texts[PAUSE] = f"the update of {join_and(names)} paused"
+    if is_long(result.history) and (starts := result.history.application.starts_without_data):
+        texts[NO_DATA] = f"{count_of(sum(map(len, starts.values())), 'start')} without data"
     if result.unused:
         texts[WARNING] = count_of(len(result.unused), "warning")
     return texts

@@ -1,86 +1,164 @@
-"""Describes each service's uptime and the worst outages, for the report, the figure and the page of a long run."""
+"""Words the uptimes and outages of a long run, for its verdicts, report, figure and page."""
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import ceil
 
 from swarmsim.text import count_of, join_and
-from ..history import History
-from ..history.long_runs import measured_uptime, services_by_downtime
+from swarmsim.trace.application import PathStep, RequestPath
+from ..history import History, View
+from ..history.down_causes import causes_in, main_cause, shares, time_by_cause, time_by_entry
+from ..history.long_runs import is_long, lowest_uptime, measured_uptime
+from ..history.missing import describe_missing
 from ..history.outage_records import OutageRecord, outage_records
-from ..history.uptime import LEADER, format_uptime
-from .verdict import format_length, format_seconds
+from ..history.paths import service_down
+from ..history.step_function import FOREVER, Period
+from ..history.uptime import LEADER, Subject, Uptime, count_starts_without_data, format_uptime, services_of
+from .verdict import format_day, format_rough, format_seconds
 
-MAX_SERVICES, MAX_OUTAGES = 12, 5
 #: Has parentheses, because a service may be named `leader`.
 LEADER_LABEL = "(leader)"
-SCOPE = "Only the failures in the file are counted."
+SCOPE = "Only the failures that you gave are counted."
+_WHOLE_RUN = Period(0, FOREVER)
 
 
-def uptime_lines(history: History) -> list[str]:
-    """Return the section for the terminal, not yet wrapped."""
-    rows = uptime_rows(history)
-    width = max(len(name) for name, _ in rows)
-    lines = [*(f"{name:<{width}}  {text}" for name, text in rows), SCOPE]
-    if skipped := history.entries.skipped_repairs:
-        lines.append(f"The repairs that were under way at {format_seconds(skipped.since)} were ended there.")
-    outages = worst_outages(history)
-    shown = outages[:MAX_OUTAGES]
-    if shown:
-        lines.append(f"worst outages ({len(shown)} of {len(outages)}):")
-    for outage in shown:
-        headline, cause = describe_outage(history, outage)
-        lines += [f"  {headline}", f"      {cause}"]
-    if any(outage.on_one_node_since is not None for outage in shown):
-        lines.append("Swarm does not move a task back when a node returns.")
-    return lines
+def name_of(subject: Subject) -> str:
+    return subject.name if isinstance(subject, RequestPath) else subject or LEADER_LABEL
 
 
-def uptime_rows(history: History) -> list[tuple[str, str]]:
-    """Return a label and a text for each of the worst services, and for the leader."""
-    names = services_by_downtime(history)
-    rows = [(name, describe_uptime(history, name)) for name in names[:MAX_SERVICES]]
-    if rest := names[MAX_SERVICES:]:
-        rows.append(("…", f"{count_of(len(rest), 'more service')}, down for no longer than these"))
-    return [*rows, (LEADER_LABEL, describe_uptime(history, LEADER))]
+def describe_lowest(history: History) -> str:
+    """Return the answer of a long run, such as `99.87% uptime (port 80)`."""
+    lowest = lowest_uptime(history)
+    text = f"{format_uptime(lowest[1].percent)} uptime ({name_of(lowest[0])})" if lowest else "uptime not measured"
+    still_down = [name for name, downtime in history.downtime.items() if downtime.ends_down]
+    return f"{text}, {join_and(still_down, 2)} down at the end" if still_down else text
 
 
-def describe_uptime(history: History, name: str) -> str:
+def describe_uptime(history: History, subject: Subject) -> str:
     """Return a text such as `99.99946% uptime · down 9 times, 170.1 s in total · degraded for 19.6 s`."""
-    uptime = measured_uptime(history, name)
+    uptime = measured_uptime(history, subject)
     if uptime is None:
         return "uptime not measured"
     parts = [f"{format_uptime(uptime.percent)} uptime"]
     if uptime.down:
-        state = "no leader" if name == LEADER else "down"
-        parts.append(f"{state} {count_of(len(uptime.down_periods), 'time')}, {format_length(uptime.down)} in total")
-    if name != LEADER and (degraded := history.downtime[name].total_degraded):
-        parts.append(f"degraded for {format_length(degraded)}")
-    if name != LEADER and history.is_longer_unreachable(name):
-        parts.append(f"unreachable for {format_length(history.unreachable[name].total_down)}")
+        state = "no leader" if subject == LEADER else "down"
+        parts.append(f"{state} {count_of(len(uptime.down_periods), 'time')}, {format_rough(uptime.down)} in total")
+    if uptime.ends_down:
+        parts[-1] += ", and at the end"
+    if starts := count_starts_without_data(history, subject):
+        parts.append(f"{count_of(starts, 'start')} without data")
+    if isinstance(subject, str) and subject != LEADER:
+        if degraded := history.downtime[subject].total_degraded:
+            parts.append(f"degraded for {format_rough(degraded)}")
+        if history.is_longer_unreachable(subject):
+            parts.append(f"unreachable for {format_rough(history.unreachable[subject].total_down)}")
     return " · ".join(parts)
 
 
+def describe_lost_data(history: History, services: Iterable[str], period: Period = _WHOLE_RUN) -> str:
+    """Return a text such as `db started without its data 6 times`, or ""."""
+    starts = history.application.starts_without_data
+    counts = Counter(name for name in services for at in starts.get(name, ()) if period.since <= at < period.until)
+    if not counts:
+        return ""
+    whose = "its" if len(counts) == 1 else "their"
+    return f"{join_and(list(counts), 5)} started without {whose} data {count_of(counts.total(), 'time')}"
+
+
+def describe_guesses(history: History, paths: Sequence[RequestPath]) -> str:
+    """Return a clause that begins with `if`, on the guessed dependencies that were down, or "" if none was."""
+    guessed = ((path, name) for path in paths for step in path.guessed for name in step.services)
+    names = list(dict.fromkeys(name for path, name in guessed if service_down(history, name, path.needs_routes)))
+    if not names:
+        return ""
+    # `needs` cannot say that some members of a cluster are enough.
+    single = next((name for name in names if any(PathStep((name,)) in path.guessed for path in paths)), "")
+    example = f"x-sim: {{needs: {{{history.application.short_names.get(single, 'SERVICE')}: fail}}}}"
+    advice = f"list all that each service needs, as in `{example}` or `needs: []`"
+    return f"if requests need {join_and(names)}, which is a guess; {advice}"
+
+
+def assumptions(history: History) -> Iterator[str]:
+    """Yield a sentence on each assumption that the uptimes of the entry points rest on."""
+    application = history.application
+    if guesses := describe_guesses(history, application.entry_points):
+        yield f"The entry points' uptimes hold {guesses}."
+    counted = {name for path in application.entry_points for name in path.services}
+    if counted and (stores := [name for name in application.unnamed_stores if name not in counted]):
+        yield f"No entry point counts {join_and(stores)}, which no service names; if one uses it, add `needs`."
+    if any(path.has_outside_proxy for path in application.entry_points):
+        yield "A proxy outside the stack is assumed to be up; add its file with --with-stack."
+
+
+def notes(history: History) -> Iterator[str]:
+    """Yield the sentences that follow the uptimes: lost data, the causes of the lowest uptime, and assumptions."""
+    if lost := describe_lost_data(history, history.application.starts_without_data):
+        yield f"Data at risk: {lost}, which counts as up; see `swarmsim survive`."
+    if (lowest := lowest_uptime(history)) and lowest[1].down:
+        parts = causes_in(history, lowest[0], lowest[1].down_periods)
+        causes = describe_shares(shares(time_by_cause(parts)), shares(time_by_entry(history, parts)))
+        yield f"{name_of(lowest[0])}: {causes}."
+    if history.entries.steady_at is None:
+        yield "Uptime is measured once every service has all its replicas, and that never happened."
+    yield from assumptions(history)
+    if skipped := history.entries.skipped_repairs:
+        yield f"The repairs that were under way after {format_rough(skipped.since)} were ended there."
+    yield SCOPE
+
+
+def describe_shares(by_cause: Mapping[str, float], by_entry: Mapping[str, float]) -> str:
+    """List the causes of a time down. The entries follow, unless their names are only the verbs of those causes."""
+    text = f"time down from {_format_shares(by_cause)}"
+    verbs = {cause.partition(":")[0] for cause in by_cause}
+    return text if verbs.issuperset(by_entry) else f"{text}; by entry: {_format_shares(by_entry)}"
+
+
+def _format_shares(fractions: Mapping[str, float]) -> str:
+    texts = [f"{key} ({share:.0%})" for key, share in fractions.items() if share > 0.005]
+    return ", ".join(texts if len(texts) == len(fractions) else [*texts, "others (<1%)"])
+
+
+def describe_longest(history: History, subject: Subject, uptime: Uptime, is_endless: bool) -> Iterator[str]:
+    """Yield sentences on the longest time down. If the period `is_endless`, that is one that lasts to its end."""
+    down = max(uptime.down_periods, key=lambda period: period.length)
+    if is_endless and uptime.ends_down:
+        down = uptime.down_periods[-1]
+    cause = main_cause(causes_in(history, subject, [down]))
+    began = f"on {format_day(down.since)}" if is_long(history) else f"at {format_seconds(down.since)}"
+    length = "lasted to the end" if down.until == history.end else f"took {format_rough(down.length)}"
+    yield f"The longest outage began {began}, and {length}: {describe_cause(cause.text, cause.nodes, '`')}."
+    for name in services_of(subject):
+        if missing := describe_missing(history, name, down.since + down.length // 2, View.REACHABLE):
+            yield f"{name} had {missing}."
+
+
+def describe_cause(cause: str, nodes: Sequence[str], quote: str = "") -> str:
+    """Put the nodes behind the verb, as in `crash w1: no leader`."""
+    verb, colon, circumstance = cause.partition(": ")
+    return f"{quote}{verb} {join_and(nodes)}".rstrip() + quote + colon + circumstance
+
+
 def worst_outages(history: History) -> list[OutageRecord]:
-    """Return all outages, by their time down and then by their length. Each service's worst one comes first."""
-    outages = (outage for name in history.downtime for outage in outage_records(history, name))
-    ranked = sorted(outages, key=lambda outage: (-outage.down, outage.since - outage.until))
-    worst = {outage.service: outage for outage in reversed(ranked) if outage.down}
-    return sorted(ranked, key=lambda outage: outage is not worst.get(outage.service))
+    """Return the worst outage of each service, by their time down and then by their length."""
+
+    def rank(outage: OutageRecord) -> tuple[int, int]:
+        return outage.down, outage.until - outage.since
+
+    by_service = filter(None, (outage_records(history, name) for name in history.downtime))
+    return sorted((max(outages, key=rank) for outages in by_service), key=rank, reverse=True)
 
 
-def describe_outage(history: History, outage: OutageRecord) -> tuple[str, str]:
-    """Return what happened and why. The cause is empty if the service was degraded without any timeline entry."""
+def describe_outage(history: History, outage: OutageRecord, is_exact: bool = False) -> str:
+    """Say what happened and why. An exact time is rounded up, so that `why --at` sees the outage."""
     at = outage.down_since or outage.since
-    length = format_length(outage.down or outage.until - outage.since)
-    time = format_seconds(ceil(at / 100_000) * 100_000)  # rounded up, so that `why --at` sees the outage
-    headline = f"{outage.service} {'down' if outage.down else 'degraded'} for {length}, at {time}"
+    length = format_rough(outage.down or outage.until - outage.since)
+    time = f"at {format_seconds(ceil(at / 100_000) * 100_000)}" if is_exact else f"on {format_day(at)}"
+    headline = f"{outage.service} {'down' if outage.down else 'degraded'} for {length} {time}"
     if not outage.is_over:
-        headline += "; not recovered at the end"
-    verb, colon, circumstance = outage.cause.partition(": ")
+        headline += ", and not recovered"
+    cause = describe_cause(outage.cause, outage.nodes)
     if outage.on_one_node_since is not None:
-        desired = history.services.by_name[outage.service].desired.at(at)
-        replicas = "both replicas" if desired == 2 else f"all {desired} replicas"
-        node = "that node" if len(outage.nodes) == 1 else "one of them"
-        circumstance = f"{replicas} had been on {node} since {format_seconds(outage.on_one_node_since)}"
-    return headline, f"{verb} {join_and(outage.nodes)}".rstrip() + colon + circumstance
+        cause += f" since {format_day(outage.on_one_node_since)}"
+    return f"{headline} · {cause}" if cause else headline

@@ -227,6 +227,19 @@ def format_length(us: Micros) -> str:
     return format_seconds(us) if us < 600_000_000 else format_exact(us - us % 1_000_000)
 
 
+def format_rough(us: Micros) -> str:
+    """Format a duration of a long run, rounded down to two units: `47.6 s`, `1 h 54 min` or `2 d 3 h`."""
+    if us < UNITS["h"]:
+        return format_length(us)
+    return format_exact(us - us % UNITS["m" if us < UNITS["d"] else "h"])
+
+
+def format_day(us: Micros) -> str:
+    """Format a time of a long run, such as `day 131, 21:54`. A run begins on day 0."""
+    minutes = us // UNITS["m"]
+    return f"day {minutes // 1440}, {minutes // 60 % 24:02}:{minutes % 60:02}"
+
+
 def format_run_time(us: Micros) -> str:
     """Format a duration that is often a round number: `60 s`, `47.6 s` or `1 h 30 min`."""
     return format_length(us).replace(".0 s", " s")

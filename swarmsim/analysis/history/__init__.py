@@ -22,6 +22,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     downtime        the outages, and the time down, degraded or unreachable; `starts` finds interrupted starts
     paths           the time down of an entry point, which needs several services
     uptime          the share of the time without being down; `long_runs` says which reports lead with it
+    down_causes     what kept a service or an entry point down at each moment; see `first_causes`, `node_faults`
     outage_records  each outage with a short cause, for tables and sums
     crash_loops     the periods in which a service's containers kept exiting
     leaderless      the periods in which no leader could commit a write
@@ -52,6 +53,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
+from swarmsim.trace.application import Application
 from swarmsim.trace.recorder import Recorded, Trace
 from .crash_loops import CrashLoops
 from .downtime import MIN_UPTIME, Downtime, ServiceOutage, read_downtime
@@ -150,6 +152,10 @@ class History:
     @cached_property
     def is_raft_only(self) -> bool:
         return self.trace.is_raft_only()
+
+    @cached_property
+    def application(self) -> Application:
+        return self.trace.describe_application()
 
     @cached_property
     def logs(self) -> LogHistories:

@@ -168,6 +168,20 @@ def outage_statuses(
         at = until
 
 
+def down_statuses(history: History, name: str, down: Period) -> Iterator[tuple[Period, Status]]:
+    """Divide a time without any replica in the same way, but follow the replica that ends it, if one does."""
+    for replica in history.replicas.of(name).replicas.values():
+        final = replica.status.at(down.until)
+        if final is not None and final.reason in View.AVAILABLE.value:
+            for since, until, status in replica.status.spans(*down):
+                if status is None:  # this replica was not desired yet
+                    yield from outage_statuses(history, name, Period(since, until))
+                else:
+                    yield from _split(history, name, Period(since, until), status, View.AVAILABLE)
+            return
+    yield from outage_statuses(history, name, down)
+
+
 def _gaps(history: History, name: str, view: View) -> tuple[list[Gap], list[Micros]]:
     """Return the periods in which each replica was missing, by their start, and the latest end up to each of them."""
     gaps: list[Gap] = []

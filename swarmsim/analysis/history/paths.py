@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from swarmsim.trace.application import PathStep
+from swarmsim.trace.application import PathStep, RequestPath
 from . import History
 from .reasons import View
 from .step_function import Period
@@ -20,6 +20,24 @@ def path_down(path: Sequence[PathStep], down_periods: Callable[[str], Iterable[P
     for step in path:
         missing = (period for name in step.services for period in down_periods(name))
         periods += overlaps(missing, len(step.services) - step.needed + 1)
+    return overlaps(periods, 1)
+
+
+def time_without_answer(history: History, path: RequestPath) -> list[Period]:
+    """Return the periods of a run in which requests along the path got no answer."""
+    return path_down(path.steps, lambda name: service_down(history, name, path.needs_routes))
+
+
+def service_down(history: History, name: str, needs_routes: bool) -> list[Period]:
+    """Return when the service was down, its replicas had no quorum or, with `needs_routes`, it was unreachable."""
+    if name not in history.downtime:
+        return []
+    periods = list(history.downtime[name].down_periods)
+    if name in history.application.quorums:
+        size, needed = history.application.quorums[name]
+        periods += overlaps(member_down_periods(history, name, size), size - needed + 1)
+    if needs_routes:
+        periods += history.unreachable[name].down_periods
     return overlaps(periods, 1)
 
 

@@ -45,6 +45,13 @@ def subtract_periods(periods: Iterable[Period], holes: Sequence[Period]) -> Iter
             yield Period(since, until)
 
 
+def clip_periods(periods: Sequence[Period], window: Period) -> Iterator[Period]:
+    """Yield the parts of the periods that are inside the window. They must be in order, and must not overlap."""
+    first = bisect_right(periods, window.since, key=lambda period: period.until)
+    for since, until in periods[first : bisect_left(periods, window.until, key=lambda period: period.since)]:
+        yield Period(max(since, window.since), min(until, window.until))
+
+
 def period_at(periods: Sequence[Period], at: Micros) -> Period | None:
     """Return the period that contains the time. The periods must be in order, and must not overlap."""
     count = bisect_right(periods, at, key=lambda period: period.since)

@@ -15,7 +15,7 @@ from swarmsim.trace.events import NodeChanged, TaskNotPlaced
 from swarmsim.trace.recorder import Recorded
 from .needed_nodes import meets
 from .reasons import Reason, Status
-from .step_function import StepFunction
+from .step_function import FOREVER, StepFunction, joint_spans
 
 if TYPE_CHECKING:
     from . import History
@@ -90,6 +90,13 @@ def _first_refusals(history: History) -> dict[str, Micros]:
 
 def _hosts_by_id(history: History) -> dict[str, list[str]]:
     return group_pairs(dict.fromkeys((write.event.id, write.event.node) for write in history.trace.of(NodeChanged)))
+
+
+def matching_nodes(history: History, constraints: tuple[str, ...]) -> dict[str, StepFunction[UnsuitableNode | None]]:
+    """Return the nodes that were ever suitable for these constraints, each with what makes it unsuitable over time."""
+    is_stored, states = history.derived(_states_over_time, constraints)
+    spans = {name: joint_spans(0, FOREVER, is_stored[name], steps) for name, steps in states.items()}
+    return {name: states[name] for name in states if any(values == (True, None) for _, _, values in spans[name])}
 
 
 def _stored_states(history: History, constraints: tuple[str, ...], at: Micros) -> dict[str, UnsuitableNode | None]:

@@ -1,21 +1,27 @@
 """Measures *uptime*: the share of the time, from `steady` on, in which a service is not down (see `downtime`).
 
+An entry point is down while its requests get no answer (see `paths`).
 The uptime of the managers is the share in which a leader can commit (see `leaderless`).
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from decimal import ROUND_FLOOR, Decimal
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
-from .step_function import FOREVER, Period
+from swarmsim.trace.application import RequestPath
+from .paths import time_without_answer
+from .step_function import FOREVER, Period, clip_periods
 
 if TYPE_CHECKING:
     from . import History
 
 #: Stands for the managers where the name of a service is expected.
 LEADER = ""
+#: Anything that has an uptime: the name of a service, the `LEADER`, or the path of an entry point.
+Subject = str | RequestPath
 
 
 class Uptime(NamedTuple):
@@ -29,12 +35,18 @@ class Uptime(NamedTuple):
         return sum(period.length for period in self.down_periods)
 
     @property
+    def ends_down(self) -> bool:
+        return bool(self.down_periods) and self.down_periods[-1].until == self.period.until
+
+    @property
     def percent(self) -> float:
         return 100 * (self.period.length - self.down) / self.period.length
 
 
-def uptime_of(history: History, name: str, since: Micros | None = None, until: Micros = FOREVER) -> Uptime | None:
-    """Measure a service or the `LEADER`, by default from `steady` to the end of the run.
+def uptime_of(
+    history: History, subject: Subject, since: Micros | None = None, until: Micros = FOREVER
+) -> Uptime | None:
+    """Measure a subject, by default from `steady` to the end of the run.
 
     Return None if the period is empty or has no start, for a job, and for a service that desired no replica in it.
     """
@@ -43,15 +55,28 @@ def uptime_of(history: History, name: str, since: Micros | None = None, until: M
     until = min(until, history.measured_until)
     if since is None or since >= until:
         return None
-    if name == LEADER:
-        down = history.without_leader
-    else:
-        service = history.services.by_name.get(name)
+    if subject != LEADER:
+        service = history.services.by_name.get(subject if isinstance(subject, str) else subject.service)
         if service is None or service.is_job or not any(count for _, _, count in service.desired.spans(since, until)):
             return None
-        down = list(history.downtime[name].down_periods)
-    parts = (Period(max(since, period.since), min(until, period.until)) for period in down)
-    return Uptime(Period(since, until), tuple(part for part in parts if part.length > 0))
+    period = Period(since, until)
+    return Uptime(period, tuple(clip_periods(down_periods(history, subject), period)))
+
+
+def down_periods(history: History, subject: Subject) -> Sequence[Period]:
+    if isinstance(subject, RequestPath):
+        return history.derived(time_without_answer, subject)
+    return history.without_leader if subject == LEADER else history.downtime[subject].down_periods
+
+
+def services_of(subject: Subject) -> list[str]:
+    if isinstance(subject, RequestPath):
+        return subject.services
+    return [] if subject == LEADER else [subject]
+
+
+def count_starts_without_data(history: History, subject: Subject) -> int:
+    return sum(len(history.application.starts_without_data.get(name, ())) for name in services_of(subject))
 
 
 def format_uptime(percent: float) -> str:

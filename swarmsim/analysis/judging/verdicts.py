@@ -8,7 +8,7 @@ from dataclasses import replace
 from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
 from ..checks.convergence.problems import first_reasons
 from ..checks.expectations.cause_texts import because_of
-from ..checks.expectations.caveats import UNREACHABLE
+from ..checks.expectations.caveats import UNDECIDED, UNREACHABLE
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.verdict import INVARIANTS, STRICT, Broken, format_seconds
 from ..checks.violation import Violation, violation
@@ -42,8 +42,9 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
         verdicts = with_caveats(verdicts, result)
     if strict and (problems := tuple(_strict_problems(result, verdicts))):
         first, *others = (text for text, _ in problems)
-        violations = tuple(problem for _, problem in problems)
-        verdicts.append(Verdict(STRICT, FAIL, first, details=tuple(others), at=result.ended_at, violations=violations))
+        violations = tuple(problem for _, problem in problems if problem.kind != UNDECIDED)
+        state = FAIL if violations else UNKNOWN
+        verdicts.append(Verdict(STRICT, state, first, details=tuple(others), at=result.ended_at, violations=violations))
     return [verdict for verdict in verdicts if not is_excused(verdict, result)]
 
 

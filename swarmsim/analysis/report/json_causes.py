@@ -24,6 +24,7 @@ from .failures import find_failures
 from .old_addresses import addresses_in_use, explain_old_addresses
 from .stopped_managers import stopped_managers
 from .summary import TWO_WRITERS, describe_writers
+from .uptimes import shares_by_entry
 
 
 def report_to_json(result: RunResult) -> dict[str, Any]:
@@ -35,7 +36,13 @@ def report_to_json(result: RunResult) -> dict[str, Any]:
         for outage in downtime.outages
     ]
     failures = [failure.to_json() for failure in find_failures(result)]
-    return {"causes": list(causes_to_json(result)), "outages": outages, "failures": failures}
+    by_entry = {short_name(name): shares_by_entry(history, name) for name in history.downtime}
+    return {
+        "causes": list(causes_to_json(result)),
+        "causes_by_entry": by_entry,
+        "outages": outages,
+        "failures": failures,
+    }
 
 
 def causes_to_json(result: RunResult) -> Iterator[dict[str, Any]]:

@@ -7,11 +7,15 @@ each container was started.
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.api.specs import ContainerSpec, Mount
+from swarmsim.api.values import UNITS, Micros
+from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.scenario.compose.origin import accepted_findings
 from swarmsim.scenario.workload.storage import Worth, driver_options, label_of
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 from swarmsim.trace.recorder import Recorded
@@ -19,6 +23,9 @@ from ..checks.result import RunResult
 
 if TYPE_CHECKING:
     from swarmsim.scenario.workload.data_risks import DataRisk
+
+#: The time that a member of a cluster is assumed to need for copying the data from the others.
+COPY_TIME: Micros = UNITS["h"]
 
 
 class MissingData(NamedTuple):
@@ -67,6 +74,26 @@ def find_missing_data(result: RunResult) -> list[MissingData]:
     return missing
 
 
+def starts_without_data(result: RunResult) -> dict[str, list[Micros]]:
+    """Return the times at which each service started without data that matters, or that may matter.
+
+    Left out are a service that accepts `empty-volume`, and a member that can copy the data from its cluster.
+    """
+    specs = result.container_specs
+    all_starts = [recorded for recorded in result.trace.of(ContainerStarted) if recorded.event.task in specs]
+    judge = _Judge(result.scenario, specs, with_moves=True)
+    risks = ((new, judge.risks(old, new.event)) for old, new in _successions(result, all_starts))
+    starts = [start for start, own in risks if not all(risk.seems_shared for risk in own)]
+    times = [start.at for start in starts]
+    by_service: dict[str, list[Micros]] = {}
+    for start in starts:
+        close = starts[bisect_left(times, start.at - COPY_TIME) : bisect_left(times, start.at + COPY_TIME)]
+        tasks = Counter({other.event.name: other.event.service for other in close}.values())
+        if not judge.is_harmless(start.event.service, tasks):
+            by_service.setdefault(start.event.service, []).append(start.at)
+    return by_service
+
+
 def _successions(result: RunResult, starts: list[Recorded]) -> Iterator[tuple[ContainerStarted, Recorded]]:
     """Yield each container with the start of the next one in its slot.
 
@@ -92,7 +119,8 @@ def _successions(result: RunResult, starts: list[Recorded]) -> Iterator[tuple[Co
 class _Judge:
     """Asks for the risks between two containers, once for each pair of specs, because roles are slow to infer."""
 
-    def __init__(self, scenario: Any, specs: Mapping[str, ContainerSpec]) -> None:
+    def __init__(self, scenario: Any, specs: Mapping[str, ContainerSpec], with_moves: bool = False) -> None:
+        self._with_moves = with_moves  # whether to judge the moves within a slot, which the history has too
         self._scenario, self._specs = scenario, specs
         self._risks: dict[tuple[object, ...], list[DataRisk]] = {}
         self._scenarios: dict[str, Any] = {}
@@ -102,8 +130,7 @@ class _Judge:
         from swarmsim.scenario.workload.data_risks import RiskKind, data_risks
 
         before, after = self._specs[old.task], self._specs[new.task]
-        # The history already has the moves within a slot.
-        nodes = (old.node, new.node) if old.name != new.name else ("", "")
+        nodes = (old.node, new.node) if self._with_moves or old.name != new.name else ("", "")
         key = new.service, id(before), id(after), *nodes
         if key not in self._risks and (scenario := self._defining(new.service)) is not None:
             layouts = data_layout(scenario, new.service, before), data_layout(scenario, new.service, after)
@@ -116,6 +143,13 @@ class _Judge:
         from swarmsim.scenario.workload.data_risks import sparing_minorities
 
         return sparing_minorities(self._defining(new.service), new.service, self.risks(old, new), tasks)
+
+    def is_harmless(self, service: str, tasks: Counter[str]) -> bool:
+        from swarmsim.scenario.workload.data_risks import is_minority
+
+        scenario = self._defining(service)
+        accepted = accepted_findings(scenario.stack.part_defining(service), service)
+        return Cause.EMPTY_VOLUME in accepted or Category.DATA in accepted or is_minority(scenario, service, tasks)
 
     def _defining(self, service: str) -> Any:
         """Return a scenario whose own stack defines the service, or None if only an API request does."""

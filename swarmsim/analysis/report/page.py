@@ -20,7 +20,8 @@ from ..checks.expectations.outage_summary import OutageSummary
 from ..checks.outcome import Outcome
 from ..checks.reservations import find_reservations
 from ..checks.result import RunResult
-from ..checks.verdict import count_checks, format_run_time
+from ..checks.uptime_summary import describe_lowest
+from ..checks.verdict import count_checks, format_rough, format_run_time
 from ..history import History
 from ..history.constraints import explain_unplaced_services
 from ..history.long_runs import is_long
@@ -39,6 +40,8 @@ MAX_LISTED_TIMES = 12
 
 #: Without `--all`, the timeline is folded until the report has `MAX_LINES`, but not to less than `MIN_TIMELINE_LINES`.
 MAX_LINES, MIN_TIMELINE_LINES = 80, 16
+#: The same for a long run, whose report has uptimes instead of the timeline.
+MAX_STATUS_LINES, MIN_PROBLEM_LINES = 30, 4
 
 
 def print_run(
@@ -58,12 +61,35 @@ def report_lines(result: RunResult, figure: str | None = None, again: Sequence[s
     """Return the report without `--all`. `again` replaces the lines that say how to repeat the run."""
     from .lost_data import find_missing_data
 
+    if is_long(result.history):
+        return _status_lines(result, footer_lines(result, figure, again))
     missing_data = find_missing_data(result)
     sections = [_harm_lines(result, missing_data), _remark_lines(result), _table_at_deadline(result)]
     rest = _join_sections([*sections, _ending(result, footer_lines(result, figure, again))])
-    header = _opening(result)
+    header = header_lines(result)
     room = max(MIN_TIMELINE_LINES, MAX_LINES - len(header) - len(rest) - 1)
     return _join_sections([[*header, *_timeline(result, missing_data, room)], rest])
+
+
+def _status_lines(result: RunResult, footer: list[Line]) -> list[Line]:
+    """Return the report of a long run. If it is too long, it lists fewer services, and then shortens the problems."""
+    from .uptimes import uptime_lines
+
+    scenario = result.scenario
+    header = _wrapped(
+        [describe_assumed_cluster(scenario), scenario.describe_now(), capitalize_first(scenario.question)]
+    )
+    header += _wrapped([" · ".join(facts(result)), *node_assumptions(scenario), *describe_modifications(result)])
+    problems = [*filter(lambda line: line.text, _ending(result, [])), *_remark_lines(result)]
+    more = ["the timeline", "exact times"]
+    if scenario.warnings:
+        more.append(f"{count_of(len(scenario.warnings), 'warning')} about the file")
+    room = MAX_STATUS_LINES - len(header) - len(footer) - 4  # three empty lines, and the line on --all
+    uptimes = uptime_lines(result.history, room - len(problems))
+    shown = problems[: max(MIN_PROBLEM_LINES, room - len(uptimes))]
+    if len(shown) < len(problems):
+        more.insert(0, f"{count_of(len(problems) - len(shown), 'more line')} on these problems")
+    return _join_sections([header, list(map(Line, uptimes)), shown, [Line(f"--all adds {join_and(more, 4)}"), *footer]])
 
 
 def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
@@ -100,9 +126,9 @@ def _opening(result: RunResult) -> list[Line]:
     """Return the header, followed in a long run by the uptimes and the worst outages."""
     if not is_long(result.history):
         return header_lines(result)
-    from ..checks.uptime_summary import uptime_lines
+    from .uptimes import uptime_lines
 
-    return [*header_lines(result), *map(Line, ["", *wrap_each(uptime_lines(result.history), " " * 6), ""])]
+    return [*header_lines(result), *map(Line, ["", *uptime_lines(result.history), ""])]
 
 
 def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int | None = None) -> list[Line]:
@@ -279,8 +305,12 @@ def _image_assumptions(scenario: Any) -> list[str]:
 def facts(result: RunResult) -> list[str]:
     """Return the parts of the run's one-line summary: name, seed, duration, nodes and services."""
     scenario = result.scenario
-    parts = [scenario.name, f"seed {result.seed}", format_run_time(result.ended_at), _describe_nodes(scenario)]
+    parts = [scenario.name, f"seed {result.seed}", _run_length(result), _describe_nodes(scenario)]
     return [*parts, *_describe_services(result)]
+
+
+def _run_length(result: RunResult) -> str:
+    return format_rough(result.ended_at) if is_long(result.history) else format_run_time(result.ended_at)
 
 
 def remarks(result: RunResult) -> list[str]:
@@ -349,13 +379,15 @@ def footer_lines(result: RunResult, figure: str | None, again: Sequence[str] | N
         f"{result.state}: {count_checks(result.verdicts, result.state)}",
         *([f"with {join_and(reservations, 4)}"] if (reservations := list(find_reservations(result).values())) else []),
         *describe_harm(result.history),
-        f"{format_run_time(result.ended_at)} in {result.took:.2f} s",
+        f"{_run_length(result)} in {result.took:.2f} s",
         f"digest {result.digest[:12]}",
         *([f"figure {figure}"] if figure else []),
     ]
     code, count = int(result.state != "PASS"), len(facts)
-    # A PASS keeps its reservations, however long they are.
-    while count > 1 + bool(reservations) and len(last_line(*facts[:count], code=code)) > WIDTH:
+    # A PASS keeps its reservations, however long they are, and a long run keeps its uptime.
+    while (
+        count > 1 + bool(reservations) + is_long(result.history) and len(last_line(*facts[:count], code=code)) > WIDTH
+    ):
         count -= 1
     texts = fill_lines(facts[count:], " · ") if facts[count:] else []
     texts += again_lines(result) if again is None else again
@@ -368,7 +400,9 @@ def again_lines(result: RunResult) -> list[str]:
 
 
 def describe_harm(history: History) -> list[str]:
-    """Describe the lost requests and the worst outage, for a run's one-line summary."""
+    """Describe the lost requests and the worst outage or the uptime, for a run's one-line summary."""
+    if is_long(history):
+        return [describe_lowest(history), *describe_lost_requests(history)]
     unreachable = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
     partly = [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
     finished = {name: describe_finished(history, name) for name in history.services.by_name}

@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
+from pydantic import TypeAdapter, ValidationError
+
+from swarmsim.trace.application import Application
 from swarmsim.trace.recorder import Trace
 from swarmsim.trace.saved import SavedTrace, file_lines
 from swarmsim.version import __version__
@@ -16,6 +20,7 @@ from ..checks.safety.raft_safety import RaftSafety
 from ..checks.safety.task_transitions import TaskTransitions
 from ..checks.verdict import FAIL, UNKNOWN, Broken, Explanation, State, Verdict, format_seconds
 from ..checks.violation import Violation
+from ..history.long_runs import is_long
 from .page import facts, remarks
 
 
@@ -82,6 +87,8 @@ def trace_lines(result: RunResult) -> Iterator[str]:
         **result.judgement.to_json(),
         "again": result.again,
     }
+    if is_long(result.history):
+        recorded["application"] = result.history.application
     return (line + "\n" for line in file_lines(result.history.trace, __version__, recorded))
 
 
@@ -132,6 +139,14 @@ def saved_result(trace: Trace) -> SavedResult:
     if trace.ignored_from:
         warnings.append(f"the text after the end of the run, from line {trace.ignored_from} on, is ignored")
     return replace(result, warnings=tuple(warnings))
+
+
+def saved_application(trace: Trace) -> Application:
+    """Return what the trace of a long run says about its application. Traces of 0.7.0 and earlier say nothing."""
+    if isinstance(trace, SavedTrace) and trace.result and "application" in trace.result:
+        with suppress(ValidationError):
+            return TypeAdapter(Application).validate_python(trace.result["application"])
+    return trace.describe_application()
 
 
 def _read_result(trace: SavedTrace) -> SavedResult | None:

@@ -28,15 +28,16 @@ from swarmsim.world.cluster import ClusterDescription
 from ..checks.explanations import explain_all
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
-from ..checks.uptime_summary import SCOPE, describe_outage, uptime_rows, worst_outages
+from ..checks.uptime_summary import SCOPE, describe_outage, describe_uptime, name_of, worst_outages
 from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time, format_timestamp
 from ..history import History
-from ..history.long_runs import is_long
+from ..history.long_runs import entry_points_by_downtime, is_long, services_by_downtime
+from ..history.uptime import LEADER, Subject
 from ..report.columns import format_cell, short_names
 from ..report.lost_data import find_missing_data
 from ..report.page import describe_harm, facts, remarks
 from ..report.requests import request_table
-from ..report.saved import saved_result
+from ..report.saved import saved_application, saved_result
 from .data import Json, run_data
 from .pace import initial_pace
 from .recording import Recording
@@ -154,6 +155,7 @@ def _fill_template(code: str, extension: Extension | None = None, **parts: str) 
 def page_of_trace(trace: Trace, name: str) -> Page:
     """Return the page of a saved trace, with the verdicts that it records, or a warning if it has none."""
     history, saved = History(trace), saved_result(trace)
+    history.application = saved_application(trace)
     worst = [] if saved.is_truncated else describe_harm(history)  # an outage may last longer than the trace
     summary = [saved.state, *worst, *(saved.facts or [format_run_time(history.end)])]
     summary += [f"digest {saved.digest[:12]}"] if saved.digest else []
@@ -215,12 +217,13 @@ def render_report(
 
 def _uptime_html(history: History) -> str:
     """Return the card with each service's uptime, and a link to each of the worst outages."""
-    rows = "".join(f"<p><b>{escape(name)}</b> {escape(text)}</p>" for name, text in uptime_rows(history))
+    subjects: list[Subject] = [*entry_points_by_downtime(history), *services_by_downtime(history), LEADER]
+    rows = "".join(f"<p><b>{escape(name_of(s))}</b> {escape(describe_uptime(history, s))}</p>" for s in subjects)
     items = ""
     for outage in worst_outages(history)[:MAX_OUTAGES]:
-        headline, cause = describe_outage(history, outage)
+        headline = describe_outage(history, outage)
         link = f"#t={(outage.down_since or outage.since) / 1e6:.6f}&amp;until={outage.until / 1e6:.6f}"
-        items += f'<li>{_linked(headline, link)}<div class="hint">{escape(cause)}</div></li>'
+        items += f"<li>{_linked(headline, link)}</li>"
     outages = f"<h2>Worst outages</h2><ol>{items}</ol>" if items else ""
     body = f'<h2>Uptime</h2>{rows}<p class="hint">{SCOPE}</p>{outages}'
     return f'<section id="uptime" class="card outcome" tabindex="0" aria-label="Uptime">{body}</section>'

@@ -36,10 +36,13 @@ def figure_drawer(in_parallel: bool) -> Iterator[Callable[[RunResult, str], byte
         import pickle
 
         from swarmsim.analysis.checks.heading import make_heading
+        from swarmsim.analysis.history.long_runs import is_long
+        from swarmsim.trace.application import Application
 
         arguments = (make_heading(result), result.ended_at / 1e6, file_format)
         if process is not None and len(result.trace) <= MAX_EVENTS:
-            picture, _ = process.communicate(pickle.dumps((result.trace.events, *arguments)))
+            application = result.history.application if is_long(result.history) else Application()
+            picture, _ = process.communicate(pickle.dumps((result.trace.events, application, *arguments)))
             if process.returncode == 0:
                 return picture
         return _draw(result.history, *arguments)
@@ -78,7 +81,8 @@ def serve() -> None:
     from swarmsim.trace.recorder import Trace
 
     trace = Trace()
-    trace.events, *arguments = pickle.load(sys.stdin.buffer)
+    trace.events, application, *arguments = pickle.load(sys.stdin.buffer)
+    trace.describe_application = lambda: application
     sys.stdout.buffer.write(_draw(History(trace), *arguments))
     sys.stdout.flush()
     os._exit(0)  # freeing matplotlib's objects would only keep the command waiting

@@ -102,6 +102,7 @@ def sweep(
         uptime_lines,
         _report(grid, measures_shown, plan.has_clients, all_),
         _warnings(grid),
+        _caveats(grid),
         *(record.report() for record in grid.died),
         _answer(grid, measures_compared),
     ):
@@ -162,8 +163,10 @@ def _json_chunks(grid: SweepGrid) -> Iterator[str]:
 
 
 def _uptime_report(grid: SweepGrid, everything: bool) -> Iterator[str]:
+    from swarmsim.analysis.checks.uptime_summary import SCOPE
+
     headings = ["uptime", "down a year", "outages a year", "based on"]
-    for name, rows in grid.uptimes.items():
+    for name, rows in grid.all_uptimes.items():
         notes = []
         for variant, row in zip(grid.variants, rows, strict=True):
             ranks = [(not run.is_complete, sum(run.causes.values())) for run in grid.downtimes(variant, name)]
@@ -173,25 +176,29 @@ def _uptime_report(grid: SweepGrid, everything: bool) -> Iterator[str]:
                 notes.append(variant.again(grid.seeds[ranks.index(max(ranks))]))
         title = f"mean uptime of {name or 'the managers (a leader can commit)'}"
         yield from _table(grid, title, headings, [_uptime_cells(row) for row in rows], notes)
-    if any(row.too_few_runs and not row.not_measured for rows in grid.uptimes.values() for row in rows):
+    if any(row.too_few_runs and not row.not_measured for rows in grid.all_uptimes.values() for row in rows):
         yield "Too few runs: rare outages could more than double the time down. Quote the lower bound, or add seeds."
-    yield "Only the failures in the file are counted. Each run starts with a fresh swarm and unused restart attempts.\n"
+    yield from dict.fromkeys(text for variant in grid.variants for text in variant.assumptions)
+    yield f"{SCOPE} Each run starts with a fresh swarm and unused restart attempts.\n"
 
 
 def _uptime_cells(row: MeanUptime) -> list[str]:
-    from swarmsim.analysis.checks.verdict import format_length
+    from swarmsim.analysis.checks.verdict import format_rough
 
     basis = f"{count_of(row.outages, 'outage')} in {_format_number(row.years)} years".replace(" 1 years", " 1 year")
     down, count = row.down_per_year, row.outages_per_year
     if row.outages:
-        return [row.text, format_length(round(down.value * 1e6)), _format_number(count.value), basis]
+        return [row.text, format_rough(round(down.value * 1e6)), _format_number(count.value), basis]
     return [row.text, "", "" if count.high is None else f"at most {_format_number(count.high)}", basis]
 
 
 def _uptime_notes(row: MeanUptime) -> Iterator[str]:
+    from swarmsim.analysis.checks.uptime_summary import describe_shares
+
+    if row.lost_data:
+        yield f"{row.lost_data} ({_format_number(row.starts_without_data / row.years)} a year), which the uptime hides"
     if row.causes:
-        shares = (f"{cause} ({share:.0%})".replace("(0%)", "(<1%)") for cause, share in row.causes.items())
-        yield f"time down from {', '.join(shares)}"
+        yield describe_shares(row.causes, row.causes_by_entry)
     if row.ended_down:
         yield f"{count_of(row.ended_down, 'run')} ended during an outage, which counts only until then"
     if row.not_measured:
@@ -225,6 +232,8 @@ def _report(grid: SweepGrid, measures: list[str], has_clients: bool, everything:
         pass_rate = _format_estimate(rates[0].rate, scale=100)
         is_open = any(row.never for name in ("unreachable", "partly-unreachable") for row in grid.rows.get(name, ()))
         outcome = ", but some ended with unreachable tasks" if is_open else " and recovered"
+        if caveats := sum(len(variant.caveats) for variant in grid.variants):
+            outcome += f", {caveats} with a caveat"
         yield f"Every run passed{outcome}. Pass rate (%) of each variant: {pass_rate}."
     else:
         headings = ["passed", "not recovered", "difference"]
@@ -301,6 +310,16 @@ def _warnings(grid: SweepGrid) -> Iterator[str]:
     for warning, labels in labels_by_warning.items():
         more = f" and {len(labels) - 3} more" if len(labels) > 3 else ""
         yield f"{warning} (only with {', '.join(labels[:3])}{more})"
+
+
+def _caveats(grid: SweepGrid) -> Iterator[str]:
+    """Show the caveats of each variant's first run that has any."""
+    for variant in (variant for variant in grid.variants if variant.caveats):
+        seed, caveats = next(iter(variant.caveats.items()))
+        label = f" with {_name(grid, variant)}" if grid.axes else ""
+        runs = f"{len(variant.caveats)} of {count_of(len(grid.seeds), 'run')}"
+        yield f"warning: a caveat in {runs}{label}, such as seed {seed}:"
+        yield from (f"  {caveat}" for caveat in caveats)
 
 
 def _table(grid: SweepGrid, title: str, headings: list[str], cells: list[list[str]], notes: list[str]) -> Iterator[str]:

@@ -44,6 +44,7 @@ class RunRecord:
     judgement: Judgement | None = None  # None if the run did not finish, or the command judges it in its own way
     unused: tuple[Unused, ...] | None = None  # None if the run did not finish
     downtime: dict[str, dict[str, float | None]] | None = None  # by service; None if it was not measured
+    entry_points: list[dict[str, Any]] | None = None  # None if they were not measured
     caveats: tuple[str, ...] = ()  # each verdict that passed with a caveat
     blocks: tuple[str, ...] = ()  # the lines that explain the verdicts that did not pass, if they were asked for
     block_headline: str = ""  # that of the main block
@@ -57,6 +58,8 @@ class RunRecord:
         cls, spec: RunSpec, result: Result, *, with_digest: bool = True, with_blocks: bool = False, **extra: Any
     ) -> Self:
         """Create the record of a finished run. `extra` holds the fields of a subclass."""
+        from swarmsim.analysis.report.uptimes import entry_points_to_json  # `--help` must not import the analysis
+
         reasons = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
         fields: dict[str, Any] = {}
         if reasons and with_blocks:
@@ -77,6 +80,7 @@ class RunRecord:
         fields |= {"digest": digest, "judgement": result.judgement, "unused": result.unused}
         fields["caveats"] = tuple(verdict_line(verdict) for verdict in result.verdicts if verdict.caveat)
         fields["downtime"] = _downtime(result)
+        fields["entry_points"] = list(entry_points_to_json(result.history, result.scenario.stack.short_name))
         if result.restarts is not None and (own := result.command_verdict) is not None:
             output = [line.removeprefix("| ") for line in own.details]
             fields["controller"] = {"summary": own.seen, "restarts": result.restarts, "last_output": output}
@@ -157,6 +161,7 @@ class RunRecord:
             {"file": self.file, "seed": self.seed, "state": self.state, "lines": self.reasons, "digest": self.digest}
             | ({} if self.judgement is None else self.judgement.to_json())
             | {"unused": [unused.to_json() for unused in self.unused or ()], "downtime": self.downtime}
+            | ({} if self.entry_points is None else {"entry_points": self.entry_points})
             | ({"caveats": list(self.caveats)} if self.caveats else {})
             | ({"controller": self.controller} if self.controller else {})
             | {"error": self.error or None, "again": self.command or None}
@@ -198,6 +203,7 @@ def _downtime(result: Result) -> dict[str, dict[str, float | None]] | None:
     return {
         result.scenario.stack.short_name(name): {
             "uptime": result.uptime[name],
+            "starts_without_data": result.starts_without_data.get(name, 0),
             "longest_down": downtime.down / 1e6,
             "total_down": downtime.total_down / 1e6,
             "longest_degraded": downtime.degraded / 1e6,

@@ -20,7 +20,7 @@ from ..compose.editor_schema import SERVICE_REFERENCE, JsonSchema, section_schem
 from .cluster_schema import ClusterConfig
 from .network_and_raft import NETWORKS
 from .now_schema import ServiceKeys
-from .properties import RECOVERY_KEYS
+from .properties import SUBJECTLESS_KEYS
 from .rates import MAX_FAILURES, RATE_KEYS
 from .repetition import MAX_REPETITIONS, REPEAT_KEYS
 from .runbooks import MAX_ENTRIES, RUNBOOK_KEYS
@@ -151,7 +151,7 @@ def json_schema() -> dict[str, Any]:
     }
     keys = {key: (ENTRY_KEYS | FOR_EACH_KEYS)[key] for key in RUNBOOK_KEYS}
     entries.append({**_MAPPING, "properties": keys, "required": list(FOR_EACH_KEYS), "additionalProperties": False})
-    all_services = schema_of(AllServices) | {"anyOf": [{"required": [key]} for key in RECOVERY_KEYS]}
+    all_services = schema_of(AllServices) | {"anyOf": [{"required": [key]} for key in SUBJECTLESS_KEYS]}
     expectations = [*map(schema_of, SUBJECTS.values()), all_services]
     sections = {
         "cluster": _key(cluster, "The nodes, the network and the swarm's settings."),

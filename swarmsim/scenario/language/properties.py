@@ -131,6 +131,8 @@ PROPERTIES = {
 
 #: The properties that limit the length of outages. Without a subject, they cover all services.
 RECOVERY_KEYS = ("restored_within", "reachable_within")
+#: The properties that need no subject.
+SUBJECTLESS_KEYS = (*RECOVERY_KEYS, "uptime")
 
 #: The properties of a service that `nodes` and `per` can count by place, and the value of `per` that is no label.
 PLACED_KEYS = ("running", "serving")

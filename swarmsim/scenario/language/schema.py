@@ -113,6 +113,7 @@ _STRING = {"type": "string"}
 
 DurationField = Annotated[int, BeforeValidator(parse_duration), WithJsonSchema(DURATION_SCHEMA)]
 CountsField = Annotated[Any, BeforeValidator(parse_counts), WithJsonSchema(_COUNTS)]
+UptimeField = Annotated[Any, BeforeValidator(_check_uptime), WithJsonSchema({**_STRING, "title": "percentage"})]
 TimeRefField = Annotated[
     TimeRef,
     BeforeValidator(_parse_time_ref),
@@ -212,13 +213,16 @@ class _ServiceKeys(TimingKeys):
 
 
 class AllServices(PeriodKeys):
-    """An expectation with `restored_within` or `reachable_within` and no subject, which covers all services."""
+    """An expectation without a subject, which covers all services or all entry points."""
 
     restored_within: DurationField | None = Field(
         default=None, description="Every outage of every service ends within this time of its beginning."
     )
     reachable_within: DurationField | None = Field(
         default=None, description="The same, until a client on another node gets an answer from every replica."
+    )
+    uptime: UptimeField = Field(
+        default=None, description="The lowest uptime of every entry point, or of every service if there is none."
     )
     after: TimeRefField | None = Field(default=None, description="The time from which the limit is measured.")
 
@@ -235,7 +239,7 @@ class _LeaderKeys(TimingKeys):
 _VALUE_FIELDS = {
     "counts": CountsField,
     "duration": DurationField | None,
-    "percentage": Annotated[Any, BeforeValidator(_check_uptime), WithJsonSchema({**_STRING, "title": "percentage"})],
+    "percentage": UptimeField,
     "update state": UpdateStateField | None,
     "node state": Literal["ready", "down", "unknown", "disconnected"] | None,
     "nodes": NodesField,

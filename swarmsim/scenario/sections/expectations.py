@@ -19,7 +19,7 @@ from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
 from ..language import selectors
 from ..language.problems import ProblemCollector
-from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS
+from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS, SUBJECTLESS_KEYS
 from ..language.resolved import EventCondition, Expectation
 from ..language.schema import SUBJECTS, AllServices, TimingKeys, format_counts
 from ..language.selectors import KnownNames
@@ -158,7 +158,8 @@ def _parse_expectation(
         return None
 
     recovery_key = next((key for key in RECOVERY_KEYS if key in data), "")
-    covers_all = bool(recovery_key) and not _has_subject(data)  # `{restored_within: 30s}` is about all services
+    subjectless_key = next((key for key in SUBJECTLESS_KEYS if key in data), "")
+    covers_all = bool(subjectless_key) and not _has_subject(data)  # `{restored_within: 30s}` is about all services
     subject = "service" if covers_all else _find_subject(data, path, problems)
     if subject is None:
         return None
@@ -166,7 +167,7 @@ def _parse_expectation(
     if recovery_key and not _accepts_recovery(recovery_key, data, subject, path, problems):
         return None
     if covers_all:
-        model: Any = problems.validate(AllServices, dict(data), path, f"`{recovery_key}`")
+        model: Any = problems.validate(AllServices, dict(data), path, f"`{subjectless_key}`")
     else:
         model = problems.validate(SUBJECTS[subject], dict(data), path, f"`{subject}`")
     if model is None:
@@ -269,8 +270,8 @@ def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemColle
             problems.add((*path, key), f"unknown key `{key}` in `{prefix}`; a space is missing after the colon")
             return None
     for key in data:
-        close = closest_match(str(key), [*SUBJECTS, *RECOVERY_KEYS])
-        if close and key not in (*RECOVERY_KEYS, *TimingKeys.model_fields):
+        close = closest_match(str(key), [*SUBJECTS, *SUBJECTLESS_KEYS])
+        if close and key not in (*SUBJECTLESS_KEYS, *TimingKeys.model_fields):
             problems.add((*path, key), f"unknown subject `{key}`; did you mean `{close}`?")
             return None
     problems.add(path, f"an expectation needs a subject; write one of {', '.join(SUBJECTS)}")
@@ -406,10 +407,7 @@ def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath,
 
 def _format_expectation(model: Any, subject: str, aspect: str) -> str:
     """Format the expectation for reports, such as `web running 12 within 25s after crash`."""
-    if subject in ("service", "node"):
-        parts = [_format_target(getattr(model, subject, "all services"))]
-    else:
-        parts = [subject, _format_value(model, subject, "")]
+    parts = _format_subject(model, subject, aspect)
     if aspect == "state":
         parts.append(model.state)
     elif aspect:
@@ -435,6 +433,14 @@ def _format_expectation(model: Any, subject: str, aspect: str) -> str:
     if getattr(model, "until", None):
         parts.append(f"until {model.until}")
     return " ".join(parts)
+
+
+def _format_subject(model: Any, subject: str, aspect: str) -> list[str]:
+    if isinstance(model, AllServices):
+        return [] if aspect == "uptime" else ["all services"]
+    if subject in ("service", "node"):
+        return [_format_target(getattr(model, subject))]
+    return [subject, _format_value(model, subject, "")]
 
 
 def _format_value(model: Any, subject: str, aspect: str) -> str:

@@ -174,11 +174,16 @@ def sparing_minorities(
 
     `affected` has, for each service, the number of tasks that start without their data.
     """
-    group = roles(scenario)[name].group
-    members = sum(ServiceFacts(scenario, member).size for member in group)
-    if members - sum(affected.get(member, 0) for member in group) < group.members_needed(members):
+    if not is_minority(scenario, name, affected):
         return list(risks)
     return [risk._replace(doubt=risk.doubt or _MEMBERS) for risk in risks]
+
+
+def is_minority(scenario: Scenario, name: str, affected: Mapping[str, int]) -> bool:
+    """Return whether the service is in a cluster that has enough members besides the `affected` tasks."""
+    group = roles(scenario)[name].group
+    members = sum(ServiceFacts(scenario, member).size for member in group)
+    return members - sum(affected.get(member, 0) for member in group) >= group.members_needed(members)
 
 
 def masked_reason(risk: DataRisk, hide_variables: Callable[[str], str]) -> str:

@@ -15,6 +15,7 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
 from swarmsim.trace.application import EntryPoint, PathStep
 from swarmsim.world.sim.registry import repository
+from ..compose.findings import WorkloadRole
 from ..loader import Scenario
 from .dependencies import dependencies
 from .facts import ServiceFacts
@@ -41,13 +42,45 @@ class RequestPaths:
         self.scenario = scenario
         self.dependencies = dependencies(scenario)
         self._needs = {name: [s for dep in deps for s in dep.services] for name, deps in self.dependencies.items()}
+        self._declared = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
         self.entry_points = list(self._entry_points())
 
     def behind(self, service: str) -> tuple[PathStep, ...]:
         """Return the service's direct and indirect dependencies."""
         names = (service, *all_dependencies(self._needs, service))
-        needed = (dep.services for name in names for dep in self.dependencies[name] if service not in dep.services)
+        needed = (
+            dep.services for name in names for dep in self.dependencies.get(name, ()) if service not in dep.services
+        )
         return tuple(dict.fromkeys(map(self._step, needed)))
+
+    def guessed(self, service: str) -> tuple[PathStep, ...]:
+        """Return the dependencies to which no chain of declared `needs` leads."""
+        declared = all_dependencies(self._declared, service)
+        return tuple(step for step in self.behind(service) if not set(step.services).issubset(declared))
+
+    def in_front(self, service: str) -> tuple[PathStep, ...]:
+        """Return the proxies that forward to the service, because of its labels or of their own configuration."""
+        proxies = []
+        for entry in self.entry_points:
+            front = self.scenario.services[entry.path[0].services[0]]
+            configs = {config.target.rpartition("/")[2] for config in front.task.container.configs}
+            upstreams = (dep.services for dep in self.dependencies[front.name] if dep.evidence in configs)
+            if entry.routed_service == service or any(service in services for services in upstreams):
+                proxies.append(entry.path[0])
+        return tuple(proxies)
+
+    @cached_property
+    def unnamed_stores(self) -> list[str]:
+        """The data stores that no service refers to, although one may have their host names built into its image."""
+        scenario, role = self.scenario, roles(self.scenario)
+        clients = (
+            name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB
+        )
+        if all(map(scenario.stack.declares_needs, clients)):
+            return []
+        named = {name for client in scenario.services for step in self.behind(client) for name in step.services}
+        named |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
+        return [name for name in scenario.services if role[name].store and name not in named]
 
     def needs_routes(self, entry: EntryPoint) -> bool:
         """Return whether the entry point's requests can cross the overlay network.
@@ -63,7 +96,7 @@ class RequestPaths:
     def may_be_apart(self, service: str, path: Sequence[PathStep]) -> bool:
         """Return whether some service of the path can run on another node than `service`."""
         others = (name for step in path for name in step.services)
-        return any(len(self._nodes[service] | self._nodes[name]) > 1 for name in others)
+        return any(name not in self._nodes or len(self._nodes[service] | self._nodes[name]) > 1 for name in others)
 
     @cached_property
     def _nodes(self) -> dict[str, set[str]]:
@@ -82,9 +115,9 @@ class RequestPaths:
 
     def _step(self, services: tuple[str, ...]) -> PathStep:
         """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
-        group = roles(self.scenario)[services[0]].group
-        needed = group.members_needed(len(group))
-        return PathStep(group, needed) if len(services) > 1 and len(group) > 1 else PathStep(services)
+        if len(services) > 1 and len(group := roles(self.scenario)[services[0]].group) > 1:
+            return PathStep(group, group.members_needed(len(group)))
+        return PathStep(services)
 
     def _entry_points(self) -> Iterator[EntryPoint]:
         specs = [spec for spec in self.scenario.services.values() if spec.mode != Replicated(0)]

@@ -20,14 +20,19 @@ A run has `caveats` if a verdict passed but leaves something out, such as a serv
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
 
 - `uptime`: the percentage of the time from `steady` on in which it was not down, or `null` if that was not measured.
+- `starts_without_data`: how often it started without its data, which `uptime` counts as up.
 - `longest_down`, `total_down`, `longest_degraded`, `total_degraded` and `longest_recovery`.
 - `recovered`: if this is false, the last outage counts until the end of the run.
 - `longest_unreachable`, `total_unreachable`, `total_partly_unreachable` and `ends_unreachable` (true or false). These
   are `null` if routes may have been lost but gossip was not simulated.
 
+`entry_points` lists the published ports and proxy routes. Each has its `name`, the services that its requests go
+`through`, and those of them that are only `guessed`. Its `uptime`, `longest_down`, `total_down` and
+`starts_without_data` cover all these services. `causes_by_entry` has each timeline entry's fraction of the time down.
+
 For the keys of `findings`, see docs/reference/checks.md#violations-as-data.
 
-`run --json` writes one item of `runs`, and adds three lists:
+`run --json` writes one item of `runs`, and adds `causes_by_entry` for each service, and three lists:
 
 - `failures`: the `name`, `state` and `line` of each verdict that did not pass, with its `headline` and `sentences`.
 - `outages`: each one's `service`, when it `began`, its `duration`, whether it `recovered`, the `desired` and `lowest`

@@ -46,6 +46,7 @@ class SuiteRun(RunRecord):
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
     mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
     assumed_cluster: str = ""  # the sentence that names the nodes, if they were assumed
+    uptime_notes: tuple[str, ...] = ()  # of a long run: its lost data, and the assumptions of its uptimes
     ended_at: int = 0  # in microseconds
     causes: frozenset[tuple[str, ...]] = frozenset()  # of the verdicts that did not pass; see `causes.py`
     chosen_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)  # by the label of each timeline entry
@@ -121,6 +122,10 @@ class FileReport:
         warnings = [item.warning for item in self.unused if item.text not in details]
         if run := next((run for run in self.runs if run.caveats), None):
             warnings += [f"warning: seed {run.seed}: {caveat}" for caveat in run.caveats]
+        if run := next(
+            (run for run in self.runs if run.uptime_notes and not run.caveats and run.state == "PASS"), None
+        ):
+            warnings += [f"note: seed {run.seed}: {note}" for note in run.uptime_notes]
         return warnings
 
     @property
@@ -153,8 +158,7 @@ class FileReport:
             return (
                 count_of(len(self.runs), "seed")
                 + self._crash_points()
-                + self._uptime()
-                + self._outages()
+                + (self._uptime() or self._outages())
                 + reservations
             )
         return f"{format_seeds(failed_seeds)} ({len(failed_seeds)} of {count_of(len(self.runs), 'run')})"
@@ -172,9 +176,11 @@ class FileReport:
         return [line for report in shown for line in (*report.notes(), *report.lines())]
 
     def _uptime(self) -> str:
-        """Give the lowest uptime of any service with any seed, if the runs are long."""
-        downtimes = (run.downtime for run in self.runs if run.downtime and run.ended_at >= LONG_RUN)
-        uptimes = ((times["uptime"], name) for downtime in downtimes for name, times in downtime.items())
+        """Give the lowest uptime of any entry point, or else of any service, with any seed, if the runs are long."""
+        runs = [run for run in self.runs if run.ended_at >= LONG_RUN]
+        uptimes = [(entry["uptime"], entry["name"]) for run in runs for entry in run.entry_points or ()]
+        if not uptimes:
+            uptimes = [(times["uptime"], name) for run in runs for name, times in (run.downtime or {}).items()]
         lowest = min(((percent, name) for percent, name in uptimes if percent is not None), default=None)
         return f", lowest uptime {format_uptime(lowest[0])} ({lowest[1]})" if lowest else ""
 

@@ -15,6 +15,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks.reservations import find_reservations
+from swarmsim.analysis.checks.uptime_summary import assumptions, describe_lost_data
+from swarmsim.analysis.history.long_runs import is_long
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.gc_tuning import collect_finished_run
@@ -108,6 +110,9 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     record = SuiteRun.of(spec, result, with_digest=with_digest, with_blocks=True, longest_outage=history.longest_outage)
     record.assumed_cluster = describe_assumed_cluster(result.scenario)
     record.ended_at = result.ended_at
+    if is_long(history):
+        lost = describe_lost_data(history, history.application.starts_without_data)
+        record.uptime_notes = tuple(filter(None, [lost, *assumptions(history)]))
     downtimes = history.downtime.items()
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
     record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)

@@ -27,6 +27,7 @@ from math import inf, isnan, nan, prod
 from typing import Any, NamedTuple, SupportsFloat
 from uuid import uuid4
 
+from swarmsim.analysis.checks.uptime_summary import assumptions, describe_lost_data
 from swarmsim.analysis.checks.warnings import Unused
 from swarmsim.analysis.history.metrics import METRICS, UPTIME, Reading, has_recovered
 from swarmsim.errors import ScenarioError, SwarmsimError
@@ -34,6 +35,7 @@ from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.runner.batch.log import RunLog
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.processes import available_processors
+from swarmsim.runner.batch.record import verdict_line
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
@@ -50,7 +52,18 @@ from .mean_uptime import RunDowntime, ended_early, longest_repair, read_downtime
 MeasureSpec = str | Callable[[Result], float]
 
 MAX_VARIANTS, MAX_RUNS = 1_000, 200_000
-_LOGGED_FIELDS = ("variant", "seed", "state", "recovered", "values", "open_ended", "unused", "downtimes")
+_LOGGED_FIELDS = (
+    "variant",
+    "seed",
+    "state",
+    "recovered",
+    "values",
+    "open_ended",
+    "unused",
+    "downtimes",
+    "caveats",
+    "assumptions",
+)
 #: The metrics of the first release. A log's header lists only these, and a user's function may replace the others.
 _FIRST_METRICS = [name for name, metric in METRICS.items() if not metric.extends and name != UPTIME]
 
@@ -308,7 +321,17 @@ class _SweepWorker:
             values=[reading.value for reading in readings],
             open_ended=[reading.open_ended for reading in readings],
             downtimes=read_downtimes(result, services) if self.has_rates else {},
+            caveats=self._caveats(result),
+            assumptions=list(assumptions(result.history)) if self.has_rates else (),
         )
+
+    def _caveats(self, result: Result) -> tuple[str, ...]:
+        """Return the caveats of the verdicts. Lost data is one too if the report shows an uptime."""
+        caveats = tuple(verdict_line(verdict) for verdict in result.verdicts if verdict.caveat)
+        has_uptime = self.has_rates or (UPTIME in self.measures and list(self.measures) != default_measures(False))
+        if has_uptime and not caveats and result.starts_without_data:
+            return (describe_lost_data(result.history, result.starts_without_data),)
+        return caveats
 
 
 def _needs_gossip(measure: MeasureSpec, scenario: Scenario) -> bool:

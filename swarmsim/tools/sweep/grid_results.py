@@ -7,7 +7,7 @@ The JSON report has these keys:
   time that has not ended is measured up to the end of the run. A value that was not measured is `null`, or empty in
   CSV. A run whose process died has the state `BUG`, and counts as not measured, not passed and not recovered.
 - `variants` has, for each variant, its `settings`, `pass`, `measures`, and under `unused` whatever had no effect with
-  any seed.
+  any seed. `caveats` has the `seed` and the `lines` of each run whose verdicts or uptime leave something out.
 - `pass` has `rate`, its `difference` from the first variant, the number of runs `not_recovered`, and `again`, the
   command that repeats the worst run.
 - Each of `measures` has `median`, `p95`, `difference`, `worst` and `again`. `higher` and `lower` count the seeds that
@@ -17,6 +17,8 @@ The JSON report has these keys:
   `percent` (whose `value` is `null` without an outage), `down_per_year` in seconds and `outages_per_year`, the `years`
   and `outages` that they rest on, `too_few_runs`, and `causes` with their fractions of the time down. `not_measured`
   counts the runs that were not measured to their end, and `ended_down` those that ended during an outage.
+  `causes_by_entry` has the fractions by the name of the timeline entry, and `starts_without_data` is the total of all
+  runs. `entry_points` has the same keys for each published port and proxy route.
 
 Rates, means, medians, percentiles and differences have a `value`, and a 95% confidence interval from `low` to `high`. A
 bound is `null` if there are too few seeds. An infinite value is the string `"inf"` or `"-inf"`.
@@ -42,7 +44,7 @@ from swarmsim.scenario.options.settings import Setting
 from swarmsim.text import count_of, spreadsheet_text
 from .axes import parse_number
 from .intervals import Estimate, differences, quantile_of, rate_difference, rate_of
-from .mean_uptime import NOT_MEASURED, MeanUptime, RunDowntime, mean_uptime
+from .mean_uptime import ENTRY_POINT, NOT_MEASURED, MeanUptime, RunDowntime, mean_uptime
 
 if TYPE_CHECKING:
     from swarmsim.analysis.plots import Picture
@@ -60,6 +62,7 @@ class SweepRun(RunRecord):
     values: Sequence[float]
     open_ended: Sequence[bool]
     downtimes: dict[str, RunDowntime] = field(default_factory=dict)  # only with faults at a rate
+    assumptions: Sequence[str] = ()  # those of the entry points' uptimes
 
 
 class Variant:
@@ -73,11 +76,16 @@ class Variant:
         self.states, self.recovered = bytearray(), bytearray()
         self.values, self.open_ended = array("d"), bytearray()  # flattened: all measures of each run in turn
         self.unused: tuple[Unused, ...] = ()  # the parts of the scenario that had no effect with any seed
+        self.caveats: dict[int, Sequence[str]] = {}  # by seed, for the runs that have any
+        self.assumptions: Sequence[str] = ()  # of the run that names the most
         self._has_result = False
 
     def add(self, run: SweepRun) -> None:
         self.unused = unused_in_all([self.unused if self._has_result else None, run.unused])
         self._has_result |= run.unused is not None
+        if run.caveats:
+            self.caveats[run.seed] = run.caveats
+        self.assumptions = max(self.assumptions, run.assumptions, key=lambda texts: len("".join(texts)))
         self.states.append(STATES.index(run.state))
         self.recovered.append(run.recovered)
         self.values.extend(run.values)
@@ -142,11 +150,24 @@ class SweepGrid:
         return metric.title + (f" ({metric.unit})" if metric.unit else "")
 
     @cached_property
+    def all_uptimes(self) -> dict[str, list[MeanUptime]]:
+        """The mean uptimes of the entry points, the services and the managers. Empty without faults at a rate."""
+        keys = {name for variant in self.variants for name in variant.downtimes} - {LEADER}
+        names = (
+            [*sorted(keys, key=lambda key: (not key.startswith(ENTRY_POINT), key)), LEADER] if self.has_rates else []
+        )
+        return {name: [mean_uptime(self.downtimes(v, name), v.repair) for v in self.variants] for name in names}
+
+    @property
     def uptimes(self) -> dict[str, list[MeanUptime]]:
         """The mean uptime of each service, and under `""` that of the managers. Empty without faults at a rate."""
-        services = {name for variant in self.variants for name in variant.downtimes} - {LEADER}
-        names = [*sorted(services), LEADER] if self.has_rates else []
-        return {name: [mean_uptime(self.downtimes(v, name), v.repair) for v in self.variants] for name in names}
+        return {name: rows for name, rows in self.all_uptimes.items() if not name.startswith(ENTRY_POINT)}
+
+    @property
+    def entry_point_uptimes(self) -> dict[str, list[MeanUptime]]:
+        """The same for each published port and proxy route."""
+        uptimes = self.all_uptimes.items()
+        return {key.removeprefix(ENTRY_POINT): rows for key, rows in uptimes if key.startswith(ENTRY_POINT)}
 
     def downtimes(self, variant: Variant, name: str) -> list[RunDowntime]:
         return [variant.downtimes.get(name, {}).get(seed, NOT_MEASURED) for seed in self.seeds]
@@ -245,6 +266,7 @@ class SweepGrid:
                 "settings": {setting.path: _cell(setting) for setting in variant.settings},
                 "pass": self.pass_rates[n],
                 "unused": [item.to_json() for item in variant.unused],
+                "caveats": [{"seed": seed, "lines": list(lines)} for seed, lines in variant.caveats.items()],
                 "measures": {measure: rows[n] for measure, rows in self.rows.items()},
             }
             for n, variant in enumerate(self.variants)
@@ -253,6 +275,7 @@ class SweepGrid:
             for n, data in enumerate(variants):
                 uptimes = {name: rows[n] for name, rows in self.uptimes.items()}
                 data.update(managers_uptime=uptimes.pop(LEADER), uptime=uptimes)
+                data["entry_points"] = {name: rows[n] for name, rows in self.entry_point_uptimes.items()}
         return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": to_json_data(variants)}
 
     def plot(self, path: str | None = None) -> Picture:
@@ -275,9 +298,10 @@ class SweepGrid:
         panels = []
         if self.has_rates and is_default:
             shown = []
-            for name, rows in self.uptimes.items():
+            for name, rows in self.all_uptimes.items():
                 panel = SweepPanel.of_rates(f"mean uptime of {name or 'the managers'} (%)", [r.percent for r in rows])
-                panels.append(panel._replace(is_uptime=True, notes=[row.text for row in rows]))
+                notes = [", ".join(filter(None, [row.text, row.lost_data])) for row in rows]
+                panels.append(panel._replace(is_uptime=True, notes=notes))
         for name in shown:
             estimates = [(row.median, row.p95) for row in self.rows[name]]
             samples = [self.sample(variant, name) for variant in self.variants]

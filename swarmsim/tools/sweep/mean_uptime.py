@@ -10,30 +10,40 @@ the uptime then has no lower bound.
 
 from __future__ import annotations
 
-from bisect import bisect_right
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from decimal import Decimal
 from math import inf, nan
 from typing import NamedTuple
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.down_causes import causes_in, shares, time_by_cause, time_by_entry
 from swarmsim.analysis.history.leaderless import working_managers
-from swarmsim.analysis.history.outage_records import outage_records
 from swarmsim.analysis.history.step_function import Period, StepFunction
 from swarmsim.analysis.history.traffic import service_of
-from swarmsim.analysis.history.uptime import LEADER, format_uptime, uptime_of
+from swarmsim.analysis.history.uptime import (
+    LEADER,
+    Subject,
+    Uptime,
+    count_starts_without_data,
+    format_uptime,
+    services_of,
+    uptime_of,
+)
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
+from swarmsim.text import count_of
 from swarmsim.trace.events import ContainerBoots
 from .intervals import Estimate, total_bounds
 
 YEAR = 365 * 86_400
+#: The keys of entry points begin with this, which the name of a service cannot.
+ENTRY_POINT = "entry point "
 _CLEAN_EXITS = ("exit", "stop_engine")
 
 
 class RunDowntime(NamedTuple):
-    """Sums up the periods in which a service or the `LEADER` was down in one run. Times are in seconds."""
+    """Sums up the periods in which a subject was down in one run. Times are in seconds."""
 
     measured: float
     is_complete: bool  # whether the run was measured to its end
@@ -43,22 +53,15 @@ class RunDowntime(NamedTuple):
     squares: float  # the sum of the squared lengths
     causes: dict[str, float]  # the time down for each cause
     unseen: float = 0  # see `_possible_outage`
-
-    @classmethod
-    def of(cls, measured: float, outages: list[tuple[float, str]], is_complete: bool, ends_down: bool) -> RunDowntime:
-        causes: dict[str, float] = {}
-        for length, cause in outages:
-            causes[cause] = causes.get(cause, 0) + length
-        longest = max((length for length, _ in outages), default=0)
-        squares = sum(length**2 for length, _ in outages)
-        return cls(measured, is_complete, ends_down, len(outages), longest, squares, causes)
+    causes_by_entry: Mapping[str, float] = {}
+    starts_without_data: int = 0
 
 
-NOT_MEASURED = RunDowntime.of(0, [], is_complete=False, ends_down=False)
+NOT_MEASURED = RunDowntime(0, is_complete=False, ends_down=False, outages=0, longest=0, squares=0, causes={})
 
 
 class MeanUptime(NamedTuple):
-    """The result for a service or the `LEADER` in one variant. `grid_results` describes the fields."""
+    """The result for one subject in one variant. `grid_results` describes the fields."""
 
     percent: Estimate
     down_per_year: Estimate
@@ -69,6 +72,12 @@ class MeanUptime(NamedTuple):
     causes: dict[str, float]
     not_measured: int
     ended_down: int
+    causes_by_entry: dict[str, float]
+    starts_without_data: int
+
+    @property
+    def lost_data(self) -> str:
+        return f"{count_of(self.starts_without_data, 'start')} without data" if self.starts_without_data else ""
 
     @property
     def text(self) -> str:
@@ -99,12 +108,17 @@ def mean_uptime(runs: Sequence[RunDowntime], repair: float) -> MeanUptime:
     low, high = (None if time is None else 100 * (1 - time / YEAR) for time in (down.high, down.low))
     percent = Estimate(100 * (1 - down.value / YEAR) if outages else nan, low, high)
     too_few = down.high is None or down.high > 2 * down.value
-    times: Counter[str] = Counter()
-    for run in runs:
-        times.update(run.causes)
-    causes = {cause: time / times.total() for cause, time in times.most_common()}
+    causes, by_entry = _shares(run.causes for run in runs), _shares(run.causes_by_entry for run in runs)
+    starts = sum(run.starts_without_data for run in runs)
     ended_down = sum(run.ends_down for run in runs)
-    return MeanUptime(percent, down, count, too_few, years, outages, causes, not_measured, ended_down)
+    return MeanUptime(percent, down, count, too_few, years, outages, causes, not_measured, ended_down, by_entry, starts)
+
+
+def _shares(by_run: Iterable[Mapping[str, float]]) -> dict[str, float]:
+    times: Counter[str] = Counter()
+    for own in by_run:
+        times.update(own)
+    return shares(times)
 
 
 def _per_year(totals: Sequence[float], squares: float, unseen: float, years: float, limit: float) -> Estimate:
@@ -125,21 +139,37 @@ def ended_early(result: Result) -> bool:
 
 
 def read_downtimes(result: Result, services: Sequence[str]) -> dict[str, RunDowntime]:
-    """Measure these services and the `LEADER`. Those without an uptime, such as jobs, are left out."""
+    """Measure these services, their entry points and the `LEADER`. Those without an uptime are left out."""
+    paths = (path for path in result.history.application.entry_points if path.service in services)
+    subjects: dict[str, Subject] = {ENTRY_POINT + path.name: path for path in paths}
+    subjects |= {result.scenario.stack.short_name(name): name for name in (*services, LEADER)}
+    uptimes = {key: uptime_of(result.history, subject) for key, subject in subjects.items()}
+    return {key: _read_downtime(result, subjects[key], uptime) for key, uptime in uptimes.items() if uptime}
+
+
+def _read_downtime(result: Result, subject: Subject, uptime: Uptime) -> RunDowntime:
     history = result.history
-    is_complete = not (ended_early(result) or history.why_not_measured)
-    downtimes = {}
-    for name in (*services, LEADER):
-        if uptime := uptime_of(history, name):
-            outages = [(period.length / 1e6, _cause(history, name, period)) for period in uptime.down_periods]
-            ends_down = any(period.until == uptime.period.until for period in uptime.down_periods)
-            downtime = RunDowntime.of(uptime.period.length / 1e6, outages, is_complete, ends_down)
-            if name != LEADER:
-                spans = history.services.by_name[name].desired.spans(*uptime.period)
-                desired = sum(until - since for since, until, count in spans if count)
-                downtime = downtime._replace(measured=desired / 1e6)
-            downtimes[result.scenario.stack.short_name(name)] = downtime._replace(unseen=_possible_outage(result, name))
-    return downtimes
+    parts = causes_in(history, subject, uptime.down_periods)
+    if subject == LEADER:
+        measured, causes = uptime.period.length, _leader_causes(history, uptime)
+    else:
+        service = history.services.by_name[subject if isinstance(subject, str) else subject.service]
+        measured = sum(until - since for since, until, count in service.desired.spans(*uptime.period) if count)
+        causes = time_by_cause(parts)
+    lengths = [period.length / 1e6 for period in uptime.down_periods]
+    names = [name for name in services_of(subject) if name in history.downtime]
+    return RunDowntime(
+        measured=measured / 1e6,
+        is_complete=not (ended_early(result) or history.why_not_measured),
+        ends_down=uptime.ends_down,
+        outages=len(lengths),
+        longest=max(lengths, default=0),
+        squares=sum(length**2 for length in lengths),
+        causes={cause: time / 1e6 for cause, time in causes.items()},
+        unseen=max(_possible_outage(result, name) for name in names or [LEADER]),
+        causes_by_entry={name: time / 1e6 for name, time in time_by_entry(history, parts).items()},
+        starts_without_data=count_starts_without_data(history, subject),
+    )
 
 
 def _possible_outage(result: Result, name: str) -> float:
@@ -159,12 +189,12 @@ def _possible_outage(result: Result, name: str) -> float:
     return restart / 1e6
 
 
-def _cause(history: History, name: str, down: Period) -> str:
-    if name == LEADER:
+def _leader_causes(history: History, uptime: Uptime) -> Counter[str]:
+    times: Counter[str] = Counter()
+    for down in uptime.down_periods:
         spans = history.derived(_has_quorum).spans(*down)
-        return "election" if all(has_quorum for _, _, has_quorum in spans) else "no quorum"
-    records = outage_records(history, name)
-    return records[bisect_right(records, down.since, key=lambda record: record.since) - 1].cause
+        times["election" if all(has_quorum for _, _, has_quorum in spans) else "no quorum"] += down.length
+    return times
 
 
 def _has_quorum(history: History) -> StepFunction[bool]:

@@ -47,7 +47,7 @@ def test_the_cause_has_the_verb_and_the_circumstance(timeline, cause):
 
 
 def test_one_replica_is_not_said_to_share_a_node():
-    assert records([crash("workers", 20, 5)], replicas=1)[-1].cause == "crash: single replica"
+    assert records([crash("node running web.1", 20, 5)], replicas=1)[-1].cause == "crash: single replica"
 
 
 def test_replicas_share_a_node_since_the_last_one_moved_there():

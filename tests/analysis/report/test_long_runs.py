@@ -12,7 +12,7 @@ from matplotlib.image import imread
 import swarmsim
 from swarmsim.analysis.checks.verdict import format_seconds, format_timestamp
 from swarmsim.analysis.plots import status
-from swarmsim.analysis.report.page import MAX_LINES, report_lines
+from swarmsim.analysis.report.page import full_lines, report_lines
 from swarmsim.cli.commands.times import parse_time
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.suite.results import FileReport
@@ -41,14 +41,15 @@ def report(result):
 def test_the_report_begins_with_uptime_and_says_since_when_replicas_shared_a_node():
     text = report(year())
     assert re.match(r"web +99\.999\d\d% uptime · down 5 times", text.splitlines()[2])
-    assert "crash w2: both replicas had been on that node since 50 d " in text
-    assert "Only the failures in the file are counted." in text
+    assert "crash w2: all replicas on one node since day 50, 00:00" in " ".join(text.split())
+    assert "Only the failures that you gave are counted." in text
     assert not re.search(r"\d{5}\.\d", text)
-    assert len(text.splitlines()) <= MAX_LINES
+    assert len(text.splitlines()) <= 30
 
 
-def test_the_printed_time_of_an_outage_is_within_it():
-    at = parse_time("--at", re.search(r"web down for .*, at (.*)", report(year()))[1])
+def test_the_exact_time_of_an_outage_is_within_it():
+    text = "\n".join(line.text for line in full_lines(year()))
+    at = parse_time("--at", re.search(r"web down for .* at (.*) · ", text)[1])
     assert any(outage.since <= at < outage.until for outage in year().outages["web"])
 
 
@@ -61,7 +62,7 @@ def test_a_service_that_never_starts_has_no_good_uptime():
     nowhere = {"image": "web:1", "deploy": {"placement": {"constraints": ["node.labels.a == b"]}}}
     result = run(services={"web": nowhere}, timeline=[], duration="6h")
     assert not result.uptime["web"]
-    assert "; not recovered at the end\n      no suitable node" in report(result)
+    assert ", and not recovered · no suitable node" in report(result)
 
 
 @pytest.mark.parametrize(

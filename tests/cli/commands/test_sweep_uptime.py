@@ -58,7 +58,7 @@ def test_the_report_leads_with_the_mean_of_the_single_runs(capsys: Capture) -> N
     assert variant["measures"]["uptime"]["worst"] == min(percents) < max(percents)
     assert variant["managers_uptime"]["percent"]["value"] is None
     assert out.startswith("mean uptime of web\n")
-    assert "Only the failures in the file are counted." in out
+    assert "Only the failures that you gave are counted." in out
 
 
 def test_a_rate_that_never_fired_still_widens_the_interval() -> None:

@@ -17,6 +17,11 @@ from tests.support import nightly
 HOUR, DAY = 3600, 86_400
 
 
+def downtime(measured: float, lengths: list[float], is_complete: bool, ends_down: bool) -> RunDowntime:
+    squares, causes = sum(length**2 for length in lengths), {"crash": sum(lengths)} if lengths else {}
+    return RunDowntime(measured, is_complete, ends_down, len(lengths), max(lengths, default=0), squares, causes)
+
+
 class Group(NamedTuple):
     """Independent nodes. The service is down while at least `fatal` of them are off."""
 
@@ -67,7 +72,7 @@ def batches(groups: list[Group], seeds: int) -> list[MeanUptime]:
     random = Random(seeds)
 
     def year() -> RunDowntime:
-        return RunDowntime.of(YEAR, [(length, "") for group in groups for length in group.outages(random)], True, False)
+        return downtime(YEAR, [length for group in groups for length in group.outages(random)], True, False)
 
     return [mean_uptime([year() for _ in range(seeds)], max(group.repair for group in groups)) for _ in range(200)]
 
@@ -102,14 +107,14 @@ def test_twenty_years_are_too_few_for_an_overlap_in_thirty_years() -> None:
 
 
 def test_the_printed_interval_is_rounded_outwards_but_not_to_100() -> None:
-    run = RunDowntime.of(YEAR, [(HOUR, "crash")] * 12, True, False)  # 99.863%
+    run = downtime(YEAR, [HOUR] * 12, True, False)  # 99.863%
 
     assert mean_uptime([run] * 5000, HOUR).text == "99.86% [99.86%, 99.87%]"
-    assert "100" not in mean_uptime([RunDowntime.of(YEAR, [(0.01, "kill")], True, False)], 0).text
+    assert "100" not in mean_uptime([downtime(YEAR, [0.01], True, False)], 0).text
 
 
 def test_no_outage_gives_a_bound_and_no_value() -> None:
-    runs = [RunDowntime.of(YEAR, [], True, False)] * 20
+    runs = [downtime(YEAR, [], True, False)] * 20
 
     result = mean_uptime(runs, HOUR)
 
@@ -119,9 +124,9 @@ def test_no_outage_gives_a_bound_and_no_value() -> None:
     assert mean_uptime(runs, 0).percent.low is None
 
 
-@pytest.mark.parametrize("last", [NOT_MEASURED, RunDowntime.of(DAY, [(5, "crash")], False, True)])
+@pytest.mark.parametrize("last", [NOT_MEASURED, downtime(DAY, [5], False, True)])
 def test_one_incomplete_run_removes_the_lower_bound(last: RunDowntime) -> None:
-    runs = [RunDowntime.of(YEAR, [(HOUR, "crash")], True, False)] * 99
+    runs = [downtime(YEAR, [HOUR], True, False)] * 99
 
     result = mean_uptime([*runs, last], HOUR)
 

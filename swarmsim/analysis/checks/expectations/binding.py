@@ -26,6 +26,7 @@ class ScenarioLike(Protocol):
     expect: list[Expectation]
     timeline: list[Any]
     anchors: Any
+    duration: Micros | None
     services: dict[str, Any]
     known: Any
     components: tuple[type, ...]
@@ -89,7 +90,8 @@ class ScenarioBinding:
         from_ = self._resolve_time(source.from_, missing)
         until = self._resolve_time(source.until, missing)
         if source.aspect == "uptime" and until is None:
-            until = self.scenario.anchors.duration  # a run that is stopped earlier proves nothing about the rest
+            # A run that is stopped before its `duration` proves nothing about the rest.
+            until = self.scenario.anchors.duration or self.scenario.duration
         if source.restored_within is not None and anchor is not None and anchor.entry:
             # Outages count from the beginning of the entry, even if the deadline counts from its end.
             from_ = self.entry_history.began.get(self._label(anchor.entry))

@@ -17,6 +17,9 @@ from .recoveries import lost_requests
 
 #: The kinds of caveat. Each is the kind of the violation that `--strict` reports.
 UNREACHABLE, NOT_DESIRED, NO_COMMIT = "restored-but-unreachable", "replica-not-desired", "leader-cannot-commit"
+OTHER_SERVICE_DOWN, NO_DATA = "needed-service-down", "started-without-data"
+#: A longer run may not have this caveat, so it makes a strict run UNKNOWN.
+UNDECIDED = "run-too-short"
 
 
 def loses_requests(name: str, at: Micros, history: History) -> bool:

@@ -1,94 +1,222 @@
-"""Judges `uptime`, a lower limit for a service or the leader. The period begins at `steady` unless `from` is set."""
+"""Judges `uptime`, a lower limit for a service, the leader or all entry points (docs/uptime.md#set-a-target).
+
+The period begins at `steady` unless `from` is set. If nothing sets its end, the moment at which the run came to rest
+must not decide the verdict. A subject that stays down then fails, and one that has recovered would meet any limit below
+100% in a longer run, so it cannot fail. If its containers keep exiting, its uptime is not known.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from fractions import Fraction
+from functools import partial
 
 from swarmsim.analysis.history import History, View
-from swarmsim.analysis.history.leaderless import faults_behind
-from swarmsim.analysis.history.step_function import FOREVER, joint_spans, subtract_periods
-from swarmsim.analysis.history.uptime import LEADER, Uptime, format_uptime, uptime_of
-from swarmsim.api.values import Micros
-from swarmsim.text import count_of
-from swarmsim.trace.events import PortBlocked
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_length, format_seconds
+from swarmsim.analysis.history.downtime import MIN_UPTIME
+from swarmsim.analysis.history.missing import shortfall
+from swarmsim.analysis.history.paths import path_down, service_down
+from swarmsim.analysis.history.reasons import Reason
+from swarmsim.analysis.history.replicas import finishes_with_code_0
+from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, merge_periods
+from swarmsim.analysis.history.uptime import (
+    LEADER,
+    Subject,
+    Uptime,
+    down_periods,
+    format_uptime,
+    services_of,
+    uptime_of,
+)
+from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.grouping import group_pairs
+from swarmsim.api.values import UNITS, Micros
+from swarmsim.text import count_of, join_and
+from swarmsim.trace.application import PathStep, RequestPath
+from swarmsim.trace.events import ContainerFailing
+from ..uptime_summary import describe_guesses, describe_longest, describe_lost_data, name_of
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, State, format_rough, format_seconds
 from .answer import Answer, Property, empty_period
-from .cause_texts import because_of
-from .caveats import NOT_DESIRED, UNREACHABLE
+from .caveats import NO_DATA, NOT_DESIRED, OTHER_SERVICE_DOWN, UNDECIDED, UNREACHABLE
+
+_ADD_AN_END = "add the period that the limit is for, such as `duration: 30d`"
+_NO_FURTHER_TASK = (Reason.NOT_RESTARTED, Reason.NO_NODE, Reason.NO_ADDRESS, Reason.PENDING, Reason.NO_LEADER)
 
 
 class UptimeLimit(Property):
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
-        uptime = _measure(e, history)
         if history.measured_until <= e.from_ <= end:
             return Answer(UNKNOWN, f"uptime is measured only until {format_seconds(history.measured_until)}")
-        if uptime is None:
+        limit = _Limit(e, history)
+        if not limit.subjects:
             reason = "it has no uptime: it is a job, or it desired no replica in that period"
             return empty_period(e, end) or Answer(UNKNOWN, reason)
-        if uptime.down > _allowed(e, uptime):
-            return Answer(FAIL, failed_at=uptime.period.until, variant="uptime")
+        if failed := limit.failed():
+            culprit = failed[0] if isinstance(failed[0], str) else failed[0].service
+            return Answer(FAIL, failed_at=limit.measure(failed[0]).period.until, variant="uptime", culprit=culprit)
         if e.until is not None and e.until > history.measured_until + 1:
             return Answer(UNKNOWN, f"uptime is measured only until {format_seconds(history.measured_until)}")
-        if history.why_not_measured:
-            return Answer(UNKNOWN, history.why_not_measured)
-        is_tested = e.nothing_happens or uptime.down or history.entries.actions
-        answer = Answer(PASS, f"{format_uptime(uptime.percent)}, {_describe(uptime)}", undisturbed=not is_tested)
-        if e.subject == "service" and (caveat := _describe_uncounted(e, uptime, history)):
-            return answer.with_caveat(NOT_DESIRED, caveat)
-        if e.subject == "service" and (unreachable := _time_behind_blocked_ports(e, uptime, history)):
-            return answer.with_caveat(UNREACHABLE, f"clients could not reach it for {format_length(unreachable)}")
+        if reason := history.why_not_measured or next(limit.doubts(), ""):
+            return Answer(UNKNOWN, reason)
+        worst = limit.subjects[0]
+        is_tested = e.nothing_happens or limit.measure(worst).down or history.entries.actions
+        answer = Answer(PASS, limit.describe(worst), undisturbed=not is_tested)
+        if caveats := dict(limit.caveats()):
+            kind = min(caveats.values(), key=lambda kind: kind == UNDECIDED)
+            return answer.with_caveat(kind, "; ".join(caveats))
         return answer
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
-        from .state_texts import explain_shortfall
-
-        uptime = _measure(e, history)
-        assert uptime is not None, f"`{e.text}` failed without a measure"
-        longest = max(uptime.down_periods, key=lambda period: period.length)
-        worst = f"The longest outage began at {format_seconds(longest.since)}, and took {format_length(longest.length)}"
-        if e.subject == "leader":
-            name, causes = "the leader", [f"{worst}{because_of(faults_behind(history, [longest]))}."]
-        else:
-            name = e.names[0]
-            causes = [f"{worst}.", *explain_shortfall(history, name, longest.until - 1, View.AVAILABLE)]
-        headline = f"expected {name} to have an uptime of {e.expected}, but it had {format_uptime(uptime.percent)}"
-        fact = f"It was {_describe(uptime)}; the limit allows {format_length(_allowed(e, uptime))}."
-        return Explanation(headline, (fact,), tuple(causes))
-
-
-def _measure(e: BoundExpectation, history: History) -> Uptime | None:
-    name = LEADER if e.subject == "leader" else e.names[0]
-    return uptime_of(history, name, e.from_, FOREVER if e.until is None else e.until)
+        limit = _Limit(e, history)
+        subject, *others = limit.failed()
+        uptime = limit.measure(subject)
+        outcome, allowance = f"had {format_uptime(uptime.percent)}", format_rough(limit.allowed(uptime))
+        facts = [f"It was {_describe(uptime)}; the limit allows {allowance}."]
+        if e.until is None and uptime.ends_down:
+            outcome, facts = "stays down", ["The run has no `duration`, so this outage counts as endless."]
+        if others:
+            facts.append(f"The limit is also missed by {join_and(list(map(name_of, others)))}.")
+        if lost := limit.lost_data():
+            facts.append(f"In addition, {lost}.")
+        name = "the leader" if subject == LEADER else name_of(subject)
+        headline = f"expected {name} to have an uptime of {e.expected}, but it {outcome}"
+        return Explanation(headline, tuple(facts), tuple(describe_longest(history, subject, uptime, e.until is None)))
 
 
-def _allowed(e: BoundExpectation, uptime: Uptime) -> Micros:
-    """Return the most time down that the limit allows, in the whole period even if the run ended earlier."""
-    length = (e.until or uptime.period.until) - uptime.period.since
-    return int(length * (1 - Fraction(str(e.expected).removesuffix("%")) / 100))
+class _Limit:
+    """One expectation in one run. `subjects` has those that it covers and that have an uptime, worst first."""
+
+    def __init__(self, e: BoundExpectation, history: History) -> None:
+        self._e, self._history = e, history
+        self._uptime_of = partial(uptime_of, history, since=e.from_, until=FOREVER if e.until is None else e.until)
+        self._share_down = 1 - Fraction(str(e.expected).removesuffix("%")) / 100
+        subjects: list[Subject] = [LEADER]
+        if e.subject == "service":
+            subjects = [*(e.names or history.application.entry_points or history.downtime)]
+        self.subjects = sorted(filter(self._uptime_of, subjects), key=lambda subject: self.measure(subject).percent)
+
+    def measure(self, subject: Subject) -> Uptime:
+        uptime = self._uptime_of(subject)
+        assert uptime is not None, f"{subject} has no uptime"
+        return uptime
+
+    def allowed(self, uptime: Uptime) -> Micros:
+        """Return the most time down that the limit allows, in the whole period even if the run ended earlier."""
+        return int(((self._e.until or uptime.period.until) - uptime.period.since) * self._share_down)
+
+    def failed(self) -> list[Subject]:
+        return [subject for subject in self.subjects if self._state(_without_guesses(subject)) is FAIL]
+
+    def _state(self, subject: Subject, uptime: Uptime | None = None) -> State:
+        uptime = uptime or self.measure(subject)
+        is_met = uptime.down <= self.allowed(uptime)
+        if self._e.until is not None or self._share_down == 1:
+            return PASS if is_met else FAIL
+        if not is_met and self._share_down == 0:
+            return FAIL
+        if _may_change(self._history, subject):
+            return UNKNOWN
+        if uptime.ends_down:
+            return FAIL
+        return PASS if is_met else UNKNOWN
+
+    def describe(self, subject: Subject) -> str:
+        uptime = self.measure(subject)
+        text = f"{format_uptime(uptime.percent)}, {_describe(uptime)}"
+        return text if self._e.names else f"{name_of(subject)} had {text}"
+
+    def doubts(self) -> Iterator[str]:
+        """Yield the reasons why the limit, which no subject has failed, is not known to be met."""
+        for subject in (subject for subject in self.subjects if self._state(subject) is not PASS):
+            if isinstance(subject, RequestPath) and self._state(subject.without_guesses()) is PASS:
+                yield f"{self.describe(subject)}, but only {describe_guesses(self._history, [subject])}"
+            else:
+                yield f"{self.describe(subject)}, but that depends on when the run ended; {_ADD_AN_END}"
+
+    def caveats(self) -> Iterator[tuple[str, str]]:
+        """Yield the text and the kind of each fact that the PASS leaves out."""
+        for subject in (subject for subject in self.subjects if subject != LEADER):
+            for kind, text, state in self._stricter_measures(subject):
+                if state is not PASS:
+                    yield text, kind if state is FAIL else UNDECIDED
+        if lost := self.lost_data():
+            yield lost, NO_DATA
+
+    def _stricter_measures(self, subject: Subject) -> Iterator[tuple[str, str, State]]:
+        """Count more of the time as down. Yield the kind of caveat, its text, and the verdict with that measure."""
+        history, own = self._history, self.measure(subject)
+        name = "it" if self._e.names else name_of(subject)
+        steps = subject.steps if isinstance(subject, RequestPath) else (PathStep((subject,)),)
+        idle = path_down(steps, partial(_without_replica, history, own.period))
+        uptime = Uptime(own.period, tuple(merge_periods([*idle, *own.down_periods])))
+        text = f"{name} had no replica for another {format_rough(uptime.down - own.down)}"
+        yield NOT_DESIRED, f"{text}: it was starting, finished or turned off", self._state(subject, uptime)
+        if isinstance(subject, RequestPath) or subject not in history.application.paths:
+            return
+        path = history.application.paths[subject]
+        answering = path._replace(needs_routes=False)
+        uptime, state = self.measure(answering), self._state(answering)
+        others = [other for other in path.services if other != subject and service_down(history, other, False)]
+        text = f"counting the time without {join_and(others) or 'a quorum'}, {name} had {format_uptime(uptime.percent)}"
+        if self._state(answering.without_guesses()) is PASS:
+            text = f"{name} had {format_uptime(uptime.percent)} {describe_guesses(history, [answering])}"
+        yield OTHER_SERVICE_DOWN, text, state
+        if state is not FAIL and (unreachable := self.measure(path).down) > uptime.down:
+            yield UNREACHABLE, f"clients could not reach {name} for {format_rough(unreachable)}", self._state(path)
+
+    def lost_data(self) -> str:
+        application = self._history.application
+        services = list(application.starts_without_data)
+        if self._e.names:
+            services = services_of(application.paths.get(name_of(self.subjects[0]), self.subjects[0]))
+        return describe_lost_data(self._history, services, Period(self._e.from_, self._e.until or FOREVER))
 
 
-def _describe_uncounted(e: BoundExpectation, uptime: Uptime, history: History) -> str:
-    """Name the time without a replica that is no outage, if the limit would not allow it."""
-    counts = history.replicas.of(e.names[0]).counts[View.AVAILABLE], history.services.by_name[e.names[0]].running
-    without = sum(until - since for since, until, numbers in joint_spans(*uptime.period, *counts) if not all(numbers))
-    if without <= _allowed(e, uptime):
-        return ""
-    return (
-        f"it had no replica for another {format_length(without - uptime.down)}: it was starting, finished or turned off"
-    )
+def _without_guesses(subject: Subject) -> Subject:
+    return subject.without_guesses() if isinstance(subject, RequestPath) else subject
 
 
-def _time_behind_blocked_ports(e: BoundExpectation, uptime: Uptime, history: History) -> Micros:
-    """Return the time unreachable if it exceeds the limit. Without a blocked port, gossip may have been skipped."""
-    if not any(history.trace.of(PortBlocked)):
-        return 0
-    reachable = subtract_periods([uptime.period], history.unreachable[e.names[0]].down_periods)
-    unreachable = uptime.period.length - sum(period.length for period in reachable)
-    return unreachable if unreachable > _allowed(e, uptime) else 0
+def _without_replica(history: History, period: Period, name: str) -> list[Period]:
+    """Return the times without a replica, including those that are no outage."""
+    if name not in history.services.by_name:
+        return [period]
+    counts = history.replicas.of(name).counts[View.AVAILABLE], history.services.by_name[name].running
+    return [Period(since, until) for since, until, numbers in joint_spans(*period, *counts) if not all(numbers)]
+
+
+def _may_change(history: History, subject: Subject) -> bool:
+    """Return whether the subject may yet go down or come back after the end of the run, without a further entry."""
+    if any(action.ended_at is None and getattr(action.event, "duration", None) for action in history.entries.actions):
+        return True  # the run was stopped before a repair
+    if any(history.end < period.until < FOREVER for period in down_periods(history, subject)[-1:]):
+        return True  # gossip is about to restore a route
+    failures = (recorded.event for recorded in history.trace.of(ContainerFailing))
+    needs = group_pairs((failure.service, failure.needs) for failure in failures)
+    names = {name for own in services_of(subject) for name in (own, *all_dependencies(needs, own))}
+    return any(_keeps_restarting(history, name) for name in names if name in history.downtime)
+
+
+def _keeps_restarting(history: History, name: str) -> bool:
+    """Return whether the service has containers ahead that serve for a second or more, and then may exit."""
+    spec, missing = history.services.by_name[name].event, shortfall(history, name, history.end)
+    reasons = {group.status.reason for group in missing.groups} if missing else set()
+    if spec is None or (missing and not missing.available and reasons.issubset(_NO_FURTHER_TASK)):
+        return False
+    if spec.ends_alone:
+        crashes = history.crash_loops.final_version_crashes(name) or not finishes_with_code_0(spec)
+        return crashes and spec.run_time >= MIN_UPTIME
+    if not history.downtime[name].ends_down:
+        return any(loop.until == FOREVER for loop in history.crash_loops.of(name))
+    return Reason.RESTART_DELAY in reasons
 
 
 def _describe(uptime: Uptime) -> str:
     if not uptime.down:
-        return f"never down in {format_length(uptime.period.length)}"
+        return f"never down in {_length(uptime)}"
     times = count_of(len(uptime.down_periods), "outage")
-    return f"down for {format_length(uptime.down)} of {format_length(uptime.period.length)}, in {times}"
+    return f"down for {format_rough(uptime.down)} of {_length(uptime)}, in {times}"
+
+
+def _length(uptime: Uptime) -> str:
+    """Round the measured period, so that a year that is measured from `steady` still reads as 365 d."""
+    length, minute = uptime.period.length, UNITS["m"]
+    return format_rough(length if length < UNITS["h"] else round(length / minute) * minute)

@@ -1,0 +1,201 @@
+"""Gives each moment of a time down to the entry and the circumstance that kept the subject down at that moment.
+
+A service's time down is divided into its phases (see `missing`), and wherever a fault begins or ends. The first of
+these circumstances applies:
+
+    not restarted       the restart policy allows no new task
+    only node off       the swarm has one node, which is off
+    no node left        it has several, which are all off
+    no suitable node    no node can take a replica
+    dependency down     a service that it `needs` is down; the entry is the one that keeps that service down
+    no leader           the replica waits for the managers
+    rejected tasks      nodes reject its tasks; `failed starts`, `no address` and `no registry` are similar
+
+The restart after one of these belongs to it too, except after an election. Other time keeps the cause with which the
+service went down (see `first_causes`). If faults on several nodes are needed to keep it down, the latest is named.
+
+An entry point has the cause of the last service on its path that is down, or else `no quorum` or `no route`.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+
+from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.grouping import group_pairs
+from swarmsim.api.values import Micros
+from swarmsim.trace.application import RequestPath
+from swarmsim.trace.events import ContainerFailing
+from . import History
+from .downtime import MIN_UPTIME
+from .first_causes import DEPENDENCY_DOWN, ON_ONE_NODE, SINGLE_REPLICA, DownCause, entry_name, first_cause
+from .leaderless import faults_behind
+from .missing import down_statuses, outage_statuses
+from .node_faults import NodeFaults
+from .outage_causes import entry_of_loss
+from .paths import overlaps, path_down, service_down
+from .reasons import Reason, Status, View
+from .step_function import Period, StepFunction, clip_periods, period_at, subtract_periods
+from .uptime import LEADER, Subject, down_periods
+
+Part = tuple[Period, DownCause]
+Causes = StepFunction[DownCause]
+
+NO_LEADER, NO_NODE = "no leader", "no suitable node"
+_UNKNOWN = DownCause(None, "")
+_NO_PLACE = (Reason.PENDING, Reason.NO_NODE, Reason.NODE_DOWN, Reason.NODE_PAUSED)
+#: The phases whose event is a fault itself, which need not be the one that began the outage.
+_DIRECT = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN, Reason.HANGING)
+
+
+def causes_in(history: History, subject: Subject, periods: Iterable[Period]) -> list[Part]:
+    """Divide periods in which the subject was down by their causes."""
+    if isinstance(subject, RequestPath):
+        causes = history.derived(_path_causes, subject)
+    elif subject == LEADER:
+        causes = history.derived(_leader_causes)
+    else:
+        causes = history.derived(_service_causes, subject)
+    return [(Period(since, until), cause) for period in periods for since, until, cause in causes.spans(*period)]
+
+
+def main_cause(parts: Sequence[Part]) -> DownCause:
+    """Return the cause of the longest part, among those whose text has the most time."""
+    totals = time_by_cause(parts)
+    return max(parts, key=lambda part: (totals[part[1].text], part[0].length))[1]
+
+
+def time_by_cause(parts: Iterable[Part]) -> Counter[str]:
+    return _totals((cause.text, period) for period, cause in parts)
+
+
+def time_by_entry(history: History, parts: Iterable[Part]) -> Counter[str]:
+    return _totals((entry_name(history, cause.entry), period) for period, cause in parts)
+
+
+def shares(times: Counter[str]) -> dict[str, float]:
+    """Return each key's fraction of the time, largest first."""
+    total = times.total()
+    return {key: time / total for key, time in times.most_common()}
+
+
+def _totals(periods: Iterable[tuple[str, Period]]) -> Counter[str]:
+    return Counter({key: sum(period.length for period in own) for key, own in group_pairs(periods).items()})
+
+
+def _service_causes(history: History, name: str) -> Causes:
+    causes, downtime = StepFunction(_UNKNOWN), history.downtime[name]
+    for outage in downtime.outages:
+        for down in clip_periods(downtime.down_periods, Period(outage.since, outage.until)):
+            for at, cause in _causes_of_period(history, name, down, first_cause(history, name, outage.since, down)):
+                causes.put(at, cause)
+    return causes
+
+
+def _causes_of_period(
+    history: History, name: str, down: Period, cause: DownCause
+) -> Iterator[tuple[Micros, DownCause]]:
+    """Yield each time at which the cause may change, with the new cause. The period begins with `cause`."""
+    faults = history.derived(NodeFaults)
+    phases = list(down_statuses(history, name, down))
+    failure = "rejected tasks" if any(status.reason is Reason.REJECTED for _, status in phases) else "failed starts"
+    # A task is pending for a moment when its node has just returned, which is no cause of its own.
+    phases[1:] = [(phase, s) for phase, s in phases[1:] if phase.length >= MIN_UPTIME or s.reason not in _NO_PLACE]
+    waits = (faults.on_nodes_of(name, phase.since) for phase, status in phases if status.reason is Reason.PENDING)
+    if cause.circumstance == SINGLE_REPLICA and cause.entry in waits:
+        cause = DownCause(cause.entry, NO_NODE)  # the other nodes would have had no room for a second replica
+    for phase, status in phases:
+        for at in faults.change_times(phase):
+            current = _cause_at(history, name, status, at, cause, failure)
+            yield at, current
+            if current.circumstance != NO_LEADER:
+                cause = current
+
+
+def _cause_at(history: History, name: str, status: Status, at: Micros, before: DownCause, failure: str) -> DownCause:
+    """Apply the table in the module's docstring. `failure` is the circumstance if tasks fail to start."""
+    faults, reason = history.derived(NodeFaults), status.reason
+    if reason is Reason.NOT_RESTARTED:
+        return DownCause(before.entry, "not restarted")
+    if not history.hosts_on.at(at):
+        circumstance = "only node off" if len(history.nodes.by_name) == 1 else "no node left"
+        return DownCause(faults.on_nodes_of(name, at) or before.entry, circumstance)
+    if reason in _NO_PLACE or not faults.has_node(name, at):
+        # These two would promise that another replica or another placement helps.
+        is_ruled_out = before.circumstance in (SINGLE_REPLICA, ON_ONE_NODE)
+        is_waiting = reason in (*_NO_PLACE, Reason.NO_LEADER)
+        circumstance = NO_NODE if is_waiting or is_ruled_out else before.circumstance
+        return DownCause(faults.on_nodes_of(name, at) or before.entry, circumstance)
+    for needed in history.derived(_needs).get(name, ()):
+        if period_at(history.downtime[needed].down_periods, at):
+            return DownCause(history.derived(_service_causes, needed).at(at).entry, DEPENDENCY_DOWN)
+    if reason is Reason.NEED_UNMET or (reason is Reason.FAILED_START and before.circumstance == DEPENDENCY_DOWN):
+        return DownCause(before.entry, DEPENDENCY_DOWN)
+    if reason is Reason.NO_LEADER:
+        return DownCause(faults.on_managers(at) or before.entry, NO_LEADER)
+    if reason in (Reason.REJECTED, Reason.FAILED_START):
+        return DownCause(faults.failing_starts(name, at) or before.entry, failure)
+    if reason is Reason.NO_ADDRESS:
+        return DownCause(before.entry, "no address")
+    if reason is Reason.NO_REGISTRY:
+        return DownCause(history.entry_behind(status.event.seq), "no registry")
+    if (
+        reason in _DIRECT
+        and (entry := history.entry_behind(status.event.seq))
+        and entry.is_active_in(Period(at, at + 1))
+    ):
+        return before._replace(entry=entry)
+    return before
+
+
+def _needs(history: History) -> dict[str, list[str]]:
+    """Return the services for lack of which each one's containers failed. Those in a cycle with it are left out."""
+    failures = (recorded.event for recorded in history.trace.of(ContainerFailing))
+    needs = group_pairs(dict.fromkeys((e.service, e.needs) for e in failures if e.needs in history.downtime))
+    return {
+        name: [other for other in others if name not in (other, *all_dependencies(needs, other))]
+        for name, others in needs.items()
+    }
+
+
+def _leader_causes(history: History) -> Causes:
+    causes, faults = StepFunction(_UNKNOWN), history.derived(NodeFaults)
+    for period in history.without_leader:
+        entry = None
+        for at in faults.change_times(period):
+            entry = faults.on_managers(at) or entry or next(reversed(faults_behind(history, [period])), None)
+            causes.put(at, DownCause(entry, NO_LEADER))
+    return causes
+
+
+def _path_causes(history: History, path: RequestPath) -> Causes:
+    parts: list[Part] = []
+    unexplained = list(down_periods(history, path))
+    down = {name: service_down(history, name, path.needs_routes) for name in path.services}
+    for step in reversed(path.steps):
+        step_down = path_down([step], down.__getitem__)
+        for name in step.services:
+            own = overlaps([*unexplained, *step_down, *down[name]], 3)
+            parts += _service_parts(history, name, own) if own else []
+            unexplained = list(subtract_periods(unexplained, own))
+    causes = StepFunction(_UNKNOWN)
+    for period, cause in sorted(parts, key=lambda part: part[0]):
+        causes.put(period.since, cause)
+    return causes
+
+
+def _service_parts(history: History, name: str, periods: list[Period]) -> Iterator[Part]:
+    """Divide periods in which the service gave no answer, although it may have had replicas."""
+    down = history.downtime[name].down_periods
+    yield from causes_in(history, name, overlaps([*periods, *down], 2))
+    for period in subtract_periods(periods, down):
+        has_route = period_at(history.unreachable[name].down_periods, period.since) is None
+        if has_route:
+            losses = history.replicas.of(name).losses[View.AVAILABLE]
+            count = bisect_right(losses, period.since, key=lambda loss: loss.at)
+            yield period, DownCause(entry_of_loss(history, losses[count - 1]) if count else None, "no quorum")
+        else:
+            for part, status in outage_statuses(history, name, period, View.REACHABLE):
+                yield part, DownCause(history.entry_behind(status.event.seq), "no route")

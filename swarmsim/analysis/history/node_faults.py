@@ -1,0 +1,89 @@
+"""Finds the timeline entry that keeps nodes from working at a given time, without searching all entries of a year."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterable
+
+from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.values import Micros
+from swarmsim.trace import events as ev
+from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.recorder import Recorded
+from . import History
+from .entries import TimelineAction
+from .step_function import Period, StepFunction, joint_spans
+from .unsuitable import Unsuitability, UnsuitableNode, matching_nodes
+
+
+class NodeFaults:
+    """Each method that returns an entry returns None if no active one explains the state."""
+
+    def __init__(self, history: History) -> None:
+        self._history = history
+        self._active: StepFunction[dict[str, Recorded]] = StepFunction({})  # the faults that last, oldest first
+        for recorded in history.trace.of(ev.FaultStarted, ev.FaultEnded):
+            active = dict(self._active.now)
+            if isinstance(recorded.event, ev.FaultEnded):
+                active.pop(recorded.event.entry, None)
+            elif not recorded.event.at_once and not recorded.event.tasks:
+                active[recorded.event.entry] = recorded
+            self._active.put(recorded.at, active)
+        self._failed_on: dict[str, StepFunction[str]] = {}  # by service: the node on which a task last failed
+        for write in history.trace.of(ev.TaskChanged):
+            if write.event.now in (TaskState.REJECTED, TaskState.FAILED) and write.event.was is not write.event.now:
+                self._failed_on.setdefault(write.event.service, StepFunction("")).put(write.at, write.event.node)
+
+    def change_times(self, period: Period) -> list[Micros]:
+        """Return the start of the period, and each time in it at which a fault or an engine starts or stops."""
+        return [at for at, _, _ in joint_spans(*period, self._active, self._history.hosts_on)]
+
+    def has_node(self, service: str, at: Micros) -> bool:
+        """Return whether a node that the service may use is working, whatever the managers have noticed."""
+        nodes, cut_off = self._history.nodes.by_name, self._history.reachability.partitions.at(at).cut_off
+        suitable = (nodes[name] for name, steps in self._nodes_of(service, at).items() if steps.at(at) is None)
+        return any(
+            node.on.at(at) and node.state.at(at) is NodeState.READY and node.name not in cut_off for node in suitable
+        )
+
+    def on_nodes_of(self, service: str, at: Micros) -> TimelineAction | None:
+        """Return the latest of the entries that keep the service off its nodes."""
+        entries = []
+        for name, steps in self._nodes_of(service, at).items():
+            state = steps.at(at)
+            if state is None or state.state in (Unsuitability.DOWN, Unsuitability.NOT_READY):
+                entries.append(self._on_node(name, at))
+                if entries[-1] is None and not self._history.nodes.by_name[name].on.at(at):
+                    return None  # it is starting after its repair
+            elif state.since is not None:
+                entries.append(self._history.entry_behind(state.since.seq))
+        return _latest(entries)
+
+    def on_managers(self, at: Micros) -> TimelineAction | None:
+        return _latest(self._on_node(name, at) for name in self._history.reachability.membership.at(at).members)
+
+    def failing_starts(self, service: str, at: Micros) -> TimelineAction | None:
+        """Return the fault of containers or disks on the node where a task of the service has last failed."""
+        node = self._failed_on[service].at(at) if service in self._failed_on else ""
+        faults = (f for f in self._faults_on(node, at) if f.event.disturbs is Disturbs.CONTAINERS or f.event.disk_state)
+        return _latest(self._history.entry_behind(fault.seq) for fault in faults)
+
+    def _on_node(self, name: str, at: Micros) -> TimelineAction | None:
+        """Return the oldest fault that stops the node. A second one adds nothing while that lasts."""
+        faults = self._faults_on(name, at)
+        stopping = [f.seq for f in faults if f.event.off or f.event.disk_state or f.event.kind == "freeze"]
+        if partition := self._history.reachability.partitions.at(at).cut_off.get(name):
+            stopping.append(partition.seq)
+        return self._history.entry_behind(min(stopping)) if stopping else None
+
+    def _faults_on(self, node: str, at: Micros) -> list[Recorded]:
+        return [fault for fault in self._active.at(at).values() if node in fault.event.nodes]
+
+    def _nodes_of(self, service: str, at: Micros) -> dict[str, StepFunction[UnsuitableNode | None]]:
+        writes = self._history.services.by_name[service].events
+        spec = writes[bisect_right(writes, at, key=lambda write: write.at) - 1].event
+        return self._history.derived(matching_nodes, spec.constraints)
+
+
+def _latest(entries: Iterable[TimelineAction | None]) -> TimelineAction | None:
+    return max(filter(None, entries), key=lambda entry: entry.seq, default=None)

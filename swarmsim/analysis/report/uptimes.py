@@ -1,0 +1,71 @@
+"""Gives the uptimes of a run as lines for the terminal, and as JSON data."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from swarmsim.text import count_of
+from ..checks.uptime_summary import describe_outage, describe_uptime, name_of, notes, worst_outages
+from ..history import History
+from ..history.down_causes import causes_in, shares, time_by_entry
+from ..history.long_runs import entry_points_by_downtime, measured_uptime, services_by_downtime
+from ..history.uptime import LEADER, Subject, count_starts_without_data
+from .columns import wrap_each
+
+#: A longer name moves only the text of its own row.
+MAX_NAME_WIDTH = 28
+#: The most entry points, services and outages, from the longest form of the section to the shortest.
+_SIZES = ((12, 12, 5), (12, 12, 2), (12, 8, 2), (12, 5, 1), (12, 3, 1), (6, 3, 1), (4, 2, 0), (2, 1, 0), (1, 1, 0))
+
+
+def uptime_lines(history: History, room: int | None = None) -> list[str]:
+    """Return as much of the section as fits into `room` lines, or all of it with exact times."""
+    for entry_points, services, outages in [(None, None, None)] if room is None else _SIZES:
+        rows = [
+            *_rows(history, entry_points_by_downtime(history), entry_points, "more entry point"),
+            *_rows(history, services_by_downtime(history), services, "more service"),
+            (name_of(LEADER), describe_uptime(history, LEADER)),
+        ]
+        width = max(len(name) for name, _ in rows if len(name) <= MAX_NAME_WIDTH)
+        texts = [*(f"{name:<{width}}  {text}" for name, text in rows), "", *notes(history)]
+        if shown := worst_outages(history)[:outages]:
+            texts += [
+                "worst outages, one for each service:",
+                *(f"  {describe_outage(history, o, room is None)}" for o in shown),
+            ]
+        if any(outage.on_one_node_since is not None for outage in shown):
+            texts.append("Swarm does not move a task back when a node returns.")
+        lines = [line for text in texts for line in wrap_each([text], " " * 6) or [""]]
+        if room is None or len(lines) <= room:
+            break
+    return lines
+
+
+def _rows(history: History, subjects: Sequence[Subject], limit: int | None, noun: str) -> Iterator[tuple[str, str]]:
+    shown = subjects if limit is None or len(subjects) == limit + 1 else subjects[:limit]
+    for subject in shown:
+        yield name_of(subject), describe_uptime(history, subject)
+    if len(subjects) > len(shown):
+        yield "…", f"{count_of(len(subjects) - len(shown), noun)}, down for no longer than that"
+
+
+def entry_points_to_json(history: History, short_name: Callable[[str], str]) -> Iterator[dict[str, Any]]:
+    for path in history.application.entry_points:
+        uptime = measured_uptime(history, path)
+        lengths = [period.length / 1e6 for period in uptime.down_periods] if uptime else []
+        yield {
+            "name": path.name,
+            "through": ["|".join(map(short_name, step.services)) for step in path.steps],
+            "guessed": ["|".join(map(short_name, step.services)) for step in path.guessed],
+            "uptime": uptime.percent if uptime else None,
+            "longest_down": max(lengths, default=0.0) if uptime else None,
+            "total_down": uptime.down / 1e6 if uptime else None,
+            "starts_without_data": count_starts_without_data(history, path),
+            "causes_by_entry": shares_by_entry(history, path),
+        }
+
+
+def shares_by_entry(history: History, subject: Subject) -> dict[str, float]:
+    uptime = measured_uptime(history, subject)
+    return shares(time_by_entry(history, causes_in(history, subject, uptime.down_periods))) if uptime else {}
