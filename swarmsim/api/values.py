@@ -19,6 +19,8 @@ Micros = int
 
 #: The units of a duration, in the order in which they must appear.
 UNITS: dict[str, Micros] = {
+    "y": 365 * 86_400_000_000,
+    "w": 7 * 86_400_000_000,
     "d": 86_400_000_000,
     "h": 3_600_000_000,
     "m": 60_000_000,
@@ -27,17 +29,23 @@ UNITS: dict[str, Micros] = {
     "us": 1,
 }
 _ORDER = list(UNITS)
+#: Other names of the units. Each may also end with an s.
+_UNIT_NAMES = {
+    "year": "y", "yr": "y", "week": "w", "wk": "w", "day": "d", "hour": "h", "hr": "h", "minute": "m", "min": "m",
+    "second": "s", "sec": "s", "millisecond": "ms", "microsecond": "us",
+}  # fmt: skip
 #: Durations of at least this length are formatted in days, hours and minutes instead of seconds.
 _LONG_DURATION: Micros = 600_000_000
 
-_PART = re.compile(r"(\d{1,18}(?:\.\d{1,18})?)(us|ms|s|m|h|d)", re.ASCII)  # a number and its unit, such as `1.5s`
+_PART = re.compile(r"(\d{1,18}(?:\.\d{1,18})?)(us|ms|s|m|h|d|w|y)", re.ASCII)  # a number and its unit, such as `1.5s`
 _DURATION = re.compile(rf"(?:{_PART.pattern})+", re.ASCII)
 _NUMBER = re.compile(r"\d+(\.\d+)?", re.ASCII)
-_WHITESPACE = re.compile(r"\s+")
+_TYPED_UNIT = re.compile(r"(?<=\d)\s*([A-Za-z]+)(?:\s+(?=\d))?")  # with the spaces that separate it from numbers
+_MONTHS = re.compile(r"(\d{1,6}(?:\.\d{1,6})?)(M|(?i:mos?|mons?|months?))", re.ASCII)
 
 
 def parse_duration(text: Any) -> Micros:
-    """Parse `250ms`, `16.5s`, `1m30s` or `90d`. Units are required, and go from large to small without spaces."""
+    """Parse `250ms`, `16.5s`, `1m30s`, `30 days` or `1 h 54 min`. Units are required, and go from large to small."""
     if is_number(text):
         raise ValueError(f"`{text}` has no unit; write {_with_unit(str(text))}")
     if not isinstance(text, str):
@@ -53,11 +61,17 @@ def as_micros(duration: Micros | str) -> Micros:
         raise SwarmsimError(f"a component gave an invalid duration: {error}") from None
 
 
+def _short_form(text: str) -> str:
+    """Convert `1 hour 54 min` to `1h54m`. Unknown units stay as they are."""
+    return _TYPED_UNIT.sub(lambda unit: _UNIT_NAMES.get(unit[1].lower().removesuffix("s"), unit[1]), text.strip())
+
+
 @lru_cache(maxsize=1024)
 def _parse_text(text: str) -> Micros:
-    if not _DURATION.fullmatch(text):
+    short = _short_form(text)
+    if not _DURATION.fullmatch(short):
         raise ValueError(_invalid_duration_message(text))
-    parts = _PART.findall(text)
+    parts = _PART.findall(short)
     order = [_ORDER.index(unit) for _, unit in parts]
     micros = _total(parts)
     if order != sorted(set(order)):
@@ -79,11 +93,11 @@ def parse_duration_range(text: Any) -> tuple[Micros, Micros]:
     if not isinstance(text, str) or ".." not in text:
         micros = parse_duration(text)
         return micros, micros
-    first, _, last = text.partition("..")
+    first, _, last = map(str.strip, text.partition(".."))
     if not first or not last:
         raise ValueError(f"`{truncate(text)}` is an incomplete range; write both ends, such as 1s..3s")
-    if _NUMBER.fullmatch(first) and _DURATION.fullmatch(last):
-        _, unit = _PART.findall(last)[0]
+    if _NUMBER.fullmatch(first) and _DURATION.fullmatch(_short_form(last)):
+        _, unit = _PART.findall(_short_form(last))[0]
         raise ValueError(f"`{truncate(text)}`: both ends need a unit; write {first}{unit}..{last}")
     low, high = parse_duration(first), parse_duration(last)
     if low > high:
@@ -138,16 +152,17 @@ def _format_decimal(us: Micros, unit: Micros) -> str:
 
 def _invalid_duration_message(text: str) -> str:
     display = truncate(text)
-    squeezed = _WHITESPACE.sub("", text)
+    short = _short_form(text)
     if _NUMBER.fullmatch(text):
         return f"`{display}` has no unit; write {_with_unit(text)}"
-    if squeezed != text and _DURATION.fullmatch(squeezed):
-        return f"`{display}` has a space; write {format_duration(round(_total(_PART.findall(squeezed))))}"
-    if text.startswith("-") and _DURATION.fullmatch(text[1:]):
+    if months := _MONTHS.fullmatch(short):
+        minutes = f", or {months[1]}m for minutes" if months[2] == "M" else ""
+        return f"`{display}`: months differ in length; write {float(months[1]) * 30:.12g}d{minutes}"
+    if text.startswith("-") and _DURATION.fullmatch(short[1:]):
         return f"`{display}` is negative; write {truncate(text[1:])}"
-    if _DURATION.fullmatch(text.lower()):
+    if _DURATION.fullmatch(short.lower()):
         return f"`{display}`: units must be lowercase; write {truncate(text.lower())}"
-    return f"`{display}` is not a valid duration; write numbers with units us, ms, s, m, h, d, such as 30s or 1m30s"
+    return f"`{display}` is not a valid duration; write numbers with units us, ms, s, m, h, d, w, y, such as 1m30s"
 
 
 def _total(parts: list[tuple[str, str]]) -> Fraction:

@@ -24,7 +24,7 @@ from .selectors import KnownNames
 
 NO_TICKS: Micros = 0  # the value of `tick: clock`, which makes timers use exact times instead of ticks
 MAX_BEHIND = 1_000
-_NORMAL = re.compile(r"normal\s+(\S+)\s+(\S+)")
+_NORMAL = re.compile(r"normal\s+(\S+(?: [a-z]+)?)\s+(\S+(?: [a-z]+)?)")
 
 
 # ---- network ---------------------------------------------------------------------------------------------

@@ -107,7 +107,7 @@ def _parse_time_ref(value: Any) -> TimeRef:
     return time_refs.parse(value)
 
 
-DURATION_SCHEMA = {"type": "string", "description": "DURATION: 250ms, 16.5s, 1m30s, 90d", "examples": ["30s", "1m30s"]}
+DURATION_SCHEMA = {"type": "string", "description": "DURATION: 16.5s, 1m30s, 1y, 2 days", "examples": ["30s", "1m30s"]}
 _COUNTS = {"type": ["integer", "string"], "description": "COUNTS: 12, 10..12, 6.. (at least), ..6 (at most)"}
 _STRING = {"type": "string"}
 

@@ -23,8 +23,8 @@ VERBS: Mapping[str, type[Action]] = ChainMap({}, faults.BY_VERB, steps.BY_VERB) 
 #: The kinds of value that keys take, and how they are written.
 VALUE_FORMS = {
     "duration": (
-        "Numbers with the units `us`, `ms`, `s`, `m`, `h` and `d`, largest first and without spaces: `16.5s`, "
-        "`1m30s`. Even `0s` needs its unit."
+        "Numbers with the units `us`, `ms`, `s`, `m`, `h`, `d`, `w` and `y` (365 days), or their names, largest "
+        "first: `16.5s`, `1m30s`, `30 days`, `1 h 54 min`. Even `0s` needs its unit. For a month, write `30d`."
     ),
     "duration or range": (
         "A duration, or `1s..3s` with a unit at both ends. Each use picks a uniformly random number of "

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from contextlib import suppress
 from itertools import pairwise
 from typing import NamedTuple
@@ -69,6 +70,8 @@ def traefik_options(proxy: ServiceSpec) -> dict[str, str]:
 def _configured_period(proxy: ServiceSpec) -> Micros:
     """Read the refresh period (seconds, or a duration) from Traefik's options, or return 0."""
     for value in filter(None, map(traefik_options(proxy).get, _REFRESH_OPTIONS)):
+        if not re.fullmatch(r"([\d.](us|ms|[smhd])?)+", value):
+            continue  # Traefik does not know forms such as `1min`
         with suppress(ValueError):
             return int(value) * UNITS["s"] if value.isdigit() else parse_duration(value)
     return 0

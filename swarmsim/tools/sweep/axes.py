@@ -15,9 +15,9 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.settings import Setting
 
 #: A number and its unit, such as `1.5` or `20%`.
-_NUMBER = re.compile(r"(-?\d{1,12}(?:\.\d{1,9})?)([A-Za-z%/]*)")
+_NUMBER = re.compile(r"(-?\d{1,12}(?:\.\d{1,9})?) ?([A-Za-z%/]*)")
 #: FIRST..LAST, with an optional :STEP.
-_RANGE = re.compile(r"(-?\d[\w.%/]*?)\.\.(-?\d[\w.%/]*)(?::(.*))?")
+_RANGE = re.compile(r"(-?\d[\w.%/ ]*?) *\.\. *(-?\d[\w.%/ ]*?)(?: *: *(.*))?")
 #: A quoted string, or any single character.
 _TOKEN = re.compile(r""""(?:\\.|[^"\\])*"|'[^']*'|.""", re.DOTALL)
 
