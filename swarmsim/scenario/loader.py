@@ -162,6 +162,7 @@ class Scenario:
         self._read_timeline_and_expect(drafts, all_parsed, time_limit, env, problems)
         self._check_across_sections(problems)
         size_warnings = check_size(self.services, self.hosts, self.timeline, time_limit or 0, problems)
+        problems.explain_decimal_commas(data)
         problems.raise_if_any()
         assert self.cluster is not None, "a scenario without a cluster passed"
         size_warnings += heartbeat_warnings(self.cluster, self.managers, self.timeline, time_limit or 0)

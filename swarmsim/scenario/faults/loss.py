@@ -18,7 +18,7 @@ from .base import Injection, LinkFault, LinkRule, RawSelector
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
 
-_PERCENT = re.compile(r"(\d+(?:\.\d+)?)%")
+_PERCENT = re.compile(r"(\d+(?:[.,]\d+)?)\s?%")
 
 
 def parse_percentage(value: Any) -> float:
@@ -27,7 +27,7 @@ def parse_percentage(value: Any) -> float:
     if match is None:
         hint = f"{value}%" if is_integer(value) else "30%"
         raise ValueError(f"`{value}` is not a valid percentage; write a value such as {hint}")
-    percent = float(match[1])
+    percent = float(match[1].replace(",", "."))
     if percent > 100:
         raise ValueError(f"`{value}` is out of range; write 0% to 100%")
     return percent / 100
@@ -38,7 +38,7 @@ def format_percentage(probability: float) -> str:
 
 
 Percentage = Annotated[
-    float, BeforeValidator(parse_percentage), WithJsonSchema({"type": "string", "pattern": r"^\d+(\.\d+)?%$"})
+    float, BeforeValidator(parse_percentage), WithJsonSchema({"type": "string", "pattern": r"^\d+([.,]\d+)?\s?%$"})
 ]
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping, Sequence
+from itertools import pairwise
 from typing import Any
 
 from pydantic import BaseModel, ValidationError
@@ -98,6 +99,15 @@ class ProblemCollector:
             if text:
                 self.add((*path, *loc), text)
         return None
+
+    def explain_decimal_commas(self, data: Any) -> None:
+        """Replace the problems of a mapping such as `{uptime: 99,9%}`, in which YAML reads `9%` as a key, with one."""
+        for path in dict.fromkeys(part for each in self.collected if each.path for part in (each.path, each.path[:-1])):
+            owner = _value_at(data, _path_in_data(path, data))
+            for (key, whole), (rest, value) in pairwise(owner.items() if isinstance(owner, Mapping) else ()):
+                if value is None and re.fullmatch(r"\d+,\d+\s?%", f"{whole},{rest}"):
+                    self.collected = [each for each in self.collected if (each.path or ())[: len(path)] != path]
+                    self.add((*path, key), f"`{key}`: YAML splits `{whole},{rest}` at the comma; write {whole}.{rest}")
 
     def raise_if_any(self) -> None:
         """Raise `ScenarioError` if any problem was recorded."""

@@ -94,13 +94,13 @@ def as_list(value: Any) -> list[Any]:
 
 
 def _check_uptime(value: Any) -> str:
-    """Return the percentage as it is written, because a float would lose its last nines."""
+    """Return the percentage as text, such as `99.9%`, because a float would lose its last nines."""
     if re.fullmatch(r"0\.\d+|1(\.0+)?", str(value)):
         raise ValueError(f"`{value}` could be a fraction or a percentage; write {float(value) * 100:.12g}%")
-    if not re.fullmatch(r"\d+(\.\d+)?%", str(value)):
+    if not re.fullmatch(r"\d+([.,]\d+)?\s?%", str(value)):
         raise ValueError(f"`{value}` is not a percentage; write the lower limit, such as 99.9%")
     parse_percentage(value)
-    return str(value)
+    return "".join(value.split()).replace(",", ".")
 
 
 def _parse_time_ref(value: Any) -> TimeRef:

@@ -259,7 +259,7 @@ class KnownNames:
 
 
 _SPACES = re.compile(r"\s+")
-_OF = re.compile(r"(\S+) of (.+)")
+_OF = re.compile(r"(\S+(?: %)?) of (.+)")
 
 
 def parse_nodes(value: Any, known: KnownNames) -> NodeSelector:

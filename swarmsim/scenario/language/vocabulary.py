@@ -32,7 +32,7 @@ VALUE_FORMS = {
     ),
     "time": "`10s`, `steady`, `crash`, `crash.end` or `crash + 5s`. See docs/scenarios.md#time.",
     "count or range": "`12`, `10..12`, `6..` (at least) or `..6` (at most).",
-    "percentage": "`0%` to `100%`.",
+    "percentage": "`0%` to `100%`. `99.9 %` and `99,9%` mean `99.9%`, but inside `{}` a comma needs quotes.",
     "size": "`512M` or `8GiB`, in powers of 1024 as in Docker.",
     "boolean": "Only `true` and `false`, not `yes`, `no`, `on` or `off`.",
     "string": "Any text. `error` and `refused` take a case-sensitive part of the message, without wildcards.",
