@@ -99,6 +99,7 @@ class Scenario:
     line: LineLookup  # returns the line of a key path, or 0 if the key is not from the file
     assumed: tuple[str, ...] = ()  # for a stack file: the assumptions about the cluster, as command-line options
     assumed_roles: tuple[str, ...] = ()  # for a stack file: `manager` and `worker`, unless the user gave their number
+    shape_reason: str = ""  # for a stack file with `--mtbf`: why it got one node or several, as in `ShapeGuess.reason`
     is_name_assumed: bool = False  # for a stack file: the stack is named after the file, because the user gave no name
     unread_files: tuple[str, ...] = ()  # the stack files beside it that differ from its `content`, which is run instead
     stamp: Stamp | None = None  # the kind and release of a file that swarmsim saved
@@ -346,6 +347,7 @@ class Scenario:
         return scenario.copy_with(
             **self._attributes("question", "expectation", "source", "assumed", "stamp", "recorded_end"),
             **self._attributes("assumed_roles", "is_name_assumed", "unread_files"),
+            shape_reason=self.shape_reason if self.shape_reason and scenario.nodes == self.nodes else "",
             restored=tuple(rule for rule in self.restored if rule not in scenario.without),
             origin=self.origin._replace(is_changed=self.origin.is_changed or keys != self.data),
         )
@@ -513,7 +515,10 @@ def is_starting_state(entry: Mapping[str, Any]) -> bool:
 
 
 def load(
-    path: str | os.PathLike[str], extra_entries: Sequence[Mapping[str, Any]] = (), settings: Sequence[Setting] = ()
+    path: str | os.PathLike[str],
+    extra_entries: Sequence[Mapping[str, Any]] = (),
+    settings: Sequence[Setting] = (),
+    **default_keys: Any,
 ) -> Scenario:
     """Load a scenario file, and append `extra_entries` to its timeline. Raise `ScenarioError` if it is invalid."""
     file = os.fspath(path)
@@ -527,7 +532,7 @@ def load(
         timeline = data.get("timeline") or []
         verbs = {key for entry in written_entries(data).values() for key in entry if key in VERBS}
         # Name the added entries, so that a time such as `at: crash` still refers to the file's own entry.
-        data = {**data, "timeline": [*timeline, *_name_option_entries(extra_entries, verbs)]}
+        data = {**default_keys, **data, "timeline": [*timeline, *_name_option_entries(extra_entries, verbs)]}
     if settings and isinstance(data, Mapping):
         timeline = data.get("timeline")
         added = timeline[len(timeline) - len(extra_entries) :] if isinstance(timeline, list) else ()
@@ -546,11 +551,14 @@ def load(
 
 
 def _name_option_entries(added: Sequence[Mapping[str, Any]], verbs: set[Any]) -> list[Mapping[str, Any]]:
-    """Name each entry `--crash`, `--crash 2` and so on, if its verb is among the `verbs` that the file uses."""
+    """Name each entry `--crash`, `--crash 2` and so on, if its verb is among the `verbs` that the file uses.
+
+    An entry with a rate stays as it is, because a name would change its random failures.
+    """
     named = []
     for n, entry in enumerate(added):
-        verb = next((key for key in entry if key in verbs), None)
-        same_verb = [i for i, other in enumerate(added) if verb in other]
+        verb = next((key for key in entry if key in verbs and "mtbf" not in entry), None)
+        same_verb = [i for i, other in enumerate(added) if verb in other and "mtbf" not in other]
         number = f" {same_verb.index(n) + 1}" if len(same_verb) > 1 else ""
         named.append(entry if verb is None else {"name": OptionEntryName(f"--{verb}{number}"), **entry})
     return named

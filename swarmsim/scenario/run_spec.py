@@ -231,8 +231,9 @@ def names_by_path(names: Sequence[str], overrides: Overrides) -> dict[str, str]:
 def describe_assumed_cluster(scenario: Scenario, reason: str = "") -> str:
     """Return the sentence with which every command names the nodes that it assumes, or "" if the user gave them.
 
-    `reason` says why `plan` or `survive` chose this size.
+    `reason` says why `plan` or `survive` chose this size. With `--mtbf`, the scenario has its own reason.
     """
+    reason = reason or scenario.shape_reason
     counts = {"manager": len(scenario.managers), "worker": len(scenario.workers)}
     roles = [count_of(count, role) for role, count in counts.items() if reason or role in scenario.assumed_roles]
     if not roles:
@@ -298,10 +299,37 @@ def _read(file: str, options: Overrides) -> Scenario:
             if not is_stack_file(file):
                 raise
     if is_stack(file):
-        return _read_stack_file(file, options)
+        return _read_on_likely_shape(file, options) if options.mtbf else _read_stack_file(file, options)
     if options.stack_flags() and isinstance(read_yaml(file)[0] or None, Mapping):  # the loader reports other files
         options.check_no_stack_options()
-    return loader.load(file, options.entries(), options.settings())
+    entries = options.entries()
+    if options.mtbf:
+        with suppress(ScenarioError):
+            return loader.load(file, entries, options.settings(), **options.default_keys())
+        entries[0]["name"] = "--mtbf"  # so that `after: crash` still refers to the file's own entry
+    return loader.load(file, entries, options.settings(), **options.default_keys())
+
+
+def _read_on_likely_shape(file: str, options: Overrides) -> Scenario:
+    """Load a stack file on the shape that `survive` reports on, unless an option describes or needs other nodes."""
+    from .survival.failure_cases import names_nodes
+    from .workload.shapes import Shape, guess_shape, one_node_options
+
+    # The guess ignores the timeline, which may be valid on only one of the shapes.
+    settings = [setting for setting in options.settings() if setting.keys[0] not in ("timeline", "expect")]
+    plain = options.dropping("mtbf", "mttr", "crash", "request", "deploy", "prune", "set").adding(set=settings)
+    try:
+        guess = None if names_nodes(options.failure) else guess_shape(_read_stack_file(file, plain), plain)
+        if guess and guess.one_node and guess.likely is Shape.ONE_NODE:
+            nodes = one_node_options(guess.one_node)
+            scenario = _read_stack_file(file, options.adding(**nodes))
+            assumed = (*Overrides().adding(**nodes).arguments(), *scenario.assumed)
+            return scenario.copy_with(assumed=assumed, shape_reason=guess.reason)
+    except ScenarioError as error:
+        if any("mtbf" in (problem.path or ()) for problem in error.problems):
+            raise  # more nodes would only fail more often
+        guess = None  # an option may name another node; any other problem is raised again below
+    return _read_stack_file(file, options).copy_with(shape_reason=guess.reason if guess else "")
 
 
 def _multiple_cases_warning(scenario: Scenario, cases: Sequence[str]) -> str:
@@ -368,6 +396,9 @@ def _without_each_value(options: Overrides) -> Iterator[tuple[str, str, Override
     options = options.dropping("prune")  # it is refused without `--deploy`
     # An option comes before those that it can refer to, so `--workers 1 --crash w2@5s` blames the crash.
     # The timeline's entries go from the last to the first, so that those that are left keep their paths.
+    if options.mtbf:  # the entry stays, because other options may refer to it, but it hardly ever fires
+        mtbf, options = options.mtbf, replace(options, mtbf="10y")
+        yield "mtbf", mtbf, options
     for name in ("deploy", "request", "crash", "label", "node", "private_image", "with_stack", "set"):
         while values := getattr(options, name):
             earlier, last = values[:-1], values[-1]
@@ -393,7 +424,7 @@ def _without_remark(problem: Problem, options: Overrides) -> Problem:
 def _with_option(problem: Problem, file: str, name: str, value: str, options: Overrides) -> Problem:
     """Return the problem as one of this option, unless it is about a line that the option did not write."""
     # An added entry gets the line of `timeline`, and a Compose key that is set gets the line of its parent.
-    is_in_option = problem.file == file and (not problem.line or name in ("crash", "request"))
+    is_in_option = problem.file == file and (not problem.line or name in ("crash", "request", "mtbf"))
     if name == "set":
         setting = Setting.parse(value)
         matches = [str(key) == wanted for key, wanted in zip(problem.path or (), setting.keys, strict=False)]
@@ -413,7 +444,7 @@ def _from_keys(keys: Keys, file: str, options: Overrides) -> Scenario:
         keys = merged(keys, {"cluster": {"private_images": list(options.private_image)}})
     keys = merged(keys, {"cluster": {role: size for role, size in sizes.items() if size is not None}})
     with mentioning_settings(options.settings()):
-        scenario = Scenario.from_data(with_settings(keys, options.settings()), file)
+        scenario = Scenario.from_data(with_settings({**options.default_keys(), **keys}, options.settings()), file)
     return scenario.then(options.entries()) if options.entries() else scenario
 
 
@@ -445,6 +476,7 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
         private_images=options.private_image,
         with_registry_auth=options.with_registry_auth,
         timeline=[*options.entries(), *_deploy_entries(options, file)],
+        **options.default_keys(),
         **({"stacks": stacks} if stacks else {}),
         **({"depends_on": "needs"} if options.depends_on_as_needs else {}),
     )

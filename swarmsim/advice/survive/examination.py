@@ -14,7 +14,7 @@ from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, cases_by_name, default_cases, kind_of
+from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, cases_by_name, default_cases, kind_of, names_nodes
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, guess_shape, one_node_options
 from .bench import Bench
 from .blocks import is_repeated, symptoms_with_fixes
@@ -46,8 +46,7 @@ class Examination:
 
     def survey(self, scenario: Scenario) -> Report:
         """Try the failures, and return the report on the likely shape."""
-        names_nodes = any(":" in name or kind_of(name).needs_other_nodes for name in self._failures)
-        guess = None if names_nodes else guess_shape(scenario, self._spec.overrides)
+        guess = None if names_nodes(self._failures) else guess_shape(scenario, self._spec.overrides)
         self._benches = [self._bench(self._surveyor, scenario)]
         if guess is not None and guess.one_node is not None:
             one_node = self._smaller_bench(Shape.ONE_NODE, **one_node_options(guess.one_node))

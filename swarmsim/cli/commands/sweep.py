@@ -78,7 +78,8 @@ def sweep(
     warn_of_unused(overrides, [plan.spec.adding(set=settings).load() for settings in variants], has_report=True)
     figure = figure_path(figure, out, f"{safe_file_name(plan.name)}-sweep.svg", force)
     outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force, plan.measures)
-    echo_assumed_cluster(plan.spec.adding(set=[axis.settings()[0] for axis in axes]).load())
+    shapes = product(*(axis.settings() if overrides.mtbf else [axis.first()] for axis in axes))
+    echo_assumed_cluster(*(plan.spec.adding(set=settings).load() for settings in shapes))
     run_log = None if log is None else plan.open_log(log)
     if run_log is not None and run_log.outdated:
         echo(f"{log}: {count_of(len(run_log.outdated), 'result')} from another version of swarmsim, kept but not used")

@@ -154,12 +154,14 @@ def test(
         for file, report in zip(files, runs, strict=True):
             baseline_check.judge(report, partial(run_seeds, file))
             if not quiet or report.state not in ("PASS", "SKIPPED"):
+                if overrides.mtbf:  # each file has its own shape, which decides its uptime
+                    _print_notes(report.runs, deployed=[])
                 _print_report(report, width)
             reports.append(report)
 
     records = [record for report in reports for record in report.runs]
     if not quiet:
-        _print_notes(records, deployed=[names.get(file, file) for file in chosen.deployed])
+        _print_notes([] if overrides.mtbf else records, deployed=[names.get(file, file) for file in chosen.deployed])
     baseline_check.finish(reports, outputs)
     code = exit_code(records)
     if not quiet:

@@ -55,11 +55,16 @@ def warn_of_unused_in_files(overrides: Overrides, files: Sequence[str], has_clie
 
 
 def echo_assumed_cluster(*scenarios: Scenario | None) -> None:
-    """Say which nodes are assumed for the stack files among these."""
+    """Say which nodes are assumed for the stack files among these, and for which if `--mtbf` chose several shapes."""
+    from swarmsim.api.grouping import group_by
     from swarmsim.scenario.run_spec import describe_assumed_cluster
 
-    for sentence in filter(None, dict.fromkeys(describe_assumed_cluster(each) for each in scenarios if each)):
+    groups = group_by(filter(None, scenarios), describe_assumed_cluster)
+    for sentence in filter(None, groups):
         echo(sentence)
+        for scenario in groups[sentence]:
+            if scenario.shape_reason and len(groups) > 1:
+                echo(" ".join(["  for", scenario.origin.file, *map(str, scenario.origin.overrides.settings())]))
 
 
 def _replaced_sizes(overrides: Overrides) -> Iterator[str]:

@@ -45,8 +45,8 @@ def parse_rate(verb: str, data: Mapping[Any, Any], path: Path, problems: Problem
     if text := _why_not_possible(verb, keys[0], data):
         problems.add((*path, keys[0]), text)
         return None
-    mtbf = problems.check_key((*path, "mtbf"), _parse_mean, data["mtbf"])
-    mttr = problems.check_key((*path, "mttr"), _parse_mean, data["mttr"]) if "mttr" in data else None
+    mtbf = problems.check_key((*path, "mtbf"), parse_mean, data["mtbf"])
+    mttr = problems.check_key((*path, "mttr"), parse_mean, data["mttr"]) if "mttr" in data else None
     return None if mtbf is None else Rate(mtbf, mttr, data.get("together", False))
 
 
@@ -70,8 +70,8 @@ def _why_not_possible(verb: str, key: str, data: Mapping[Any, Any]) -> str:
     return ""
 
 
-def _parse_mean(value: Any) -> Micros:
-    if value == 0 or not max(parse_duration_range(value)):
+def parse_mean(value: Any) -> Micros:
+    if value in (0, "0") or not max(parse_duration_range(value)):
         raise ValueError("a mean time must be more than zero; for example, write 12h")
     if ".." in value:
         raise ValueError(f"`{value}` is a range, but the times already vary around this mean; write one duration")

@@ -37,6 +37,10 @@ class Overrides:
     crash: tuple[str, ...] = _option(
         (), "NODES@AT[+FOR]", "Add a crash, such as w1@10s+30s. Without +FOR, the nodes stay off."
     )
+    mtbf: str | None = _option(
+        None, "DURATION", "Crash each node at random for a year, with this mean time between failures, such as 30d."
+    )
+    mttr: str | None = _option(None, "DURATION", "With --mtbf, the mean time to repair a node, such as 1h.")
     request: tuple[str, ...] = _option(
         (), "SERVICE@RATE", "Add a client that sends requests, such as web@50/s or traefik:web@50/s."
     )
@@ -162,8 +166,26 @@ class Overrides:
         return [Setting.parse(text) for text in self.set]
 
     def entries(self) -> list[dict[str, Any]]:
-        """Return the timeline entries for `--crash` and `--request`."""
-        return [*map(crash_entry, self.crash), *map(request_entry, self.request)]
+        """Return the timeline entries for `--mtbf`, `--crash` and `--request`."""
+        return [*self._rate_entries(), *map(crash_entry, self.crash), *map(request_entry, self.request)]
+
+    def _rate_entries(self) -> list[dict[str, Any]]:
+        from ..language.rates import parse_mean
+
+        means = {name: text for name, text in (("mtbf", self.mtbf), ("mttr", self.mttr)) if text is not None}
+        for name, text in means.items():
+            try:
+                parse_mean(text)
+            except ValueError as error:
+                raise SwarmsimError(f"--{name}: {error}") from None
+        if len(means) == 1:
+            given, missing = ("--mtbf", "--mttr") if self.mtbf else ("--mttr", "--mtbf")
+            raise SwarmsimError(f"{given} needs {missing}; for example, write --mtbf 30d --mttr 1h")
+        return [{"crash": "nodes", **means}] if means else []
+
+    def default_keys(self) -> dict[str, Any]:
+        """Return the scenario's keys that apply unless the file or `--set` gives them."""
+        return {"duration": "365d"} if self.mtbf else {}
 
     def input_note(self, file: str) -> list[str]:
         """Return a reminder to print below a command if it reads the standard input, and otherwise no lines."""

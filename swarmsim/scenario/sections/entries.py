@@ -165,7 +165,7 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
     wait = _parse_wait(data, path, problems)
     at = _parse_start(verb, data, path, problems)
     name = data.get("name")
-    if isinstance(name, str) and name.rstrip(" 0123456789") == f"--{verb}":  # an option's entry, saved in a file
+    if isinstance(name, str) and name.rstrip(" 0123456789") in (f"--{verb}", "--mtbf"):  # an option's entry
         name = time_refs.OptionEntryName(name)
     if "name" in data and not isinstance(name, time_refs.OptionEntryName):
         problems.check_key((*path, "name"), check_name, name)

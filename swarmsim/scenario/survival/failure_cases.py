@@ -153,6 +153,11 @@ def time_of_jobs(services: Iterable[ServiceSpec]) -> Micros:
     return longest
 
 
+def names_nodes(failures: Sequence[str]) -> bool:
+    """Return whether any of these values of `--failure` has a subject, or needs several nodes."""
+    return any(":" in name or kind_of(name).needs_other_nodes for name in failures)
+
+
 def check_starting_state(scenario: Scenario) -> None:
     """Raise unless the scenario only describes a cluster and its services, like those from `swarmsim import`."""
     keys: list[str] = [key for key in ("expect", "duration", "stop_at") if key in scenario.data]
