@@ -57,7 +57,7 @@ def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
         # The example for `needs` comes from the first service that depends on individual services.
         singles = ([short_name(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
         names = next(filter(None, singles), ["SERVICE"])
-        example = as_flow(names[0] if len(names) == 1 else names)
+        example = as_flow(dict.fromkeys(names, "fail"))  # with `exit`, the restarts make long runs slow
         listed = "; ".join(texts[:limit])
         if len(texts) > limit:
             listed += f"; {len(texts) - limit} more"
@@ -71,7 +71,7 @@ def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
 def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     """Point out data stores that no service refers to. Their host names may be built into an image."""
     if unused := [paths.scenario.stack.short_name(name) for name in paths.unnamed_stores]:
-        setting = f"x-sim: {{needs: {as_flow(unused[0])}}}"
+        setting = f"x-sim: {{needs: {as_flow({unused[0]: 'fail'})}}}"
         yield Assumption(
             f"the file does not show which services use {join_and(unused, limit)}, so an outage there affects "
             f"nothing else in this report; add {setting} to each service that needs {unused[0]}",

@@ -116,7 +116,7 @@ def test_an_assumed_dependency_is_shown_and_fails_nothing(survive: Survive) -> N
 
     assert (assumed.code, declared.code) == (0, 1)
     assert "app ×1 down forever*" in assumed.text
-    assert "app needs db (DB_HOST); confirm with x-sim: {needs: db}" in assumed.text
+    assert "app needs db (DB_HOST); confirm with x-sim: {needs: {db: fail}}" in assumed.text
     assert "*" not in declared.text
     for result in (assumed, declared):
         assert result.data["entry_points"][0]["down"] == {"gone:w1": None}
@@ -175,7 +175,7 @@ def test_report_lists_host_paths_that_are_assumed_on_every_node(keys: dict[str, 
 def test_unreferenced_database_is_pointed_out() -> None:
     assert "does not show which services use db" in assumptions(paths({"app": {}, "db": DB}), 3)[0]
     assert assumptions(paths({"app": {}, "db": DB}), 3, for_json=True) == [
-        "no service names db; if one needs it, give it x-sim: {needs: db}"
+        "no service names db; if one needs it, give it x-sim: {needs: {db: fail}}"
     ]
     assert assumptions(paths({"app": {"x-sim": {"needs": []}}, "db": DB}), 3) == []
 
