@@ -265,7 +265,7 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
     "a negative time": ("timeline:\n  - {at: -5s, crash: w1}\n", 5, "`at`: "),
     "a range backwards": ("timeline:\n  - {at: 5s..1s, crash: w1}\n", 5, "`at`: "),
     "a for without unit": ("timeline:\n  - {at: 5s, crash: w1, for: 30}\n", 5, "`for`: "),
-    "an unknown unit": ("timeline:\n  - {at: 5sec, crash: w1}\n", 5, "`at`: "),
+    "an unknown unit": ("timeline:\n  - {at: 5ticks, crash: w1}\n", 5, "`at`: "),
     "a run longer than ten years": ("duration: 4000d\n", 4, "at most ten years"),
     "a run of no time": ("duration: 0s\n", 4, "more than 0s"),
     "an unknown anchor": ("timeline:\n  - {at: crash + 5s, drain: w1}\n", 5, "no timeline entry is called"),
