@@ -323,7 +323,7 @@ def _read_on_likely_shape(file: str, options: Overrides) -> Scenario:
         if guess and guess.one_node and guess.likely is Shape.ONE_NODE:
             nodes = one_node_options(guess.one_node)
             scenario = _read_stack_file(file, options.adding(**nodes))
-            assumed = (*Overrides().adding(**nodes).arguments(), *scenario.assumed)
+            assumed = (*Overrides().adding(**nodes).arguments(), *scenario.assumed) if scenario.assumed else ()
             return scenario.copy_with(assumed=assumed, shape_reason=guess.reason)
     except ScenarioError as error:
         if any("mtbf" in (problem.path or ()) for problem in error.problems):

@@ -179,3 +179,15 @@ def test_a_shorthand_means_its_expansion(seed: int, tmp_path: Path) -> None:
     assert short.digest == long.digest
     assert states(short, case.short) == states(long, case.long)
     assert (short.passed, short.outcome) == (long.passed, long.outcome)
+
+
+@pytest.mark.parametrize("own", [[], [{"at": "1h", "crash": "w1", "for": "1m"}]])
+def test_mtbf_and_mttr_mean_a_crash_of_each_node_for_a_year(own: list[Keys], tmp_path: Path) -> None:
+    keys, file = {"cluster": {"managers": 1, "workers": 1}, "timeline": own}, tmp_path / "case.yaml"
+    entry = {"crash": "nodes", "mtbf": "90d", "mttr": "1h"}
+
+    file.write_text(json.dumps(keys))
+    short = swarmsim.run(swarmsim.load(file, mtbf="90 days", mttr="1 hour"))
+    file.write_text(json.dumps({**keys, "duration": "365d", "timeline": [*own, entry]}))
+
+    assert short.digest == swarmsim.run(file).digest

@@ -14,7 +14,14 @@ from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, cases_by_name, default_cases, kind_of, names_nodes
+from swarmsim.scenario.survival.failure_cases import (
+    FailureCase,
+    Placement,
+    cases_by_name,
+    default_cases,
+    kind_of,
+    names_nodes,
+)
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, guess_shape, one_node_options
 from .bench import Bench
 from .blocks import is_repeated, symptoms_with_fixes

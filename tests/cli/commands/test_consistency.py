@@ -28,7 +28,10 @@ ALIASES = {("shrink", "--save")} | {
     (name, options["--seed"].opts[1]) for name, options in OPTIONS_OF.items() if "--seed" in options
 }
 #: Options that do not apply, because these commands generate the failures themselves.
-INAPPLICABLE_OPTIONS = {"explore": {"--crash", "--request", "--failure"}, "survive": {"--crash", "--missing"}}
+INAPPLICABLE_OPTIONS = {
+    "explore": {"--crash", "--mtbf", "--mttr", "--request", "--failure"},
+    "survive": {"--crash", "--mtbf", "--mttr", "--missing"},
+}
 FILE_COMMANDS = ("run", "test", "validate", "survive", "explore", "shrink", "sweep", "diff", "why", "play", "serve")
 
 #: Every command that judges something, with the arguments of a short run that passes and of one that does not.

@@ -48,6 +48,8 @@ FILES = {
 #: Keywords of `swarmsim.load`. Those in `SCENARIO_OVERRIDES` are applied to `swarm.yaml`, the others to `site.yml`.
 OVERRIDES: dict[str, dict[str, Any]] = {
     "crash": {"crash": "w1@5s+5s"},
+    "mtbf": {"mtbf": "2 days", "mttr": "1h", "set": {"duration": "1d"}},
+    "mttr": {"mtbf": "1w", "mttr": "1 h 5 min", "set": {"duration": "1d"}},
     "request": {"request": "web@2/s"},
     "managers": {"managers": 1},
     "workers": {"workers": ["a", "b"]},
@@ -148,7 +150,9 @@ def test_run_test_and_shrink_agree_on_a_failure_with_each_option(
     ran, suite, shrunk = (json.loads(Path(f"{way}.json").read_text()) for way in ("run", "test", "shrunk"))
     [tested] = suite["runs"]
     assert ran["lines"] == tested["lines"]
-    assert ran["digest"] == tested["digest"] == shrunk["digest"]
+    assert ran["digest"] == tested["digest"]
+    if not spec.overrides.mtbf:  # `shrink` replaces a rate with its single failures
+        assert ran["digest"] == shrunk["digest"]
 
 
 @pytest.mark.parametrize("file", ["swarm.yaml", "site.yml"])
