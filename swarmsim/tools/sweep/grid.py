@@ -102,7 +102,7 @@ def _spec_of(scenario: Scenario, paths: Iterable[str]) -> RunSpec:
         is_own = any(path.startswith(("timeline", "expect", "duration", "stop_at")) for path in paths)
         return RunSpec(scenario.file, keys=scenario.data) if is_own else RunSpec.of(scenario)
     has_options = options.without or options.with_ or options.with_component or options.missing
-    if scenario.assumed and not has_options:
+    if (scenario.assumed or scenario.shape_reason) and not has_options:
         return RunSpec.of(scenario)
     return RunSpec(scenario.file, keys=scenario.data)
 

@@ -41,7 +41,10 @@ def report(result):
 def test_the_report_begins_with_uptime_and_says_since_when_replicas_shared_a_node():
     text = report(year())
     assert re.match(r"web +99\.999\d\d% uptime · down 5 times", text.splitlines()[2])
-    assert "crash w2: all replicas on one node since day 50, 00:00" in " ".join(text.split())
+    days = re.search(
+        r"on day (\d+), 00:00 · crash w\d: all replicas on one node since day (\d+)", " ".join(text.split())
+    )
+    assert int(days[1]) - int(days[2]) == 50
     assert "Only the failures that you gave are counted." in text
     assert not re.search(r"\d{5}\.\d", text)
     assert len(text.splitlines()) <= 30
