@@ -25,7 +25,6 @@ def describe_application(result: RunResult) -> Application:
     paths = {name: RequestPath(name, name, (PathStep((name,)),), needs_routes=counts_routes) for name in services}
     entry_points: dict[tuple[str, str], RequestPath] = {}
     quorums: dict[str, tuple[int, int]] = {}
-    unnamed_stores: list[str] = []
     for version in _versions(scenario):
         known = RequestPaths(version)
         for name in filter(services.__contains__, version.services):
@@ -35,7 +34,6 @@ def describe_application(result: RunResult) -> Application:
                 size = ServiceFacts(version, name).size
                 quorums[name] = size, group.members_needed(size)
         entry_points |= {(path.name, path.service): path for path in _entry_points(known)}
-        unnamed_stores += known.unnamed_stores
 
     # A command can publish a port that no file has.
     covered = {name for path in entry_points.values() for name in (path.service, *path.steps[0].services)}
@@ -48,7 +46,6 @@ def describe_application(result: RunResult) -> Application:
         entry_points=tuple(_with_unique_names(list(entry_points.values()))),
         paths=paths,
         quorums=quorums,
-        unnamed_stores=tuple(dict.fromkeys(unnamed_stores)),
         starts_without_data=starts_without_data(result),
         entry_names={entry.label: _name(entry) for entry in scenario.timeline},
         short_names={name: scenario.stack.short_name(name) for name in services},

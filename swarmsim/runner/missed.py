@@ -151,6 +151,8 @@ def _tested_services(scenario: Scenario, history: History, of_services: Sequence
     tested = list(dict.fromkeys(name for e in of_services for name in e.names or history.services.by_name))
     needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
     needed = [other for name in tested for other in all_dependencies(needs, name)]
+    for name in (name for e in of_services if e.property == "uptime" for name in e.names if name in history.downtime):
+        needed += history.application.paths[name].services
     had_tasks = {name for name, service in history.services.by_name.items() if service.tasks or service.former_tasks}
     return [name for name in dict.fromkeys([*tested, *needed]) if name in had_tasks]
 

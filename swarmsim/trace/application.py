@@ -50,7 +50,6 @@ class Application(NamedTuple):
     entry_points: tuple[RequestPath, ...] = ()
     paths: Mapping[str, RequestPath] = {}  # by service: its proxies, itself and its dependencies
     quorums: Mapping[str, tuple[int, int]] = {}  # the members, and how many must be up, if replicas form a cluster
-    unnamed_stores: tuple[str, ...] = ()  # the data stores that no service is known to need
     starts_without_data: Mapping[str, list[Micros]] = {}  # by service
     entry_names: Mapping[str, str] = {}  # by the label of each entry or repetition: the entry's name in the file
     short_names: Mapping[str, str] = {}  # of the services, as `needs` takes them

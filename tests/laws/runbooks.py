@@ -65,6 +65,21 @@ def conditions(data: Data) -> list[Data]:
     ]
 
 
+def uptime(rng: Random, **keys: Any) -> Data:
+    """Return an expectation with these keys, about a service, the leader or all entry points."""
+    return rng.choice([{}, {}, {"leader": "any"}, *({"service": name} for name in SERVICES)]) | keys
+
+
+def with_entry_point(data: Data) -> Data:
+    """Publish `web`, and let it name `db`, which makes that a guessed dependency."""
+    services = data["services"]
+    web = services["web"] | {"networks": ["app"], "ports": ["80:80"], "environment": {"DB_HOST": "db"}}
+    return data | {
+        "networks": {"app": {}},
+        "services": services | {"web": web, "db": services["db"] | {"networks": ["app"]}},
+    }
+
+
 def passes_if_strict(verdict: Verdict) -> bool:
     return verdict.passed and not verdict.caveat and not verdict.undisturbed
 

@@ -69,6 +69,7 @@ def random_case(random: Random) -> tuple[Keys, Keys]:
         {"service": "web", "running": "1..9", "from": "steady"},
         {"service": "web", random.choice(["restored_within", "reachable_within"]): random.choice(["10s", "60s"])},
         {"node": "w1", "state": "ready"},
+        random.choice([{}, {"service": "other"}]) | {"uptime": random.choice(["50%", "99%", "100%"])},
     ]
     timeline = [random_entry(random) for _ in range(random.randint(1, 3))]
     keys = {"cluster": cluster, "timeline": timeline, "expect": random.sample(expectations, random.randint(0, 2))}

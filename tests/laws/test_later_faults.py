@@ -53,6 +53,8 @@ def test_a_later_fault_does_not_change_the_verdict_on_an_outage_that_has_ended(s
         if entry.keys() & {"crash", "stop_engine", "partition"}:
             entry.setdefault("for", "1m")  # so that the outages end
     data["expect"] = expectations(data, rng)
+    # Its period is over before the later fault begins.
+    data["expect"].append(runbooks.uptime(Random(seed), uptime="95%", until="first + 1s"))
     alone = runbooks.run(data)
     later = {"at": f"{last_change(alone) // SECOND + rng.choice([2, 20])}s", **runbooks.fault(rng)}
 

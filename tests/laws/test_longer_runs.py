@@ -52,3 +52,18 @@ def test_a_run_that_ends_by_itself_has_the_verdicts_of_a_much_longer_one(seed: i
 
     assert states(result) == states(longer)
     assert result.outcome == longer.outcome
+
+
+@pytest.mark.parametrize("seed", nightly.first(8, range(500)))
+def test_an_uptime_may_be_unknown_but_never_has_the_opposite_verdict_of_a_much_longer_run(seed: int) -> None:
+    rng = Random(seed)
+    data = runbooks.scenario(rng)
+    data = rng.choice([data, runbooks.with_entry_point(data)])
+    data["expect"] = [runbooks.uptime(rng, uptime=limit) for limit in ("100%", "99%", "80%", "60%") for _ in range(2)]
+
+    result = runbooks.run(data)
+    longer = runbooks.run(data, duration=f"{3 * result.ended_at // SECOND + 900}s")
+
+    for _, own, later in zip(data["expect"], result.verdicts, longer.verdicts, strict=False):
+        assert own.state in (later.state, "UNKNOWN"), f"{own}; {later}"
+        assert not (own.passed and later.caveat and not own.caveat), f"{own}; {later}"

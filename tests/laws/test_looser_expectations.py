@@ -63,6 +63,8 @@ def test_a_looser_expectation_passes_if_a_tighter_one_does(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)
     series = rng.sample(longer_limits(data, rng) + wider_ranges(data, rng), 10)
+    uptime = runbooks.uptime(rng, **rng.choice([{}, {"until": "first + 2m"}]))
+    series.append([uptime | {"uptime": limit} for limit in ("100%", "99%", "80%", "40%", "0%")])
 
     result = runbooks.run(data, expect=[item for items in series for item in items])
 

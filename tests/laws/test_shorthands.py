@@ -80,6 +80,8 @@ class Case:
                 [{"restored_within": limit, "after": n + end} for n in names],
                 [{"service": "web", "running": "3..", "within": limit, "after": n + end} for n in names],
                 [{"node": f"{n}.target", "state": "ready", "within": limit, "after": n + end} for n in names],
+                [{"uptime": "80%"}],
+                [{"service": "web", "uptime": "99%", "until": "1m"}],
             ]
 
     def add_times(self, name: str) -> None:

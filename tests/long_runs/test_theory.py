@@ -12,6 +12,7 @@ import swarmsim
 from swarmsim.analysis.history.step_function import running_total
 from swarmsim.analysis.history.uptime import LEADER, uptime_of
 from tests.support import nightly
+from . import stacks
 
 pytestmark = pytest.mark.slow
 MINUTE = 60_000_000
@@ -71,3 +72,22 @@ def test_the_time_down_is_that_of_the_binomial_formula_plus_the_time_to_recover(
     assert 0 < uptime.down - time_with_too_few(result, case.fatal) < len(uptime.down_periods) * MINUTE
     assert 1 - uptime.percent / 100 == pytest.approx(expected, abs=3 * deviation)
     assert len(result.history.entries.actions) == pytest.approx(failures, abs=3 * sqrt(failures))
+
+
+@pytest.mark.parametrize(
+    ("services", "parts", "fatal"),
+    [(stacks.SITE, 2, 1), (stacks.PROXIED, 2, 1), (stacks.CLUSTERED, 3, 2)],
+    ids=["two in series", "a proxy in front", "two of three"],
+)
+def test_an_entry_point_has_the_uptime_of_its_block_diagram(services: stacks.Data, parts: int, fatal: int) -> None:
+    failures = nightly.size(100, 600)
+    expected = sum(comb(parts, n) * OFF**n * (1 - OFF) ** (parts - n) for n in range(fatal, parts + 1))
+    deviation = sqrt(2 * expected * (1 - expected) * OFF * (1 - OFF) * parts / failures)
+    crashes = {"crash": "workers", "mtbf": f"{MTBF}h", "mttr": f"{MTTR}h"}
+
+    result = stacks.run(services, crashes, workers=parts, duration=f"{failures * (MTBF + MTTR) // parts}h")
+
+    uptime = uptime_of(result.history, *result.history.application.entry_points)
+    assert uptime is not None
+    assert 0 < uptime.down - time_with_too_few(result, fatal) < len(uptime.down_periods) * MINUTE
+    assert 1 - uptime.percent / 100 == pytest.approx(expected, abs=3 * deviation)

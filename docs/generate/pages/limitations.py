@@ -21,7 +21,8 @@ These are faults of swarmsim itself, and not of Docker.
 - **Runbooks.** `each` is not replaced inside a constraint, and `shrink` does not remove a runbook's nodes.
 - **Failure rates.** A failure just before `duration` can make a deadline UNKNOWN. Baselines and `diff` ignore uptime.
   A repair that is open at `duration` ends there, so its later effects, such as an expired certificate, are not judged.
-  The "worst" outage in the last line can differ from the first one in the report's list.
+  An entry point has the dependencies of the last stack file that defines it, and a port in host mode counts as up
+  after its task has moved to another node. If two faults would each keep a service down, only one gets the time.
 - **`--failure`.** `serve`, `play` and `Simulation` do not apply the check `survives`.
 - **Crash points.** Some points of the example `scale-down-keeps-removed-task` leave the service down, and are reported
   as a violation although only SwarmKit acts. A `conflict` changes no field, so it does not reveal a lost update. No

@@ -2,14 +2,23 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
+from types import ModuleType
 
 from swarmsim.advice.survive.baseline import TOLERANCE
+from swarmsim.analysis.history import down_causes, first_causes
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.analysis.history.reasons import Reason, View
 from swarmsim.runner import comparison
 from swarmsim.tools.suite.baseline import MIN_INCREASE
 from ..markdown import table
+
+
+def _circumstances(module: ModuleType) -> str:
+    """Return the table in the module's docstring."""
+    rows = re.findall(r"(?m)^ +(\S.*?)  +(.*)", module.__doc__ or "")
+    return table(("circumstance", "meaning"), ((f"`{name}`", text) for name, text in rows))
 
 
 def page() -> Iterator[str]:
@@ -36,6 +45,19 @@ def page() -> Iterator[str]:
         "missing to move it. A replacement that is pinned to that node is then `pending`. `after failed starts` means "
         "that the last task never served, and `brief recoveries` are the times of less than a second in which all "
         "replicas were back."
+    )
+
+    yield "## Causes of downtime"
+    yield (
+        "A cause has the verb of a timeline entry and a circumstance, as in `crash: no leader`. Each moment of a "
+        "service's time down gets the first of these circumstances that applies:"
+    )
+    yield _circumstances(down_causes)
+    yield "The restart that follows has the same cause. Any other time has the cause with which the service went down:"
+    yield _circumstances(first_causes)
+    yield (
+        "An entry point has the cause of a service on its path, or else `no quorum` or `no route`. If it takes faults "
+        "on several nodes to keep a service down, the time goes to the latest of them."
     )
 
     yield "## Mean uptime"

@@ -10,7 +10,7 @@ from swarmsim.text import count_of, join_and
 from swarmsim.trace.application import PathStep, RequestPath
 from ..history import History, View
 from ..history.down_causes import causes_in, main_cause, shares, time_by_cause, time_by_entry
-from ..history.long_runs import is_long, lowest_uptime, measured_uptime
+from ..history.long_runs import is_long, lowest_uptime, measured_uptime, services_by_downtime
 from ..history.missing import describe_missing
 from ..history.outage_records import OutageRecord, outage_records
 from ..history.paths import service_down
@@ -86,8 +86,9 @@ def assumptions(history: History) -> Iterator[str]:
     if guesses := describe_guesses(history, application.entry_points):
         yield f"The entry points' uptimes hold {guesses}."
     counted = {name for path in application.entry_points for name in path.services}
-    if counted and (stores := [name for name in application.unnamed_stores if name not in counted]):
-        yield f"No entry point counts {join_and(stores)}, which no service names; if one uses it, add `needs`."
+    uncounted = [name for name in services_by_downtime(history) if name not in counted and history.downtime[name].down]
+    if counted and uncounted:
+        yield f"No entry point is known to need {join_and(uncounted, 4)}; if one does, add `needs`."
     if any(path.has_outside_proxy for path in application.entry_points):
         yield "A proxy outside the stack is assumed to be up; add its file with --with-stack."
 

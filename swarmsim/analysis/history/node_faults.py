@@ -12,7 +12,7 @@ from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.recorder import Recorded
 from . import History
 from .entries import TimelineAction
-from .step_function import Period, StepFunction, joint_spans
+from .step_function import Period, StepFunction, joint_spans, running_total
 from .unsuitable import Unsuitability, UnsuitableNode, matching_nodes
 
 
@@ -29,14 +29,15 @@ class NodeFaults:
             elif not recorded.event.at_once and not recorded.event.tasks:
                 active[recorded.event.entry] = recorded
             self._active.put(recorded.at, active)
+        self._node_writes = running_total({write.at: 1 for write in history.trace.of(ev.NodeChanged)})
         self._failed_on: dict[str, StepFunction[str]] = {}  # by service: the node on which a task last failed
         for write in history.trace.of(ev.TaskChanged):
             if write.event.now in (TaskState.REJECTED, TaskState.FAILED) and write.event.was is not write.event.now:
                 self._failed_on.setdefault(write.event.service, StepFunction("")).put(write.at, write.event.node)
 
     def change_times(self, period: Period) -> list[Micros]:
-        """Return the start of the period, and each time in it at which a fault or an engine starts or stops."""
-        return [at for at, _, _ in joint_spans(*period, self._active, self._history.hosts_on)]
+        """Return the start of the period, and each time in it at which a fault starts or ends, or a node changes."""
+        return [at for at, _, _ in joint_spans(*period, self._active, self._history.hosts_on, self._node_writes)]
 
     def has_node(self, service: str, at: Micros) -> bool:
         """Return whether a node that the service may use is working, whatever the managers have noticed."""

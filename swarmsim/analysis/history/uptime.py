@@ -52,7 +52,7 @@ def uptime_of(
     """
     if since is None:
         since = history.entries.steady_at
-    until = min(until, history.measured_until)
+    until = min(until, _measured_until(history, subject))
     if since is None or since >= until:
         return None
     if subject != LEADER:
@@ -61,6 +61,14 @@ def uptime_of(
             return None
     period = Period(since, until)
     return Uptime(period, tuple(clip_periods(down_periods(history, subject), period)))
+
+
+def _measured_until(history: History, subject: Subject) -> Micros:
+    """Include the wait for a route that gossip restores just after the end of a run without `duration`."""
+    if isinstance(subject, RequestPath) and (down := down_periods(history, subject)) and down[-1].until > history.end:
+        if all(history.unreachable[name].recovered for name in subject.services if name in history.unreachable):
+            return down[-1].until + 1
+    return history.measured_until
 
 
 def down_periods(history: History, subject: Subject) -> Sequence[Period]:

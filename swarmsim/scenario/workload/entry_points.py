@@ -15,7 +15,6 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
 from swarmsim.trace.application import EntryPoint, PathStep
 from swarmsim.world.sim.registry import repository
-from ..compose.findings import WorkloadRole
 from ..loader import Scenario
 from .dependencies import dependencies
 from .facts import ServiceFacts
@@ -68,19 +67,6 @@ class RequestPaths:
             if entry.routed_service == service or any(service in services for services in upstreams):
                 proxies.append(entry.path[0])
         return tuple(proxies)
-
-    @cached_property
-    def unnamed_stores(self) -> list[str]:
-        """The data stores that no service refers to, although one may have their host names built into its image."""
-        scenario, role = self.scenario, roles(self.scenario)
-        clients = (
-            name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB
-        )
-        if all(map(scenario.stack.declares_needs, clients)):
-            return []
-        named = {name for client in scenario.services for step in self.behind(client) for name in step.services}
-        named |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
-        return [name for name in scenario.services if role[name].store and name not in named]
 
     def needs_routes(self, entry: EntryPoint) -> bool:
         """Return whether the entry point's requests can cross the overlay network.

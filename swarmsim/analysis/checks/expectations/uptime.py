@@ -52,7 +52,9 @@ class UptimeLimit(Property):
             return empty_period(e, end) or Answer(UNKNOWN, reason)
         if failed := limit.failed():
             culprit = failed[0] if isinstance(failed[0], str) else failed[0].service
-            return Answer(FAIL, failed_at=limit.measure(failed[0]).period.until, variant="uptime", culprit=culprit)
+            return Answer(
+                FAIL, failed_at=min(end, limit.measure(failed[0]).period.until), variant="uptime", culprit=culprit
+            )
         if e.until is not None and e.until > history.measured_until + 1:
             return Answer(UNKNOWN, f"uptime is measured only until {format_seconds(history.measured_until)}")
         if reason := history.why_not_measured or next(limit.doubts(), ""):
@@ -116,7 +118,9 @@ class _Limit:
         if _may_change(self._history, subject):
             return UNKNOWN
         if uptime.ends_down:
-            return FAIL
+            last = down_periods(self._history, subject)[-1:]
+            awaits_route = any(uptime.period.until < period.until < FOREVER for period in last)
+            return UNKNOWN if awaits_route else FAIL
         return PASS if is_met else UNKNOWN
 
     def describe(self, subject: Subject) -> str:
@@ -187,8 +191,6 @@ def _may_change(history: History, subject: Subject) -> bool:
     """Return whether the subject may yet go down or come back after the end of the run, without a further entry."""
     if any(action.ended_at is None and getattr(action.event, "duration", None) for action in history.entries.actions):
         return True  # the run was stopped before a repair
-    if any(history.end < period.until < FOREVER for period in down_periods(history, subject)[-1:]):
-        return True  # gossip is about to restore a route
     failures = (recorded.event for recorded in history.trace.of(ContainerFailing))
     needs = group_pairs((failure.service, failure.needs) for failure in failures)
     names = {name for own in services_of(subject) for name in (own, *all_dependencies(needs, own))}
