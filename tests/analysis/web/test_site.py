@@ -138,8 +138,7 @@ def test_pasted_stack_gets_the_same_report_as_the_survive_command(
     monkeypatch.chdir(tmp_path)
     Path("stack.yml").write_text(STACK, encoding="utf-8")
     as_page = ["--html", "report.html"]  # a page also has the fixes of notes, which take further runs
-    one_node = ["--managers", "1", "--workers", "0"]
-    app.main(["survive", "stack.yml", *one_node, "--stand-in", "--seeds", "1", "--env", "TAG=2", "-j", "1", *as_page])
+    app.main(["survive", "stack.yml", "--stand-in", "--seeds", "1", "--env", "TAG=2", "--jobs", "1", *as_page])
     printed = capsys.readouterr().out
 
     with tab(started, f"{address}survive.html") as page:
@@ -154,8 +153,6 @@ def test_pasted_stack_gets_the_same_report_as_the_survive_command(
 
         page.get_by_text("Cluster size and variables").click()
         page.fill("#variables", "TAG=2")
-        page.fill("#managers", "1")
-        page.fill("#workers", "0")
         page.click("#run")
         shown = page.locator("#report pre").text_content() or ""
         expect(page.locator("#report table").first).to_contain_text("is down for")
