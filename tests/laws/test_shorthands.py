@@ -53,6 +53,8 @@ class Case:
             for form in (self.short, self.long):
                 form.timeline.append({"at": "steady + 4s", "update": "web", "image": "web:2"})
         self.add_options()
+        for form in (self.short, self.long):
+            form.expect += [[{"uptime": "80%"}], [{"service": "web", "uptime": "99%", "until": "1m"}]]
 
     def fault(self, nodes: Any) -> Keys:
         verb = self.random.choice(["crash", "stop_engine", "partition", "freeze"])
@@ -80,8 +82,6 @@ class Case:
                 [{"restored_within": limit, "after": n + end} for n in names],
                 [{"service": "web", "running": "3..", "within": limit, "after": n + end} for n in names],
                 [{"node": f"{n}.target", "state": "ready", "within": limit, "after": n + end} for n in names],
-                [{"uptime": "80%"}],
-                [{"service": "web", "uptime": "99%", "until": "1m"}],
             ]
 
     def add_times(self, name: str) -> None:
