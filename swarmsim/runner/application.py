@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 from swarmsim.analysis.checks.result import RunResult
 from swarmsim.analysis.report.lost_data import starts_without_data
+from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.language.selectors import TaskSelector, flatten
 from swarmsim.scenario.loader import Scenario
@@ -25,6 +26,7 @@ def describe_application(result: RunResult) -> Application:
     paths = {name: RequestPath(name, name, (PathStep((name,)),), needs_routes=counts_routes) for name in services}
     entry_points: dict[tuple[str, str], RequestPath] = {}
     quorums: dict[str, tuple[int, int]] = {}
+    stores: list[PathStep] = []
     for version in _versions(scenario):
         known = RequestPaths(version)
         for name in filter(services.__contains__, version.services):
@@ -34,6 +36,7 @@ def describe_application(result: RunResult) -> Application:
                 size = ServiceFacts(version, name).size
                 quorums[name] = size, group.members_needed(size)
         entry_points |= {(path.name, path.service): path for path in _entry_points(known)}
+        stores += [known.step(roles(version)[name].group or (name,)) for name in known.unnamed_stores]
 
     # A command can publish a port that no file has.
     covered = {name for path in entry_points.values() for name in (path.service, *path.steps[0].services)}
@@ -48,6 +51,8 @@ def describe_application(result: RunResult) -> Application:
         quorums=quorums,
         starts_without_data=starts_without_data(result),
         entry_names={entry.label: _name(entry) for entry in scenario.timeline},
+        unnamed_stores=tuple(dict.fromkeys(step for step in stores if covered.isdisjoint(step.services))),
+        jobs=tuple(name for name, role in roles(scenario).items() if role.role is WorkloadRole.JOB),
         short_names={name: scenario.stack.short_name(name) for name in services},
         on_all_replicas=tuple(dict.fromkeys(_name(entry) for entry in scenario.timeline if _hits_all_replicas(entry))),
     )

@@ -54,3 +54,8 @@ class Application(NamedTuple):
     entry_names: Mapping[str, str] = {}  # by the label of each entry or repetition: the entry's name in the file
     short_names: Mapping[str, str] = {}  # of the services, as `needs` takes them
     on_all_replicas: tuple[str, ...] = ()  # the names of the faults that hit every replica, however many there are
+    unnamed_stores: tuple[PathStep, ...] = ()  # no service is known to need these, but one probably does
+    jobs: tuple[str, ...] = ()  # the services that have the role of a job, and so need not stay up
+
+    def with_unnamed_stores(self, path: RequestPath) -> RequestPath:
+        return path._replace(steps=(*path.steps, *self.unnamed_stores))

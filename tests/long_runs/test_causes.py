@@ -70,6 +70,12 @@ def test_the_time_without_a_leader_belongs_to_the_fault_of_the_manager() -> None
     assert shares_by_entry(result.history, "web")["manager"] > 0.98
 
 
+def test_nodes_that_register_with_a_new_leader_are_suitable() -> None:
+    result = run({"web": {"x-sim": {"starts_on": ["m1"]}}}, crash("m1"), cluster={"managers": 3})
+
+    assert list(causes(result)) == ["crash: single replica", "crash: no leader"]
+
+
 def test_rejected_tasks_belong_to_the_fault_of_the_registry() -> None:
     cluster = {"managers": 1, "workers": 2, "private_images": "registry.example.com"}
     create = {"at": "1s", "create": "web", "with_registry_auth": True}

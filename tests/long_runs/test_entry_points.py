@@ -57,6 +57,22 @@ def test_a_limit_without_a_subject_covers_every_entry_point(services: Data, node
     assert ("`needs: []`" in verdict.seen) == (state == "UNKNOWN")
 
 
+@pytest.mark.parametrize(("keys", "has_caveat"), [({}, True), ({"x-sim": {"needs": []}}, False)])
+def test_a_store_that_no_service_names_is_a_caveat_until_needs_settles_it(keys: Data, has_caveat: bool) -> None:
+    result = run(SITE | {"web": on("w2") | PORT | keys}, crash(), expect=ALL)
+
+    assert result.passed
+    assert bool(result.verdicts[0].caveat) == has_caveat
+    assert ("or 91.66% if it needs db" in report_lines(result)[-1].text) == has_caveat
+
+
+@pytest.mark.parametrize(("name", "state"), [("migrate", "PASS"), ("api", "FAIL")])
+def test_a_job_need_not_stay_up(name: str, state: str) -> None:
+    services = {"web": on("w2"), name: on("w1", restart_policy={"condition": "none"})}
+
+    assert run(services, crash(), expect=ALL).verdicts[0].state == state
+
+
 def test_the_entry_points_of_a_later_stack_count() -> None:
     Path("later.yml").write_text(json.dumps({"services": {"api": {"image": "api:1", "ports": ["81:80"]} | on("w1")}}))
 
@@ -104,6 +120,7 @@ def test_a_service_has_a_caveat_only_if_its_clients_miss_the_limit(services: Dat
         pytest.param(MOVING | {"x-sim": {"accept": "empty-volume"}}, 0, id="accepted"),
         pytest.param({"image": "redis:7", "deploy": ON_WORKERS}, 0, id="a cache"),
         pytest.param(ETCD | {"deploy": ONE_PER_WORKER}, 0, id="one member of three"),
+        pytest.param(ETCD | {"deploy": ONE_PER_WORKER, "volumes": []}, 1, id="a member without a volume"),
     ],
 )
 def test_a_start_without_data_that_matters_is_a_caveat(db: Data, count: int) -> None:
@@ -113,10 +130,10 @@ def test_a_start_without_data_that_matters_is_a_caveat(db: Data, count: int) -> 
     assert (result.verdicts[0].state, result.passed) == ("PASS", not count)
 
 
-def test_a_cluster_loses_its_data_if_all_members_start_empty() -> None:
-    result = run({"db": ETCD | {"volumes": [], "deploy": ONE_PER_WORKER}}, crash("workers"), workers=3)
+def test_a_cluster_loses_its_data_if_most_members_move_at_once() -> None:
+    result = run({"db": ETCD | {"deploy": ONE_PER_WORKER}}, MOVE, crash("node running db.2"), workers=5)
 
-    assert result.starts_without_data == {"db": 3}
+    assert result.starts_without_data == {"db": 2}
 
 
 def test_every_command_gives_the_same_uptime_and_the_starts_without_data(command: Command) -> None:

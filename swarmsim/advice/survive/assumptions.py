@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from swarmsim.api.health import health_check
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -71,15 +70,7 @@ def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
 
 def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     """Point out data stores that no service refers to. Their host names may be built into an image."""
-    scenario, role = paths.scenario, roles(paths.scenario)
-    steps = (step for name in scenario.services for step in paths.behind(name))
-    referenced = {name for step in steps for name in step.services}
-    referenced |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
-    unused = [
-        scenario.stack.short_name(name) for name in scenario.services if role[name].store and name not in referenced
-    ]
-    clients = (name for name in scenario.services if not role[name].store and role[name].role is not WorkloadRole.JOB)
-    if unused and not all(map(scenario.stack.declares_needs, clients)):
+    if unused := [paths.scenario.stack.short_name(name) for name in paths.unnamed_stores]:
         setting = f"x-sim: {{needs: {as_flow({unused[0]: 'fail'})}}}"
         yield Assumption(
             f"the file does not show which services use {join_and(unused, limit)}, so an outage there affects "

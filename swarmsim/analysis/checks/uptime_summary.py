@@ -32,8 +32,22 @@ def describe_lowest(history: History) -> str:
     """Return the answer of a long run, such as `99.87% uptime (port 80)`."""
     lowest = lowest_uptime(history)
     text = f"{format_uptime(lowest[1].percent)} uptime ({name_of(lowest[0])})" if lowest else "uptime not measured"
-    still_down = [name for name, downtime in history.downtime.items() if downtime.ends_down]
+    if lowest and isinstance(lowest[0], RequestPath):
+        other = measured_uptime(history, history.application.with_unnamed_stores(lowest[0]))
+        if other and format_uptime(other.percent) != format_uptime(lowest[1].percent):
+            text += f", or {describe_with_stores(history, other)}"
+    still_down = _down_at_the_end(history)
     return f"{text}, {join_and(still_down, 2)} down at the end" if still_down else text
+
+
+def describe_with_stores(history: History, uptime: Uptime) -> str:
+    application = history.application
+    stores = [application.short_names.get(name, name) for step in application.unnamed_stores for name in step.services]
+    return f"{format_uptime(uptime.percent)} if it needs {join_and(stores)}"
+
+
+def _down_at_the_end(history: History) -> list[str]:
+    return [name for name in services_by_downtime(history) if history.downtime[name].ends_down]
 
 
 def describe_uptime(history: History, subject: Subject) -> str:
@@ -46,7 +60,7 @@ def describe_uptime(history: History, subject: Subject) -> str:
         state = "no leader" if subject == LEADER else "down"
         parts.append(f"{state} {count_of(len(uptime.down_periods), 'time')}, {format_rough(uptime.down)} in total")
     if uptime.ends_down:
-        parts[-1] += ", and at the end"
+        parts.append("not recovered")
     if starts := count_starts_without_data(history, subject):
         parts.append(f"{count_of(starts, 'start')} without data")
     if isinstance(subject, str) and subject != LEADER:
@@ -68,15 +82,16 @@ def describe_lost_data(history: History, services: Iterable[str], period: Period
 
 
 def describe_guesses(history: History, paths: Sequence[RequestPath]) -> str:
-    """Return a clause that begins with `if`, on the guessed dependencies that were down, or "" if none was."""
-    guessed = ((path, name) for path in paths for step in path.guessed for name in step.services)
+    """Return a clause that begins with `if`, on the guessed dependencies, or "" if none of them was down."""
+    guessed = [(path, name) for path in paths for step in path.guessed for name in step.services]
     names = list(dict.fromkeys(name for path, name in guessed if service_down(history, name, path.needs_routes)))
     if not names:
         return ""
+    names = list(dict.fromkeys([*names, *(name for _, name in guessed)]))
     # `needs` cannot say that some members of a cluster are enough.
     single = next((name for name in names if any(PathStep((name,)) in path.guessed for path in paths)), "")
     example = f"x-sim: {{needs: {{{history.application.short_names.get(single, 'SERVICE')}: fail}}}}"
-    advice = f"list all that each service needs, as in `{example}` or `needs: []`"
+    advice = f"to settle it, give each caller its `{example}` or `needs: []`"
     return f"if requests need {join_and(names)}, which is a guess; {advice}"
 
 
@@ -101,6 +116,10 @@ def notes(history: History) -> Iterator[str]:
         parts = causes_in(history, lowest[0], lowest[1].down_periods)
         causes = describe_shares(shares(time_by_cause(parts)), shares(time_by_entry(history, parts)))
         yield f"{name_of(lowest[0])}: {causes}."
+    for name in _down_at_the_end(history)[:1]:
+        yield f"{name} is down at the end, with {describe_missing(history, name, history.end - 1) or 'a crash loop'}."
+    if jobs := history.application.jobs:
+        yield f"Jobs have no uptime: {join_and(jobs)}."
     if history.entries.steady_at is None:
         yield "Uptime is measured once every service has all its replicas, and that never happened."
     yield from assumptions(history)
@@ -147,7 +166,7 @@ def worst_outages(history: History) -> list[OutageRecord]:
     def rank(outage: OutageRecord) -> tuple[int, int]:
         return outage.down, outage.until - outage.since
 
-    by_service = filter(None, (outage_records(history, name) for name in history.downtime))
+    by_service = filter(None, (outage_records(history, name) for name in services_by_downtime(history)))
     return sorted((max(outages, key=rank) for outages in by_service), key=rank, reverse=True)
 
 

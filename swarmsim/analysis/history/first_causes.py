@@ -66,10 +66,10 @@ def first_cause(history: History, name: str, outage_since: Micros, down: Period)
 
 
 def entry_name(history: History, entry: TimelineAction | None) -> str:
-    """Return the name that all repetitions of the entry share."""
+    """Return the name that all repetitions of the entry share. An older trace has only its verb."""
     if entry is None or not entry.label:
         return "no entry"
-    return history.application.entry_names.get(entry.label, entry.label)
+    return history.application.entry_names.get(entry.label) or verb_and_nodes(entry)[0]
 
 
 def verb_and_nodes(entry: TimelineAction | None) -> tuple[str, tuple[str, ...]]:

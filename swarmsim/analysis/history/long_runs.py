@@ -24,7 +24,8 @@ def measured_uptime(history: History, subject: Subject) -> Uptime | None:
 
 def services_by_downtime(history: History) -> list[str]:
     """Return the names of the services other than jobs, worst first."""
-    names = (name for name, service in history.services.by_name.items() if not service.is_job)
+    jobs = history.application.jobs
+    names = (name for name, service in history.services.by_name.items() if not service.is_job and name not in jobs)
     return sorted(names, key=lambda name: (-history.downtime[name].total_down, -history.downtime[name].total_degraded))
 
 

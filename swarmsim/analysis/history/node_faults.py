@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterable
 
-from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.disturbs import Disturbs
@@ -42,10 +42,13 @@ class NodeFaults:
     def has_node(self, service: str, at: Micros) -> bool:
         """Return whether a node that the service may use is working, whatever the managers have noticed."""
         nodes, cut_off = self._history.nodes.by_name, self._history.reachability.partitions.at(at).cut_off
-        suitable = (nodes[name] for name, steps in self._nodes_of(service, at).items() if steps.at(at) is None)
-        return any(
-            node.on.at(at) and node.state.at(at) is NodeState.READY and node.name not in cut_off for node in suitable
-        )
+        for name, steps in self._nodes_of(service, at).items():
+            node, state = nodes[name], steps.at(at)
+            # A new leader marks all nodes UNKNOWN for a moment.
+            is_suitable = state is None or state.state is Unsuitability.NOT_READY
+            if is_suitable and node.on.at(at) and node.state.at(at) is not None and name not in cut_off:
+                return True
+        return False
 
     def on_nodes_of(self, service: str, at: Micros) -> TimelineAction | None:
         """Return the latest of the entries that keep the service off its nodes."""

@@ -77,19 +77,20 @@ def find_missing_data(result: RunResult) -> list[MissingData]:
 def starts_without_data(result: RunResult) -> dict[str, list[Micros]]:
     """Return the times at which each service started without data that matters, or that may matter.
 
-    Left out are a service that accepts `empty-volume`, and a member that can copy the data from its cluster.
+    Left out are a service that accepts `empty-volume`, and a member that has moved but can copy the data from its
+    cluster. A member without a volume always counts, because one power cut would then lose everything.
     """
     specs = result.container_specs
     all_starts = [recorded for recorded in result.trace.of(ContainerStarted) if recorded.event.task in specs]
     judge = _Judge(result.scenario, specs, with_moves=True)
-    risks = ((new, judge.risks(old, new.event)) for old, new in _successions(result, all_starts))
-    starts = [start for start, own in risks if not all(risk.seems_shared for risk in own)]
+    risks = {new.seq: judge.risks(old, new.event) for old, new in _successions(result, all_starts)}
+    starts = [result.trace[seq] for seq, own in risks.items() if not all(risk.seems_shared for risk in own)]
     times = [start.at for start in starts]
     by_service: dict[str, list[Micros]] = {}
     for start in starts:
         close = starts[bisect_left(times, start.at - COPY_TIME) : bisect_left(times, start.at + COPY_TIME)]
         tasks = Counter({other.event.name: other.event.service for other in close}.values())
-        if not judge.is_harmless(start.event.service, tasks):
+        if not judge.is_harmless(start.event.service, risks[start.seq], tasks):
             by_service.setdefault(start.event.service, []).append(start.at)
     return by_service
 
@@ -144,12 +145,14 @@ class _Judge:
 
         return sparing_minorities(self._defining(new.service), new.service, self.risks(old, new), tasks)
 
-    def is_harmless(self, service: str, tasks: Counter[str]) -> bool:
+    def is_harmless(self, service: str, risks: list[DataRisk], tasks: Counter[str]) -> bool:
         from swarmsim.scenario.workload.data_risks import is_minority
 
         scenario = self._defining(service)
         accepted = accepted_findings(scenario.stack.part_defining(service), service)
-        return Cause.EMPTY_VOLUME in accepted or Category.DATA in accepted or is_minority(scenario, service, tasks)
+        if Cause.EMPTY_VOLUME in accepted or Category.DATA in accepted:
+            return True
+        return all(risk.kind.is_about_nodes for risk in risks) and is_minority(scenario, service, tasks)
 
     def _defining(self, service: str) -> Any:
         """Return a scenario whose own stack defines the service, or None if only an API request does."""

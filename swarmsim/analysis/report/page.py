@@ -41,7 +41,7 @@ MAX_LISTED_TIMES = 12
 #: Without `--all`, the timeline is folded until the report has `MAX_LINES`, but not to less than `MIN_TIMELINE_LINES`.
 MAX_LINES, MIN_TIMELINE_LINES = 80, 16
 #: The same for a long run, whose report has uptimes instead of the timeline.
-MAX_STATUS_LINES, MIN_PROBLEM_LINES = 30, 4
+MAX_STATUS_LINES, MIN_SECTION_LINES = 30, 4
 
 
 def print_run(
@@ -72,7 +72,7 @@ def report_lines(result: RunResult, figure: str | None = None, again: Sequence[s
 
 
 def _status_lines(result: RunResult, footer: list[Line]) -> list[Line]:
-    """Return the report of a long run. If it is too long, it lists fewer services, and then shortens the problems."""
+    """Return the report of a long run. If it is too long, it lists fewer services, and then leaves out lines."""
     from .uptimes import uptime_lines
 
     scenario = result.scenario
@@ -86,10 +86,11 @@ def _status_lines(result: RunResult, footer: list[Line]) -> list[Line]:
         more.append(f"{count_of(len(scenario.warnings), 'warning')} about the file")
     room = MAX_STATUS_LINES - len(header) - len(footer) - 4  # three empty lines, and the line on --all
     uptimes = uptime_lines(result.history, room - len(problems))
-    shown = problems[: max(MIN_PROBLEM_LINES, room - len(uptimes))]
-    if len(shown) < len(problems):
-        more.insert(0, f"{count_of(len(problems) - len(shown), 'more line')} on these problems")
-    return _join_sections([header, list(map(Line, uptimes)), shown, [Line(f"--all adds {join_and(more, 4)}"), *footer]])
+    shown_problems = problems[: max(MIN_SECTION_LINES, room - len(uptimes))]
+    shown_uptimes = list(map(Line, uptimes[: max(MIN_SECTION_LINES, room - len(shown_problems))]))
+    if hidden := len(problems) + len(uptimes) - len(shown_problems) - len(shown_uptimes):
+        more.insert(0, f"{count_of(hidden, 'line')} that did not fit")
+    return _join_sections([header, shown_uptimes, shown_problems, [Line(f"--all adds {join_and(more, 4)}"), *footer]])
 
 
 def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:

@@ -31,7 +31,7 @@ def uptime_lines(history: History, room: int | None = None) -> list[str]:
         texts = [*(f"{name:<{width}}  {text}" for name, text in rows), "", *notes(history)]
         if shown := worst_outages(history)[:outages]:
             texts += [
-                "worst outages, one for each service:",
+                "worst outages (at most one for each service):",
                 *(f"  {describe_outage(history, o, room is None)}" for o in shown),
             ]
         if any(outage.on_one_node_since is not None for outage in shown):
@@ -47,7 +47,7 @@ def _rows(history: History, subjects: Sequence[Subject], limit: int | None, noun
     for subject in shown:
         yield name_of(subject), describe_uptime(history, subject)
     if len(subjects) > len(shown):
-        yield "…", f"{count_of(len(subjects) - len(shown), noun)}, down for no longer than that"
+        yield "…", f"{count_of(len(subjects) - len(shown), noun)}, which did no worse"
 
 
 def entry_points_to_json(history: History, short_name: Callable[[str], str]) -> Iterator[dict[str, Any]]:

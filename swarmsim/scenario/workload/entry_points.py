@@ -15,6 +15,7 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
 from swarmsim.trace.application import EntryPoint, PathStep
 from swarmsim.world.sim.registry import repository
+from ..compose.findings import WorkloadRole
 from ..loader import Scenario
 from .dependencies import dependencies
 from .facts import ServiceFacts
@@ -50,7 +51,7 @@ class RequestPaths:
         needed = (
             dep.services for name in names for dep in self.dependencies.get(name, ()) if service not in dep.services
         )
-        return tuple(dict.fromkeys(map(self._step, needed)))
+        return tuple(dict.fromkeys(map(self.step, needed)))
 
     def guessed(self, service: str) -> tuple[PathStep, ...]:
         """Return the dependencies to which no chain of declared `needs` leads."""
@@ -67,6 +68,17 @@ class RequestPaths:
             if entry.routed_service == service or any(service in services for services in upstreams):
                 proxies.append(entry.path[0])
         return tuple(proxies)
+
+    @cached_property
+    def unnamed_stores(self) -> list[str]:
+        """The data stores that no service refers to, although their host names may be in an image or a secret."""
+        scenario, role = self.scenario, roles(self.scenario)
+        clients = (name for name, own in role.items() if not own.store and own.role is not WorkloadRole.JOB)
+        if all(map(scenario.stack.declares_needs, clients)):
+            return []
+        named = {name for client in scenario.services for step in self.behind(client) for name in step.services}
+        named |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
+        return [name for name in scenario.services if role[name].store and name not in named]
 
     def needs_routes(self, entry: EntryPoint) -> bool:
         """Return whether the entry point's requests can cross the overlay network.
@@ -99,7 +111,7 @@ class RequestPaths:
         stores = {name for name, role in roles(self.scenario).items() if role.store and name not in named}
         return stores | {name for step in steps for name in step.services}
 
-    def _step(self, services: tuple[str, ...]) -> PathStep:
+    def step(self, services: tuple[str, ...]) -> PathStep:
         """Build a path step. A client that lists several members of a cluster needs that cluster's quorum."""
         if len(services) > 1 and len(group := roles(self.scenario)[services[0]].group) > 1:
             return PathStep(group, group.members_needed(len(group)))

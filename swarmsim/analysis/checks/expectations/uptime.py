@@ -13,6 +13,7 @@ from functools import partial
 
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import MIN_UPTIME
+from swarmsim.analysis.history.long_runs import services_by_downtime
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.paths import path_down, service_down
 from swarmsim.analysis.history.reasons import Reason
@@ -33,11 +34,12 @@ from swarmsim.api.values import UNITS, Micros
 from swarmsim.text import count_of, join_and
 from swarmsim.trace.application import PathStep, RequestPath
 from swarmsim.trace.events import ContainerFailing
-from ..uptime_summary import describe_guesses, describe_longest, describe_lost_data, name_of
+from ..uptime_summary import describe_guesses, describe_longest, describe_lost_data, describe_with_stores, name_of
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, State, format_rough, format_seconds
 from .answer import Answer, Property, empty_period
 from .caveats import NO_DATA, NOT_DESIRED, OTHER_SERVICE_DOWN, UNDECIDED, UNREACHABLE
 
+MAX_CAVEATS = 4
 _ADD_AN_END = "add the period that the limit is for, such as `duration: 30d`"
 _NO_FURTHER_TASK = (Reason.NOT_RESTARTED, Reason.NO_NODE, Reason.NO_ADDRESS, Reason.PENDING, Reason.NO_LEADER)
 
@@ -64,7 +66,7 @@ class UptimeLimit(Property):
         answer = Answer(PASS, limit.describe(worst), undisturbed=not is_tested)
         if caveats := dict(limit.caveats()):
             kind = min(caveats.values(), key=lambda kind: kind == UNDECIDED)
-            return answer.with_caveat(kind, "; ".join(caveats))
+            return answer.with_caveat(kind, "; ".join(list(caveats)[:MAX_CAVEATS]))
         return answer
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
@@ -93,7 +95,7 @@ class _Limit:
         self._share_down = 1 - Fraction(str(e.expected).removesuffix("%")) / 100
         subjects: list[Subject] = [LEADER]
         if e.subject == "service":
-            subjects = [*(e.names or history.application.entry_points or history.downtime)]
+            subjects = [*(e.names or history.application.entry_points or services_by_downtime(history))]
         self.subjects = sorted(filter(self._uptime_of, subjects), key=lambda subject: self.measure(subject).percent)
 
     def measure(self, subject: Subject) -> Uptime:
@@ -138,12 +140,12 @@ class _Limit:
 
     def caveats(self) -> Iterator[tuple[str, str]]:
         """Yield the text and the kind of each fact that the PASS leaves out."""
+        if lost := self.lost_data():
+            yield lost, NO_DATA
         for subject in (subject for subject in self.subjects if subject != LEADER):
             for kind, text, state in self._stricter_measures(subject):
                 if state is not PASS:
                     yield text, kind if state is FAIL else UNDECIDED
-        if lost := self.lost_data():
-            yield lost, NO_DATA
 
     def _stricter_measures(self, subject: Subject) -> Iterator[tuple[str, str, State]]:
         """Count more of the time as down. Yield the kind of caveat, its text, and the verdict with that measure."""
@@ -154,12 +156,18 @@ class _Limit:
         uptime = Uptime(own.period, tuple(merge_periods([*idle, *own.down_periods])))
         text = f"{name} had no replica for another {format_rough(uptime.down - own.down)}"
         yield NOT_DESIRED, f"{text}: it was starting, finished or turned off", self._state(subject, uptime)
-        if isinstance(subject, RequestPath) or subject not in history.application.paths:
-            return
-        path = history.application.paths[subject]
+        if isinstance(subject, RequestPath):
+            path = history.application.with_unnamed_stores(subject)
+            text = f"{name} had {describe_with_stores(history, self.measure(path))}, which only `needs` can settle"
+            yield OTHER_SERVICE_DOWN, text, self._state(path)
+        elif subject in history.application.paths:
+            yield from self._measures_of_clients(name, history.application.paths[subject])
+
+    def _measures_of_clients(self, name: str, path: RequestPath) -> Iterator[tuple[str, str, State]]:
+        history = self._history
         answering = path._replace(needs_routes=False)
         uptime, state = self.measure(answering), self._state(answering)
-        others = [other for other in path.services if other != subject and service_down(history, other, False)]
+        others = [other for other in path.services if other != path.service and service_down(history, other, False)]
         text = f"counting the time without {join_and(others) or 'a quorum'}, {name} had {format_uptime(uptime.percent)}"
         if self._state(answering.without_guesses()) is PASS:
             text = f"{name} had {format_uptime(uptime.percent)} {describe_guesses(history, [answering])}"
