@@ -90,7 +90,8 @@ def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence
     figure.supxlabel(caption, size=SMALL + 1, color=SOFT)
     for n, panel in enumerate(panels, 1):
         axes = figure.add_subplot(rows, columns, n)
-        axes.set_title(panel.title, loc="left", weight="bold", size=9.5)
+        title = style.wrap_text(panel.title, width / columns - 1.1, inf, 9.5, "bold") if panel.notes else [panel.title]
+        axes.set_title("\n".join(title), loc="left", weight="bold", size=9.5)
         draw(axes, dimensions, panel)
         if draw is not _draw_lines and n % 2 == 0:  # the panel on the left already labels the rows
             axes.set_ylabel("")
@@ -166,7 +167,8 @@ def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Swee
         axes.set_xlim(right=100 + right_margin * value_range)
     if len(panel.notes) <= MAX_LABELS:
         for y, note in enumerate(panel.notes):
-            axes.text(100, y - 0.15, note, ha="right", color=INK, size=SMALL + 1)
+            lines = note.rsplit(", ", 1) if style.text_width(note, SMALL + 1) > 3.3 else [note]
+            axes.text(100, y - 0.15, ",\n".join(lines), ha="right", color=INK, size=SMALL + 1)
     axes.grid(axis="x", color=PALE, linewidth=0.6)
     _label_rows(axes, dimensions)
 
