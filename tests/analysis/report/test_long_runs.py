@@ -12,11 +12,13 @@ from matplotlib.image import imread
 import swarmsim
 from swarmsim.analysis.checks.verdict import format_seconds, format_timestamp
 from swarmsim.analysis.plots import status
+from swarmsim.analysis.plots.sweep import Dimension, SweepPanel, sweep_figure
 from swarmsim.analysis.report.page import full_lines, report_lines
 from swarmsim.cli.commands.times import parse_time
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.suite.results import FileReport
 from swarmsim.tools.suite.runs import run_one
+from tests.analysis.plots.test_every_run import cut_off, overlaps, texts
 
 #: The first crash degrades web. Each of the other five hits the node that has both replicas.
 YEAR = {
@@ -32,6 +34,21 @@ def run(**changes):
 
 
 year = cache(run)
+LONG_NAME = "customer-notification-dispatcher-backend-eu-central"
+
+
+@cache
+def site():
+    """Return a run in which the entry point seems to need a database, which moves and leaves its data behind."""
+    web = {"image": "web:1", "ports": ["80:80"], "environment": {"DB": "postgres://db/x"}, "deploy": {"mode": "global"}}
+    db = {"image": "postgres:16", "volumes": ["data:/var/lib/postgresql/data"]}
+    timeline = [
+        {"at": "1h", "crash": "w2", "for": "2m"},
+        {"at": "2h", "crash": "w1", "for": "2m"},
+        {"at": "3h", "crash": ["w1", "w2"], "for": "2h"},
+    ]
+    services = {LONG_NAME: web | {"networks": ["back"]}, "db": db | {"networks": ["back"]}}
+    return run(services=services, networks={"back": {}}, volumes={"data": {}}, timeline=timeline, duration="1d")
 
 
 def report(result):
@@ -89,6 +106,31 @@ def test_every_outage_colors_pixels_of_the_figure(tmp_path):
         has_color = numpy.isclose(pixels, to_rgb(key.color), atol=0.01).all(axis=2)
         in_band = numpy.isclose(pixels, to_rgb(status.UP.color), atol=0.01).all(axis=2).mean(axis=1) > 0.5
         assert numpy.diff(has_color[in_band].any(axis=0)).sum() == 2 * count  # each mark has two edges
+
+
+def test_the_figure_begins_with_the_entry_point_and_cuts_no_label():
+    figure = site().plot()
+    labels = [text.get_text().replace("\n", " ") for axes in figure.axes for text in axes.texts]
+    labels = [label for label in labels if "% uptime" in label]
+    assert [label.partition(":")[0] for label in labels] == ["port 80", "db", LONG_NAME, "(leader)"]
+    assert labels[0].endswith("without data · rests on a guessed dependency")
+    boxes = texts(figure)
+    assert overlaps(boxes) == cut_off(boxes, figure) == []
+
+
+def test_a_longer_outage_has_a_higher_mark_in_the_figure():
+    down = site().plot().axes[1].collections[2]
+    marks = sorted((path.get_extents() for path in down.get_paths()), key=lambda box: box.width)
+    assert marks[-1].height > 2 * marks[0].height
+
+
+def test_long_titles_and_notes_fit_into_the_figure_of_a_sweep():
+    panel = SweepPanel.of_rates(f"mean uptime of entry point {LONG_NAME}.example.com (%)", [(99.9, 99.8, 99.99)] * 2)
+    note = "99.99903% [99.99014%, 99.99959%], too few runs, 1300 starts without data"
+    panels = [panel._replace(is_uptime=True, notes=[note] * 2)] * 2
+    figure = sweep_figure("site", [Dimension("placement", [LONG_NAME, "none"], None)], panels)
+    boxes = texts(figure)
+    assert overlaps(boxes) == cut_off(boxes, figure) == []
 
 
 def test_the_dataframe_agrees_with_the_uptime():
