@@ -2,8 +2,9 @@
 // shared time axis. The top rows show the "acts", which are the timeline's faults and commands.
 
 import { plainAct } from "./captions.js";
+import { compareNatural } from "./docker.js";
 import { h, make, patch } from "./dom.js";
-import { HOUR, bisectRight, formatLongTime, formatTime } from "./model.js";
+import { HOUR, bisectRight, formatLongTime, formatSeconds, formatTime } from "./model.js";
 
 const ROW_HEIGHT = 16; // all sizes are in pixels
 const LANE_GAP = 2;
@@ -83,6 +84,9 @@ export class Lanes {
       group("Requests: hatched while some are lost", "client", clients, this.drawClient, 2),
       group("Nodes: running containers", "node", nodes, this.drawNode, 1),
     ].filter(({ lanes }) => lanes.length && (this.kinds?.includes(lanes[0].kind) ?? true));
+    // The most relevant nodes get a lane, but their order is that of the picture.
+    for (const { lanes } of this.groups)
+      if (["manager", "node"].includes(lanes[0].kind)) lanes.sort((a, b) => compareNatural(a.thing.name, b.thing.name));
     const all = { manager: managers, node: nodes, service: services, client: clients };
     this.hiddenCount = this.groups.reduce((sum, { lanes }) => sum + all[lanes[0].kind].length - lanes.length, 0);
   }
@@ -301,7 +305,9 @@ export class Lanes {
       ctx.lineTo(start, y + ROW_HEIGHT - 3);
       ctx.fill();
     } else ctx.fillRect(start, y + 1, 3, ROW_HEIGHT - 3);
-    if (labelWidth > MIN_LABEL_WIDTH)
+    // Over hours, faults are so close together that nearly every label would be cut.
+    const minWidth = this.until - this.from > HOUR ? ctx.measureText(label).width : MIN_LABEL_WIDTH;
+    if (labelWidth > minWidth)
       this.text(this.truncate(label, labelWidth, false), left + (labelIsLeft ? 6 : 11), y + ROW_HEIGHT / 2, this.colors.text);
   }
 
@@ -477,6 +483,7 @@ export class Lanes {
       const x = this.x(Math.max(since, this.from));
       this.drawHatching(x, y, Math.max(2, this.x(Math.min(until, this.lastTime)) - x), height, this.colors.fault);
     }
+    const marks = this.outageMarks(service);
     let nextLabelX = 0;
     const spans = this.spans(0, service.serving, service.wanted, service.unreachable);
     for (const [from, until, [total, desired, unreachable]] of spans) {
@@ -487,6 +494,7 @@ export class Lanes {
       ctx.fillRect(x, y + height - barHeight(serving), Math.max(0.5, width), barHeight(serving));
       ctx.fillStyle = this.colors.text;
       if (desired) ctx.fillRect(x, y + height - barHeight(desired) - 1, Math.max(0.5, width), 1.5);
+      if (marks.length && serving >= desired) continue; // next to a mark, the count would seem to describe the outage
       const count = `${serving}/${desired}`;
       let texts = width > 100 ? [`${count} serving`] : [];
       if (unreachable) texts = [`${count} serving, ${unreachable} unreachable`, `${count}, ${unreachable} unreachable`];
@@ -498,10 +506,20 @@ export class Lanes {
     }
     ctx.fillStyle = this.colors.line;
     ctx.fillRect(this.left, y + height, this.width - this.left - RIGHT_MARGIN, 1);
-    for (const { x, isDown } of this.outageMarks(service)) {
+    const starts = marks.map(({ x }) => x).sort((a, b) => a - b);
+    for (const { x, since, until, isDown } of marks) {
       ctx.fillStyle = isDown ? this.colors.fault : this.colors.degraded;
       ctx.fillRect(x, y + height, MARK_WIDTH, isDown ? -height : -height / 2);
+      if (isDown && until <= this.limit) this.labelOutage(x + MARK_WIDTH, until - since, starts, y, height);
     }
+  }
+
+  /** Write the length of a time down at `x`, if it fits before the next of the marks, which begin at `starts`. */
+  labelOutage(x, length, starts, y, height) {
+    const room = (starts[bisectRight(starts, x - MARK_WIDTH)] ?? this.x(this.lastTime)) - x;
+    const text = length < 60e6 ? formatSeconds(length) : formatLongTime(length - (length % 60e6));
+    const { fault, paper } = this.colors;
+    [`down ${text}`, text].some((label) => this.drawTextIfFits(label, x, room, y + height / 2 - 9, 18, fault, paper));
   }
 
   /** Return a mark for each visible outage of a long run that is too short to be hatched. Times down come last. */
