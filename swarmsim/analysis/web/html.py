@@ -22,25 +22,25 @@ from importlib.resources import files
 from string import Template
 from typing import Any, NamedTuple
 
-from swarmsim.text import capitalize_first
+from swarmsim.text import capitalize_first, natural_key
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
 from ..checks.explanations import explain_all
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
-from ..checks.uptime_summary import SCOPE, describe_outage, describe_uptime, name_of, worst_outages
 from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time, format_timestamp
 from ..history import History
-from ..history.long_runs import entry_points_by_downtime, is_long, services_by_downtime
-from ..history.uptime import LEADER, Subject
+from ..history.long_runs import is_long
 from ..report.columns import format_cell, short_names
 from ..report.lost_data import find_missing_data
 from ..report.page import describe_harm, facts, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_application, saved_result
 from .data import Json, run_data
+from .markup import with_code, with_units
 from .pace import initial_pace
 from .recording import Recording
+from .uptime import answer_html, uptime_html
 
 #: The JavaScript modules of every page. Each module comes after those that it imports.
 SHARED_MODULES = (
@@ -54,8 +54,6 @@ LIVE_MODULES = (*SHARED_MODULES, "action_form.js", "action_text.js", "actions.js
 MAX_COLUMNS = 8
 #: The maximum number of verdicts on the first screen.
 MAX_FAILURES = 3
-#: The maximum number of outages that are listed. The lanes show all of them.
-MAX_OUTAGES = 20
 #: The height of the page in a notebook, in pixels.
 NOTEBOOK_HEIGHT = 760
 
@@ -187,13 +185,13 @@ def render_report(
     warnings: Sequence[str] = (),
     notes: Sequence[str] = (),
 ) -> Page:
-    names = [node["name"] for node in data["nodes"]][:MAX_COLUMNS]
+    names = sorted((node["name"] for node in data["nodes"][:MAX_COLUMNS]), key=natural_key)
     headings = ["seconds", *short_names(names), "event"]
     badges = _badges(summary[0], verdicts, notes)
     verdict_items = "".join(map(_verdict_html, _merge_passed(data["verdicts"])))
     result = [
         f'<h2>Result</h2><p class="facts">{escape(" · ".join(summary))}</p>',
-        *(f'<p class="remark">{_with_code(text)}</p>' for text in remarks),
+        *(f'<p class="remark">{with_code(text)}</p>' for text in remarks),
         f'<ul class="verdicts" aria-label="Verdicts">{verdict_items}</ul>',
         *(f"<p>{label}: <code>{escape(command)}</code></p>" for label, command in commands.items()),
     ]
@@ -203,9 +201,11 @@ def render_report(
         kind="raft" if data["raft"] else "",
         question=escape(question),
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
-        warnings="".join(f'<p class="bad remark">Warning: {_with_code(text)}.</p>' for text in warnings),
+        warnings="".join(f'<p class="bad remark">Warning: {with_code(text)}.</p>' for text in warnings),
         failures=_failures_html(verdicts, data["verdicts"], history),
-        uptime=_uptime_html(history) if is_long(history) else "",
+        answer=answer_html(history) if is_long(history) else "",
+        uptime=uptime_html(history) if is_long(history) else "",
+        to_uptime='<a class="to-uptime outcome" href="#top">Uptime ↑</a>' if is_long(history) else "",
         result="\n".join(result),
         heads="".join(f"<th>{escape(heading)}</th>" for heading in headings),
         story="".join(_timeline_row(history, names, *line) for line in data["story"]),
@@ -213,20 +213,6 @@ def render_report(
         legend=escape(_legend(data["raft"])),
         data=embed_json(data),
     )
-
-
-def _uptime_html(history: History) -> str:
-    """Return the card with each service's uptime, and a link to each of the worst outages."""
-    subjects: list[Subject] = [*entry_points_by_downtime(history), *services_by_downtime(history), LEADER]
-    rows = "".join(f"<p><b>{escape(name_of(s))}</b> {escape(describe_uptime(history, s))}</p>" for s in subjects)
-    items = ""
-    for outage in worst_outages(history)[:MAX_OUTAGES]:
-        headline = describe_outage(history, outage)
-        link = f"#t={(outage.down_since or outage.since) / 1e6:.6f}&amp;until={outage.until / 1e6:.6f}"
-        items += f"<li>{_linked(headline, link)}</li>"
-    outages = f"<h2>Worst outages</h2><ol>{items}</ol>" if items else ""
-    body = f'<h2>Uptime</h2>{rows}<p class="hint">{SCOPE}</p>{outages}'
-    return f'<section id="uptime" class="card outcome" tabindex="0" aria-label="Uptime">{body}</section>'
 
 
 def _badges(state: str, verdicts: Sequence[Verdict], notes: Sequence[str]) -> list[tuple[str, str]]:
@@ -282,7 +268,7 @@ def _failures_html(verdicts: Sequence[Verdict], encoded: Sequence[Json], history
     for verdict, explanation in shown[:MAX_FAILURES]:
         title = _linked(explanation.headline, links[id(verdict)])
         lines.append(
-            f'<b class="bad">{verdict.state}</b> <b>{title}</b>. {_with_code(" ".join(explanation.sentences))}'
+            f'<b class="bad">{verdict.state}</b> <b>{title}</b>. {with_units(" ".join(explanation.sentences))}'
         )
     if len(shown) > MAX_FAILURES:
         lines.append(_linked(f"and {len(shown) - MAX_FAILURES} more that did not pass", "#details"))
@@ -299,12 +285,7 @@ def _verdict_html(verdict: Json) -> str:
 
 
 def _linked(text: str, link: str) -> str:
-    return f'<a href="{link}">{_with_code(text)}</a>' if link else _with_code(text)
-
-
-def _with_code(text: str) -> str:
-    """Escape a text for HTML, and set what it has in backticks as code."""
-    return re.sub("`([^`]+)`", r"<code>\1</code>", escape(text))
+    return f'<a href="{link}">{with_code(text)}</a>' if link else with_code(text)
 
 
 def _timeline_row(history: History, names: Sequence[str], at: int, seq: int, mark: str, texts: Sequence[str]) -> str:

@@ -91,7 +91,7 @@ export class Page extends EventTarget {
     this.setSpeed(Math.max(pace.speed, model.raft ? 0 : model.end / 60e6));
     this.setView(view);
     const failure = failed && model.verdicts.find((verdict) => verdict.link);
-    if (this.follow(window.location.hash)) return;
+    if (this.follow(window.location.hash)) return this.revealCluster();
     if (failure && !this.hidesFuture && this.follow(failure.link)) return;
     const first = model.acts.find((act) => !act.step) ?? model.acts.find((act) => act.at > 0);
     this.go(first?.at ?? 0, 0, false);
@@ -179,8 +179,17 @@ export class Page extends EventTarget {
     event.preventDefault(); // in a notebook, the default action would leave the page
     this.stop();
     const hash = link.getAttribute("href");
-    if (this.follow(hash)) this.updateUrl();
-    else find(hash.slice(1))?.scrollIntoView();
+    if (this.follow(hash)) {
+      this.updateUrl();
+      if (link.closest("#top, #uptime")) this.revealCluster();
+    } else find(hash.slice(1))?.scrollIntoView();
+  }
+
+  /** Scroll past the strips of a long run. The focus follows, so that Tab does not scroll back. */
+  revealCluster() {
+    if (!find("uptime")) return;
+    find("explain").scrollIntoView(); // it is beside the picture, or above it on a phone
+    find("play").focus({ preventScroll: true });
   }
 
   /** Handle a click on the lanes, or a drag if `target` is null. */
