@@ -11,7 +11,8 @@ from math import inf, log
 from typing import TypeVar
 
 from matplotlib.axes import Axes
-from matplotlib.collections import PolyCollection
+from matplotlib.patches import PathPatch
+from matplotlib.path import Path
 
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import UNITS, Micros
@@ -136,4 +137,8 @@ def _bars(periods: list[Period], end: Micros, bottom: float, height: float) -> l
 
 
 def _draw_bars(axes: Axes, bars: list[Bar], color: str) -> None:
-    axes.add_collection(PolyCollection(bars, color=color, **BAR), autolim=False)
+    if bars:  # as one path, because an SVG element for each bar is slow to write
+        codes = [Path.MOVETO, Path.LINETO, Path.LINETO, Path.LINETO, Path.CLOSEPOLY] * len(bars)
+        axes.add_artist(
+            PathPatch(Path([corner for bar in bars for corner in (*bar, bar[0])], codes), color=color, **BAR)
+        )

@@ -119,9 +119,9 @@ def test_the_figure_begins_with_the_entry_point_and_cuts_no_label():
 
 
 def test_a_longer_outage_has_a_higher_mark_in_the_figure():
-    down = site().plot().axes[1].collections[2]
-    marks = sorted((path.get_extents() for path in down.get_paths()), key=lambda box: box.width)
-    assert marks[-1].height > 2 * marks[0].height
+    down = next(p for p in site().plot().axes[1].patches if p.get_facecolor()[:3] == to_rgb(status.DOWN.color))
+    sizes = sorted(tuple(numpy.ptp(bar[:4], axis=0)) for bar in down.get_path().vertices.reshape(-1, 5, 2))
+    assert sizes[-1][1] > 2 * sizes[0][1]  # the heights of the widest and the narrowest mark
 
 
 def test_long_titles_and_notes_fit_into_the_figure_of_a_sweep():
