@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from math import log
+
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.trace.application import RequestPath
 from . import History
@@ -38,3 +40,8 @@ def lowest_uptime(history: History) -> tuple[Subject, Uptime] | None:
     """Return the worst entry point with its uptime, or the worst service if there is no entry point."""
     subjects: list[Subject] = [*entry_points_by_downtime(history), *services_by_downtime(history)]
     return next(((subject, uptime) for subject in subjects if (uptime := measured_uptime(history, subject))), None)
+
+
+def mark_height(length: Micros) -> float:
+    """Return an outage's share of the height of its strip, on a logarithmic scale from a few seconds to a day."""
+    return min(1, log(max(4, length / 1e6), UNITS["d"] / 1e6))

@@ -1,13 +1,12 @@
 """Draws a long run like a status page: a band for each entry point, service and node, with its outages or faults.
 
-A mark has an outline, so it is visible however short its period is. The height of an outage shows its length, on the
-same scale as in the HTML report (`web.uptime`).
+A mark has an outline, so it is visible however short its period is. The height of an outage shows its length.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from math import inf, log
+from math import inf
 from typing import TypeVar
 
 from matplotlib.axes import Axes
@@ -21,7 +20,7 @@ from swarmsim.trace.application import RequestPath
 from swarmsim.trace.events import HostCrashed
 from ..checks.uptime_summary import describe_guesses, describe_uptime, name_of
 from ..history import History
-from ..history.long_runs import entry_points_by_downtime, services_by_downtime
+from ..history.long_runs import entry_points_by_downtime, mark_height, services_by_downtime
 from ..history.step_function import Period, merge_periods
 from ..history.uptime import LEADER, Subject, down_periods
 from . import style
@@ -99,8 +98,8 @@ def _lifetime(history: History, subject: Subject, until: Micros) -> list[Period]
 
 
 def _height(length: Micros) -> float:
-    """Return the height of a time down, which is logarithmic up to a day. It is rounded, so that marks can merge."""
-    return round(BAND * min(1, log(max(4, length / 1e6), UNITS["d"] / 1e6)), 2)
+    """Return the height of a time down in inches. It is rounded, so that marks can merge."""
+    return round(BAND * mark_height(length), 2)
 
 
 def node_status(history: History, axes: Axes, end: float, labels: bool) -> None:

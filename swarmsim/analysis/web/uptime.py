@@ -1,14 +1,13 @@
 """Builds the status page with which the report of a long run opens: a strip for each entry point and service.
 
 A strip is an inline SVG whose coordinates are percentages, so it fits any width and needs no script and no inline
-style. Each time down is a mark that links to its start. The heights are those of the figure (`plots.status`).
+style. Each time down is a mark that links to its start.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from html import escape
-from math import log
 
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import UNITS, Micros
@@ -16,7 +15,7 @@ from ..checks.uptime_summary import describe_cause, describe_lowest, describe_up
 from ..checks.verdict import format_day, format_rough
 from ..history import History
 from ..history.down_causes import causes_in, main_cause
-from ..history.long_runs import entry_points_by_downtime, measured_uptime, services_by_downtime
+from ..history.long_runs import entry_points_by_downtime, mark_height, measured_uptime, services_by_downtime
 from ..history.step_function import Period
 from ..history.uptime import LEADER, Subject
 from .markup import with_units
@@ -58,7 +57,7 @@ def _strip(history: History, subject: Subject) -> str:
         label += f" · {hidden} shorter not drawn"
     shapes = f'<rect class="up" {_extent(uptime.period, history.end)} height="100%"/>'
     for length, text in ((UNITS["m"], "1 min"), (UNITS["h"], "1 h")):
-        y = f"{1 - _height(length):.0%}"
+        y = f"{1 - mark_height(length):.0%}"
         shapes += f'<line x2="100%" y1="{y}" y2="{y}"/><text x="-5" y="{y}" aria-hidden="true">{text}</text>'
     shapes += "".join(_mark(history, subject, period) for period in shown)
     return f'<div class="strip"><p>{label}</p><svg>{shapes}</svg></div>'
@@ -81,7 +80,7 @@ def _mark(history: History, subject: Subject, period: Period) -> str:
     if cause.text:
         title += f" · {describe_cause(cause.text, cause.nodes)}"
     link = f"#t={period.since / 1e6:.6f}&amp;until={period.until / 1e6:.6f}&amp;view=cluster"
-    height = _height(period.length)
+    height = mark_height(period.length)
     shape = f'<rect {_extent(period, history.end)} y="{1 - height:.0%}" height="{height:.0%}"/>'
     return f'<a href="{link}"><title>{escape(title)}</title>{shape}</a>'
 
@@ -89,8 +88,3 @@ def _mark(history: History, subject: Subject, period: Period) -> str:
 def _extent(period: Period, end: Micros) -> str:
     """Return the position and width of a rectangle. A short period is widened, so that it can be clicked."""
     return f'x="{period.since / end:.2%}" width="{max(period.length / end, 0.003):.2%}"'
-
-
-def _height(length: Micros) -> float:
-    """Return a mark's share of the strip's height, on a logarithmic scale from a few seconds to a day."""
-    return min(1, log(max(4, length / 1e6), UNITS["d"] / 1e6))
