@@ -172,7 +172,6 @@ class Trace:
         clone.events = list(self.events)
         clone.notes = list(self.notes)
         clone.counts = dict(self.counts)
-        clone.describe_application = self.describe_application
         return clone
 
     def note(self, kind: str, at: Micros, *fields: Any) -> None:

@@ -35,6 +35,16 @@ def causes(result: swarmsim.Result) -> dict[str, float]:
         ({"web": on("m1")}, [crash("m1")], "crash: no suitable node"),
         ({"web": LARGE, "other": LARGE}, [ITS_NODE], "crash: no suitable node"),
         ({"web": on("w1")}, [{"at": "59m30s", "stop_engine": "w1", "for": "1m"}, crash()], "crash: no suitable node"),
+        (
+            {"web": on("w1")},
+            [crash(length="1m"), {"at": "1h30s", "stop_engine": "m1", "for": "2h"}],
+            "stop_engine: no leader",
+        ),
+        (
+            {"web": on("w1")},
+            [crash(length="1m"), {"at": "1h30s", "partition": "w1", "port": 2377, "for": "2h"}],
+            "partition: no suitable node",
+        ),
         ({"web": on("w1")}, [crash(length="1m"), {"at": "1h30s", "drain": "w1"}], "drain: no suitable node"),
         (
             {"web": {"x-sim": {"needs": {"db": "fail"}, "starts_on": ["w1"]}}, "db": on("w1")},

@@ -78,7 +78,7 @@ def describe_lost_data(history: History, services: Iterable[str], period: Period
     if not counts:
         return ""
     whose = "its" if len(counts) == 1 else "their"
-    return f"{join_and(list(counts), 5)} started without {whose} data {count_of(counts.total(), 'time')}"
+    return f"{join_and(list(counts), 8)} started without {whose} data {count_of(counts.total(), 'time')}"
 
 
 def describe_guesses(history: History, paths: Sequence[RequestPath]) -> str:

@@ -130,6 +130,7 @@ class History:
     def as_of(self, at: Micros) -> History:
         """Return the history that a run would have if it had ended at that time."""
         trace = self.trace.copy()
+        trace.describe_application = self.trace.describe_application
         trace.truncate(bisect_right(trace.events, at, key=lambda recorded: recorded.at))
         history = History(trace, self._desired_only)
         history.advance(at)

@@ -5,15 +5,18 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterable
 
-from swarmsim.api.states import TaskState
+from swarmsim.api.states import Availability, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.recorder import Recorded
 from . import History
 from .entries import TimelineAction
+from .outage_causes import faults_between_node_and_leader
 from .step_function import Period, StepFunction, joint_spans, running_total
 from .unsuitable import Unsuitability, UnsuitableNode, matching_nodes
+
+_AWAY = (Unsuitability.DOWN, Unsuitability.NOT_READY)
 
 
 class NodeFaults:
@@ -44,8 +47,7 @@ class NodeFaults:
         nodes, cut_off = self._history.nodes.by_name, self._history.reachability.partitions.at(at).cut_off
         for name, steps in self._nodes_of(service, at).items():
             node, state = nodes[name], steps.at(at)
-            # A new leader marks all nodes UNKNOWN for a moment.
-            is_suitable = state is None or state.state is Unsuitability.NOT_READY
+            is_suitable = state is None or (state.state in _AWAY and node.availability.at(at) is Availability.ACTIVE)
             if is_suitable and node.on.at(at) and node.state.at(at) is not None and name not in cut_off:
                 return True
         return False
@@ -55,7 +57,7 @@ class NodeFaults:
         entries = []
         for name, steps in self._nodes_of(service, at).items():
             state = steps.at(at)
-            if state is None or state.state in (Unsuitability.DOWN, Unsuitability.NOT_READY):
+            if state is None or state.state in _AWAY:
                 entries.append(self._on_node(name, at))
                 if entries[-1] is None and not self._history.nodes.by_name[name].on.at(at):
                     return None  # it is starting after its repair
@@ -78,7 +80,9 @@ class NodeFaults:
         stopping = [f.seq for f in faults if f.event.off or f.event.disk_state or f.event.kind == "freeze"]
         if partition := self._history.reachability.partitions.at(at).cut_off.get(name):
             stopping.append(partition.seq)
-        return self._history.entry_behind(min(stopping)) if stopping else None
+        if stopping:
+            return self._history.entry_behind(min(stopping))
+        return next(faults_between_node_and_leader(self._history, name, at), None)
 
     def _faults_on(self, node: str, at: Micros) -> list[Recorded]:
         return [fault for fault in self._active.at(at).values() if node in fault.event.nodes]

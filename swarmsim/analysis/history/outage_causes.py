@@ -192,7 +192,7 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
     elif status.reason in (Reason.NO_TASK, Reason.SCHEDULING) and length > MAX_DISPATCH_TIME:
         entries = _faults_that_slow_the_leader(history, at)
     elif status.reason is Reason.EXITED and isinstance(status.event.event, ev.ContainerExited):
-        entries = _faults_that_hide_an_exit(history, status.event.event.node, at)
+        entries = faults_between_node_and_leader(history, status.event.event.node, at)
     # A replacement may be placed on another lost node, and wait there even after that is marked DOWN.
     middles = ((each, part.since + part.length // 2) for part, each in parts if part.length >= min(length, MIN_UPTIME))
     unnoticed = tuple(_unnoticed_node(history, name, each, middle) for each, middle in middles)
@@ -229,7 +229,7 @@ def _faults_that_slow_the_leader(history: History, at: Micros) -> Iterator[Timel
             yield action
 
 
-def _faults_that_hide_an_exit(history: History, node: str, at: Micros) -> Iterator[TimelineAction | None]:
+def faults_between_node_and_leader(history: History, node: str, at: Micros) -> Iterator[TimelineAction | None]:
     """Yield the faults that block port 2377 between the node and the leader."""
     leader = history.nodes.leader.at(at)
     for block in history.reachability.blocks.at(at):

@@ -74,3 +74,16 @@ def test_a_click_on_an_outage_moves_the_cursor_and_zooms_in(browser, tmp_path, a
         expect(page.locator("#now")).to_have_text("300d00h00m00.020s")
         expect(page.locator(".tick", has_text="300 d 20 s")).to_be_visible()
         assert serious_violations(page, axe) == []
+
+
+def test_the_lanes_label_the_outages_and_cut_no_label_short(browser, tmp_path):
+    with report(browser, year().html(), tmp_path) as page:
+        page.evaluate(
+            "() => { window.drawn = []; CanvasRenderingContext2D.prototype.fillText = (t) => drawn.push(t); }"
+        )
+        page.check("#all-lanes")
+        page.evaluate("() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
+        labels = page.evaluate("drawn")
+
+    assert any(re.fullmatch(r"down \d+\.\d s", label) for label in labels)
+    assert not [label for label in labels if label.endswith("…")]
