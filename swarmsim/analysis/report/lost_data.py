@@ -134,8 +134,9 @@ class _Judge:
         nodes = (old.node, new.node) if self._with_moves or old.name != new.name else ("", "")
         key = new.service, id(before), id(after), *nodes
         if key not in self._risks and (scenario := self._defining(new.service)) is not None:
-            layouts = data_layout(scenario, new.service, before), data_layout(scenario, new.service, after)
-            risks = data_risks(layouts[0].with_data_on(nodes[0]), layouts[1].running_on(nodes[1]))
+            layout = data_layout(scenario, new.service, before)
+            successor = layout if after is before else data_layout(scenario, new.service, after)
+            risks = data_risks(layout.with_data_on(nodes[0]), successor.running_on(nodes[1]))
             risks = [risk for risk in risks if risk.kind is not RiskKind.REDEFINED or old.node != new.node]
             self._risks[key] = [risk for risk in risks if risk.worth is not Worth.REPLACEABLE]
         return self._risks.get(key, [])
