@@ -133,10 +133,16 @@ class _Limit:
     def doubts(self) -> Iterator[str]:
         """Yield the reasons why the limit, which no subject has failed, is not known to be met."""
         for subject in (subject for subject in self.subjects if self._state(subject) is not PASS):
-            if isinstance(subject, RequestPath) and self._state(subject.without_guesses()) is PASS:
-                yield f"{self.describe(subject)}, but only {describe_guesses(self._history, [subject])}"
+            if guesses := self._decisive_guesses(subject):
+                yield f"{self.describe(subject)}, but only {guesses}"
             else:
                 yield f"{self.describe(subject)}, but that depends on when the run ended; {_ADD_AN_END}"
+
+    def _decisive_guesses(self, subject: Subject) -> str:
+        """Describe the guessed dependencies if one of them was down, and the limit is met without them."""
+        if isinstance(subject, RequestPath) and self._state(subject.without_guesses()) is PASS:
+            return describe_guesses(self._history, [subject])
+        return ""
 
     def caveats(self) -> Iterator[tuple[str, str]]:
         """Yield the text and the kind of each fact that the PASS leaves out."""
@@ -169,9 +175,10 @@ class _Limit:
         uptime, state = self.measure(answering), self._state(answering)
         others = [other for other in path.services if other != path.service and service_down(history, other, False)]
         text = f"counting the time without {join_and(others) or 'a quorum'}, {name} had {format_uptime(uptime.percent)}"
-        if self._state(answering.without_guesses()) is PASS:
-            text = f"{name} had {format_uptime(uptime.percent)} {describe_guesses(history, [answering])}"
-        yield OTHER_SERVICE_DOWN, text, state
+        if guesses := self._decisive_guesses(answering):
+            text = f"{name} had {format_uptime(uptime.percent)} {guesses}"
+        if uptime.down:
+            yield OTHER_SERVICE_DOWN, text, state
         if state is not FAIL and (unreachable := self.measure(path).down) > uptime.down:
             yield UNREACHABLE, f"clients could not reach {name} for {format_rough(unreachable)}", self._state(path)
 
