@@ -48,7 +48,8 @@ LEFT_OUT = {
         ("entry: mtbf", "entry: mttr", "entry: together"), "test_rates.py compares them with plain entries"
     ),
     **dict.fromkeys(
-        ("expectation: service uptime", "expectation: leader uptime"), "tests/long_runs has their formulas"
+        ("expectation: service uptime", "expectation: leader uptime", "expectation: all services uptime"),
+        "tests/long_runs has their formulas",
     ),
     **{
         f"verb: {verb}": reason

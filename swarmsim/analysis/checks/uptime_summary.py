@@ -11,9 +11,10 @@ from swarmsim.trace.application import PathStep, RequestPath
 from ..history import History, View
 from ..history.down_causes import causes_in, main_cause, shares, time_by_cause, time_by_entry
 from ..history.long_runs import is_long, lowest_uptime, measured_uptime, services_by_downtime
-from ..history.missing import describe_missing
+from ..history.missing import describe_missing, main_phase
 from ..history.outage_records import OutageRecord, outage_records
 from ..history.paths import service_down
+from ..history.reasons import Reason
 from ..history.step_function import FOREVER, Period
 from ..history.uptime import LEADER, Subject, Uptime, count_starts_without_data, format_uptime, services_of
 from .verdict import format_day, format_rough, format_seconds
@@ -21,6 +22,8 @@ from .verdict import format_day, format_rough, format_seconds
 #: Has parentheses, because a service may be named `leader`.
 LEADER_LABEL = "(leader)"
 SCOPE = "Only the failures that you gave are counted."
+#: The phases whose length depends on the service's own settings, which its cause does not show.
+_OWN_WAITS = (Reason.RESTART_DELAY, Reason.PULLING, Reason.NOT_LISTENING, Reason.NOT_HEALTHY)
 _WHOLE_RUN = Period(0, FOREVER)
 
 
@@ -181,4 +184,7 @@ def describe_outage(history: History, outage: OutageRecord, is_exact: bool = Fal
     cause = describe_cause(outage.cause, outage.nodes)
     if outage.on_one_node_since is not None:
         cause += f" since {format_day(outage.on_one_node_since)}"
+    measured = next(each for each in history.downtime[outage.service].outages if each.since == outage.since)
+    if (phase := main_phase(history, outage.service, measured)) and phase.reason in _OWN_WAITS:
+        headline += f", mostly {phase.name}"
     return f"{headline} · {cause}" if cause else headline

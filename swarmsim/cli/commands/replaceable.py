@@ -85,7 +85,7 @@ _JSON_KEYS = {
 #: The other top-level keys that any release has written. A key beyond these was added by the user.
 _OTHER_JSON_KEYS = {
     "run json": {"outcome", "findings", "disabled", "unused", "downtime", "error", "again", "caveats", "causes"}
-    | {"failures", "outages"},
+    | {"failures", "outages", "entry_points", "causes_by_entry"},
     "test json": {"disabled", "unused"},
     "explore json": {"disabled", "situations", "unused", "write_faults", "components"},
     "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed", "data_places"}

@@ -71,5 +71,5 @@ def test_a_service_name_that_looks_like_a_number_is_quoted(survive: Survive, key
 
     text = survive(services, f"{NODES} --failure update --all").text
 
-    assert {"x-sim": {"needs": "010"}} in map(read, SNIPPET.findall(text))
+    assert {"x-sim": {"needs": {"010": "fail"}}} in map(read, SNIPPET.findall(text))
     assert ' "010": ' in text

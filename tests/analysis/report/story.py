@@ -52,6 +52,7 @@ class FakeScenario:
     expect: list[Any] = field(default_factory=list)
     assumed: tuple[str, ...] = ()
     assumed_roles: tuple[str, ...] = ()
+    shape_reason: str = ""
     hosts: tuple[Any, ...] = ()
     command: None = None
     stamp: None = None

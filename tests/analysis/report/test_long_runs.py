@@ -145,3 +145,9 @@ def test_the_suite_gives_the_uptime_as_text_and_as_json(tmp_path):
     record = run_one(RunSpec(str(tmp_path / "year.yaml")), 1)
     assert record.to_json()["downtime"]["web"]["uptime"] == year().uptime["web"]
     assert re.search(r"lowest uptime 99\.999\d\d% \(web\)", FileReport("year.yaml", [record]).head())
+
+
+def test_the_report_blames_a_long_restart_delay_for_the_outage():
+    web = {"image": "web:1", "deploy": {"restart_policy": {"delay": "24h"}}}
+    result = run(services={"web": web}, timeline=[{"at": "1h", "kill": "web"}], duration="2d")
+    assert "web down for 1 d on day 0, 01:00, mostly restart delay" in report(result)

@@ -318,7 +318,7 @@ def test_run_writes_the_same_record_as_test(command: Command, line: str) -> None
     ran, tested = command(f"run {line} -q --json -"), command(f"test {line} -j1 --json -")
 
     record = json.loads(ran.out)
-    del record["causes"], record["failures"], record["outages"]  # only `run` looks for them
+    del record["causes"], record["causes_by_entry"], record["failures"], record["outages"]  # only `run` looks for them
 
     assert (ran.code, [record]) == (tested.code, json.loads(tested.out)["runs"])
 
