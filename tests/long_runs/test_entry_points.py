@@ -73,6 +73,13 @@ def test_a_job_need_not_stay_up(name: str, state: str) -> None:
     assert run(services, crash(), expect=ALL).verdicts[0].state == state
 
 
+def test_the_lowest_uptime_in_a_suite_is_not_that_of_a_job(command: Command) -> None:
+    services = {"web": on("w2"), "migrate": on("w1", restart_policy={"condition": "none"})}
+    Path("s.yaml").write_text(json.dumps(keys_of(services, crash())))
+
+    assert "lowest uptime 100% (web)" in command("test s.yaml -j 1").text
+
+
 def test_the_entry_points_of_a_later_stack_count() -> None:
     Path("later.yml").write_text(json.dumps({"services": {"api": {"image": "api:1", "ports": ["81:80"]} | on("w1")}}))
 

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any
 from swarmsim.analysis.checks.reservations import CAVEAT, WARNING
 from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.checks.warnings import EXPECTATION, Unused, unused_in_all
-from swarmsim.analysis.history.long_runs import LONG_RUN
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
@@ -46,6 +45,7 @@ class SuiteRun(RunRecord):
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
     mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
     assumed_cluster: str = ""  # the sentence that names the nodes, if they were assumed
+    lowest_uptime: tuple[float, str] | None = None  # of a long run: the percentage, and its entry point or service
     uptime_notes: tuple[str, ...] = ()  # of a long run: its lost data, and the assumptions of its uptimes
     ended_at: int = 0  # in microseconds
     causes: frozenset[tuple[str, ...]] = frozenset()  # of the verdicts that did not pass; see `causes.py`
@@ -177,11 +177,7 @@ class FileReport:
 
     def _uptime(self) -> str:
         """Give the lowest uptime of any entry point, or else of any service, with any seed, if the runs are long."""
-        runs = [run for run in self.runs if run.ended_at >= LONG_RUN]
-        uptimes = [(entry["uptime"], entry["name"]) for run in runs for entry in run.entry_points or ()]
-        if not uptimes:
-            uptimes = [(times["uptime"], name) for run in runs for name, times in (run.downtime or {}).items()]
-        lowest = min(((percent, name) for percent, name in uptimes if percent is not None), default=None)
+        lowest = min((run.lowest_uptime for run in self.runs if run.lowest_uptime), default=None)
         return f", lowest uptime {format_uptime(lowest[0])} ({lowest[1]})" if lowest else ""
 
     def _outages(self) -> str:

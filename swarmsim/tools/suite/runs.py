@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks.reservations import find_reservations
 from swarmsim.analysis.checks.uptime_summary import assumptions, describe_lost_data
-from swarmsim.analysis.history.long_runs import is_long
+from swarmsim.analysis.history.long_runs import is_long, lowest_uptime
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.gc_tuning import collect_finished_run
@@ -111,6 +111,9 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     record.assumed_cluster = describe_assumed_cluster(result.scenario)
     record.ended_at = result.ended_at
     if is_long(history):
+        if lowest := lowest_uptime(history):
+            subject, uptime = lowest
+            record.lowest_uptime = uptime.percent, short_name(subject) if isinstance(subject, str) else subject.name
         lost = describe_lost_data(history, history.application.starts_without_data)
         record.uptime_notes = tuple(filter(None, [lost, *assumptions(history)]))
     downtimes = history.downtime.items()
