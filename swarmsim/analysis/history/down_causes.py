@@ -128,7 +128,7 @@ def _cause_at(history: History, name: str, status: Status, at: Micros, before: D
         is_waiting = reason in (*_NO_PLACE, Reason.NO_LEADER)
         circumstance = NO_NODE if is_waiting or is_ruled_out else before.circumstance
         return DownCause(faults.on_nodes_of(name, at) or before.entry, circumstance)
-    for needed in history.derived(_needs).get(name, ()):
+    for needed in history.derived(_needs_without_cycles).get(name, ()):
         if period_at(history.downtime[needed].down_periods, at):
             return DownCause(history.derived(_service_causes, needed).at(at).entry, DEPENDENCY_DOWN)
     if reason is Reason.NEED_UNMET or (reason is Reason.FAILED_START and before.circumstance == DEPENDENCY_DOWN):
@@ -150,10 +150,14 @@ def _cause_at(history: History, name: str, status: Status, at: Micros, before: D
     return before
 
 
-def _needs(history: History) -> dict[str, list[str]]:
-    """Return the services for lack of which each one's containers failed. Those in a cycle with it are left out."""
+def unmet_needs(history: History) -> dict[str, list[str]]:
+    """Return the services for lack of which each one's containers failed."""
     failures = (recorded.event for recorded in history.trace.of(ContainerFailing))
-    needs = group_pairs(dict.fromkeys((e.service, e.needs) for e in failures if e.needs in history.downtime))
+    return group_pairs(dict.fromkeys((e.service, e.needs) for e in failures if e.needs in history.downtime))
+
+
+def _needs_without_cycles(history: History) -> dict[str, list[str]]:
+    needs = history.derived(unmet_needs)
     return {
         name: [other for other in others if name not in (other, *all_dependencies(needs, other))]
         for name, others in needs.items()

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from swarmsim.trace.application import PathStep, RequestPath
 from . import History
 from .reasons import View
-from .step_function import Period
+from .step_function import Period, merge_periods
 
 
 def path_down(path: Sequence[PathStep], down_periods: Callable[[str], Iterable[Period]]) -> list[Period]:
@@ -20,7 +20,7 @@ def path_down(path: Sequence[PathStep], down_periods: Callable[[str], Iterable[P
     for step in path:
         missing = (period for name in step.services for period in down_periods(name))
         periods += overlaps(missing, len(step.services) - step.needed + 1)
-    return overlaps(periods, 1)
+    return merge_periods(periods)
 
 
 def time_without_answer(history: History, path: RequestPath) -> list[Period]:
@@ -38,7 +38,7 @@ def service_down(history: History, name: str, needs_routes: bool) -> list[Period
         periods += overlaps(member_down_periods(history, name, size), size - needed + 1)
     if needs_routes:
         periods += history.unreachable[name].down_periods
-    return overlaps(periods, 1)
+    return merge_periods(periods)
 
 
 def overlaps(periods: Iterable[Period], count: int) -> list[Period]:

@@ -21,6 +21,7 @@ _SIZES = ((12, 12, 5), (12, 12, 2), (12, 8, 2), (12, 5, 1), (12, 3, 1), (6, 3, 1
 
 def uptime_lines(history: History, room: int | None = None) -> list[str]:
     """Return as much of the section as fits into `room` lines, or all of it with exact times."""
+    sentences, worst = list(notes(history)), worst_outages(history)
     for entry_points, services, outages in [(None, None, None)] if room is None else _SIZES:
         rows = [
             *_rows(history, entry_points_by_downtime(history), entry_points, "more entry point"),
@@ -28,8 +29,8 @@ def uptime_lines(history: History, room: int | None = None) -> list[str]:
             (name_of(LEADER), describe_uptime(history, LEADER)),
         ]
         width = max(len(name) for name, _ in rows if len(name) <= MAX_NAME_WIDTH)
-        texts = [*(f"{name:<{width}}  {text}" for name, text in rows), "", *notes(history)]
-        if shown := worst_outages(history)[:outages]:
+        texts = [*(f"{name:<{width}}  {text}" for name, text in rows), "", *sentences]
+        if shown := worst[:outages]:
             texts += [
                 "worst outages (at most one for each service):",
                 *(f"  {describe_outage(history, o, room is None)}" for o in shown),

@@ -12,6 +12,7 @@ from fractions import Fraction
 from functools import partial
 
 from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.down_causes import unmet_needs
 from swarmsim.analysis.history.downtime import MIN_UPTIME
 from swarmsim.analysis.history.long_runs import services_by_downtime
 from swarmsim.analysis.history.missing import shortfall
@@ -29,11 +30,9 @@ from swarmsim.analysis.history.uptime import (
     uptime_of,
 )
 from swarmsim.api.behaviour import all_dependencies
-from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.text import count_of, join_and
 from swarmsim.trace.application import PathStep, RequestPath
-from swarmsim.trace.events import ContainerFailing
 from ..uptime_summary import describe_guesses, describe_longest, describe_lost_data, describe_with_stores, name_of
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, State, format_rough, format_seconds
 from .answer import Answer, Property, empty_period
@@ -206,8 +205,7 @@ def _may_change(history: History, subject: Subject) -> bool:
     """Return whether the subject may yet go down or come back after the end of the run, without a further entry."""
     if any(action.ended_at is None and getattr(action.event, "duration", None) for action in history.entries.actions):
         return True  # the run was stopped before a repair
-    failures = (recorded.event for recorded in history.trace.of(ContainerFailing))
-    needs = group_pairs((failure.service, failure.needs) for failure in failures)
+    needs = history.derived(unmet_needs)
     names = {name for own in services_of(subject) for name in (own, *all_dependencies(needs, own))}
     return any(_keeps_restarting(history, name) for name in names if name in history.downtime)
 
