@@ -23,6 +23,7 @@ These are faults of swarmsim itself, and not of Docker.
   A repair that is open at `duration` ends there, so its later effects, such as an expired certificate, are not judged.
   An entry point has the dependencies of the last stack file that defines it, and a port in host mode counts as up
   after its task has moved to another node. If two faults would each keep a service down, only one gets the time.
+  The quorum of a clustered service follows the replicas in its file, even after `scale`.
   With `stop_at`, a script or a controller, an uptime is judged up to the end of the run, even without `duration`.
 - **`--failure`.** `serve`, `play` and `Simulation` do not apply the check `survives`.
 - **Crash points.** Some points of the example `scale-down-keeps-removed-task` leave the service down, and are reported
