@@ -201,9 +201,10 @@ class HostDisk:
         return dict(self._durable.get(machine, {}))
 
     def damage(self, machine: str, key: Any) -> None:
-        """Corrupt a stored value."""
+        """Corrupt a stored value, which may already be corrupted or torn."""
         space = self._durable[machine]
-        space[key] = CorruptedValue(space[key])
+        stored = space[key]
+        space[key] = CorruptedValue(stored.value if isinstance(stored, CorruptedValue | TornValue) else stored)
 
     def preload(self, machine: str, content: Mapping[Any, Any]) -> None:
         """Set the initial contents for a pre-formed cluster."""
