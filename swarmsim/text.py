@@ -140,6 +140,12 @@ def verdict_word(code: int) -> str:
     return "FAIL" if code else "PASS"
 
 
+def time_unit(seconds: float) -> tuple[str, int]:
+    """Return the largest unit of which the time has at least two, and its length in seconds."""
+    units = ("d", 86_400), ("h", 3_600), ("min", 60)
+    return next((unit for unit in units if abs(seconds) >= 2 * unit[1]), ("s", 1))
+
+
 def format_range(times: Collection[int], is_short: bool = False) -> str:
     """Format the longest of these times in microseconds, or their range if they differ by more than a tenth of it.
 

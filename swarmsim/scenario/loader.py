@@ -318,6 +318,10 @@ class Scenario:
         scenario = self._rebuilt({**self.data, "timeline": [*existing, *timeline]}, added, self.stack)
         return scenario.copy_with(warnings=self.warnings)
 
+    def with_run_settings(self, settings: Sequence[Setting]) -> Scenario:
+        """Return a copy with settings for its timeline, length or expectations. The services are not read again."""
+        return self._rebuilt(with_settings(self.data, settings), [setting.keys for setting in settings], self.stack)
+
     def but(self, **changes: Any) -> Scenario:
         """Return a copy with changed keys. Mappings are merged, other values are replaced, and None removes a key.
 

@@ -63,11 +63,21 @@ def page() -> Iterator[str]:
     yield "## Mean uptime"
     yield (
         "The confidence interval of a [mean uptime](../sweeps.md#uptime) allows for outages that no run had. Their "
-        "assumed length is the longest of three times: the longest mean repair time, the service's restart, and the "
-        "longest outage seen. If the restart policy can give up, or with `autolock`, it is half a run."
+        "assumed length is the longest of three times: the longest mean repair time, the longest outage seen, and the "
+        "mean outage of a dense run, in which each outage is weighted by its length. If a dense run ends with an "
+        "outage that no repair ends, it is half a run. If it has no outage, the time to replace a replica is used."
     )
     yield (
-        "A row says `too few runs` if these outages could more than double the measured downtime. If a run ended "
+        "There is a dense run for each entry with a rate, one for all together, and one during each of the three "
+        "longest planned faults. Each node or container fails about 12 to 50 times in it. So it can miss a limit of "
+        "more restarts than that, or an outage that needs many failures at once."
+    )
+    yield (
+        "Downtime is *planned* if its entry has no rate, condition, random length or random target. It widens the "
+        "interval only as far as the runs differ in it."
+    )
+    yield (
+        "More seeds are needed if unseen outages could more than double the measured downtime. If a run ended "
         "early or was not measured, the uptime has no lower bound. Time in which a service is turned off is left out."
     )
 

@@ -17,6 +17,7 @@ The services' roles come from `scenario/workload`, and the measurements from `ad
     repair.py         applies them together for `--fix`, and withdraws harmful ones
     remedies.py       measures what fixes achieve, and whether they are worth offering
     safety.py         plans the deploy of the fixes, and withholds those that it shows to be unsafe
+    changes.py        lists the changes that `tools/sweep/ranking.py` ranks for `--mtbf`
     override.py       writes the fixes as a Compose file; `experiment.py` tests those that it cannot express
     assumptions.py    lists what was assumed; `sensitivity.py` repeats an update with slower stops and starts
     unreachable.py    words the times in which clients had no route to a running service; they decide nothing

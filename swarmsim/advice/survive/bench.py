@@ -52,7 +52,7 @@ class Bench:
         surveyor = replace(self.surveyor, choose=partial(self._choose, kinds))
         if kinds is not None:
             surveyor = replace(surveyor, seeds=seeds or surveyor.seeds[:1], all_seeds=True)
-        with self._loader(fixes) as load:
+        with self.loader(fixes) as load:
             survey = surveyor.survey(load)
         self.runs += len(survey.trials)
         return survey
@@ -86,7 +86,7 @@ class Bench:
 
     def plan(self, fixes: Sequence[Candidate], seeds: Sequence[int] = ()) -> Plan:
         """Plan the deploy of these fixes over the original stack."""
-        with self._loader(fixes) as load:
+        with self.loader(fixes) as load:
             return plan_deploy(self.before.scenario, load(), seeds or self.surveyor.seeds[:1])
 
     @cached_property
@@ -109,7 +109,8 @@ class Bench:
         return replace(fix, trade_off=f"{first}: {cost}{separator}{rest}")
 
     @contextmanager
-    def _loader(self, fixes: Sequence[Candidate]) -> Iterator[Callable[[], Scenario]]:
+    def loader(self, fixes: Sequence[Candidate]) -> Iterator[Callable[[], Scenario]]:
+        """Yield a picklable function that loads the stack with these fixes."""
         scenario = self.before.scenario
         # A fix that was made for the other shape names one of its nodes.
         fixes = [fix if fix.label is None or fix.label[0] in scenario.nodes else _on(scenario, fix) for fix in fixes]

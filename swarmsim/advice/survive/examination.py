@@ -72,6 +72,10 @@ class Examination:
                     own.untried = f"node failures on {own.where} (use --managers 1 --workers {len(own.nodes) - 1})"
         return _linked(*reports)
 
+    @property
+    def likely_bench(self) -> Bench:
+        return self._benches[0]
+
     def spec_of(self, failure: str, **nodes: str) -> RunSpec:
         """Return the spec that repeats a failure, or the run without one if `failure` is "".
 
@@ -107,6 +111,13 @@ class Examination:
                 rest = [symptom for symptom in rest if not is_repeated(own, symptom)]
             self._search(own, search, rest, alone=len(rest) if len(own.services) <= FEW_SERVICES else 0)
         report.repair.runs = sum(bench.runs for bench in self._benches)
+
+    def tested_remedies(self, report: Report) -> list[Remedy]:
+        """Return those of all findings on the likely shape. Call `find_remedies` first. The report stays as it is."""
+        own = replace(report, other=None, repair=Repair(remedies=dict(report.repair.remedies)))
+        symptoms = list(own.survey.symptoms.values())
+        self._search(own, self._searches[0], symptoms, alone=len(symptoms) if len(own.services) <= FEW_SERVICES else 0)
+        return [remedy for symptom in symptoms for remedy in own.remedies(symptom) if remedy.after]
 
     def _search(self, report: Report, search: RemedySearch, symptoms: Iterable[Symptom], alone: int) -> None:
         remedies = report.repair.remedies

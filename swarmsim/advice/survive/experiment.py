@@ -26,6 +26,7 @@ class FixExperiment:
     unconstrained: tuple[str, ...] = ()  # services that lose their constraints
     shared: tuple[str, ...] = ()  # services whose local data moves to shared storage
     more_nodes: tuple[tuple[str, str], ...] = ()  # for each new node: the node to copy, and the role
+    unlabelled_nodes: tuple[tuple[str, str], ...] = ()  # the same, but the node's labels are not copied
     labels: tuple[tuple[str, str, str], ...] = ()  # node, key, value
     heartbeat: str = ""  # a new dispatcher heartbeat period
 
@@ -46,7 +47,7 @@ class FixExperiment:
 
     @property
     def changes_nodes(self) -> bool:
-        return bool(self.more_nodes or self.heartbeat or (self.labels and not self.settings))
+        return bool(self.more_nodes or self.unlabelled_nodes or self.heartbeat or (self.labels and not self.settings))
 
     def apply(self, scenario: Scenario) -> Scenario:
         stacks = {"stacks": list(self._other_stacks(scenario))} if self.other_settings else {}
@@ -84,11 +85,13 @@ class FixExperiment:
         names = {"manager": scenario.managers, "worker": scenario.workers}
         hosts = {host.name: host for host in scenario.hosts}
         nodes: dict[str, Any] = {}
-        for template, role in self.more_nodes:
+        for template, role in (*self.more_nodes, *self.unlabelled_nodes):
             candidates = (f"{role[0]}{i}" for i in count(1))  # m1, m2, ... or w1, w2, ...
             name = next(name for name in candidates if name not in hosts and name not in nodes)
             names[role].append(name)
             nodes[name] = _keys_of(hosts[template])
+            if (template, role) in self.unlabelled_nodes:
+                nodes[name].pop("labels", None)
         for name, key, value in self.labels:
             nodes.setdefault(name, {}).setdefault("labels", {})[key] = value
         swarm = {"swarm": {"dispatcher_heartbeat": self.heartbeat}} if self.heartbeat else {}

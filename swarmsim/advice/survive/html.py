@@ -99,6 +99,8 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     if report.with_override is not None:
         yield f"<p>With <code>{_escape(report.override)}</code>: {total_counts(report.with_override)}</p>"
     yield from (f'<p class="soft">Role {_escape(line)}</p>' for line in report.role_lines())
+    if report.ranking:
+        yield from ("<h2>Uptime</h2><pre>", *map(_escape, report.ranking), "</pre>")
     previous = ""
     for own, symptoms in all_groups(report):
         finding = as_finding(own, symptoms, everything=True)

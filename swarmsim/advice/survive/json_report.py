@@ -15,6 +15,10 @@ Times are in seconds, and `null` means never.
 - `one_node`: if both shapes were judged, the other keys describe several nodes, and `findings` adds what happens only
   on one. This key then has `nodes`, `assumed`, `comes_up`, `failures`, `findings`, `counts` and `entry_points`.
 - `one_manager`: the same keys for one manager with workers, if a service is tied to managers.
+- `ranking`: with `--mtbf`, its `seeds`, the `uptime` of each entry point as in the report of `sweep`, and the sorted
+  `changes`. Each `change` has what it `saves` for each entry point (`down_per_year` and `outages_per_year`), the
+  services for which it `keeps_data`, its `costs` and `caveats`, and a `result`: `saves`, `keeps data`, `costs`,
+  `harmful`, `no difference` or `not measured`. `only_for_updates` lists the fixes that were not simulated.
 - `counts`: the number of findings in each category.
 - `failures`: each failure case with its `name`, `state`, `median` and `worst` recovery time, `requests` and affected
   `services`. A service has `down`, `degraded`, `back_after`, `longest_unreachable` and `total_unreachable`. The last

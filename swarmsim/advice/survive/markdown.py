@@ -29,6 +29,8 @@ def _lines(report: Report) -> Iterator[str]:
     problems = [trial.headline for trial in report.not_judged]
     for text in [*report.why_not_up, *problems, *(f"Warning: {text}" for text in survey.scenario.warnings)]:
         yield from (f"> {escape(text)}", "")
+    if report.ranking:
+        yield from ("### Uptime", "", *(f"    {line}" for line in report.ranking), "")
     yield from findings_markdown.lines(findings(report))
     folded = findings(report, is_folded=True)
     yield from findings_markdown.folded_lines(report.other_nodes if folded else report.fully_tried_nodes, folded)

@@ -59,6 +59,7 @@ class Report:
     linked: Sequence[Report] = field(default=(), repr=False, compare=False)
     untried: str = ""  # a phrase for the failures that were left out, because this is a less likely shape
     with_override: Report | None = None  # the report of the stack with the override, without fixes
+    ranking: Sequence[str] = ()  # the lines on what to change first, with `--mtbf`
 
     # -- shapes --
     @property

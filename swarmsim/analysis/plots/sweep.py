@@ -42,7 +42,6 @@ class SweepPanel(NamedTuple):
     estimates: Sequence[tuple[Estimate, Estimate]]  # the median and the 95th percentile
     samples: Sequence[Sequence[float]]
     is_uptime: bool = False  # its axis ends at 100, instead of starting at 0
-    notes: Sequence[str] = ()  # a text for each variant
 
     @classmethod
     def of_rates(cls, title: str, rates: Sequence[Estimate]) -> SweepPanel:
@@ -75,9 +74,7 @@ def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence
     else:
         draw, height = _draw_distributions, 1.0 + 0.55 * min(variants, MAX_LABELS)
         caption = "dots: runs · diamond: median, with its 95% confidence interval · bar: 95th percentile"
-    if panels[0].notes:
-        caption = "diamond: mean · line: 95% confidence interval · only the file's failures are counted"
-    elif has_uptime:
+    if has_uptime:
         caption += " (uptime: 5th)"
     elif panels[-1].has_rates:
         caption = caption.replace("median", "median or rate")
@@ -90,8 +87,7 @@ def sweep_figure(heading: str, dimensions: Sequence[Dimension], panels: Sequence
     figure.supxlabel(caption, size=SMALL + 1, color=SOFT)
     for n, panel in enumerate(panels, 1):
         axes = figure.add_subplot(rows, columns, n)
-        title = style.wrap_text(panel.title, width / columns - 1.1, inf, 9.5, "bold") if panel.notes else [panel.title]
-        axes.set_title("\n".join(title), loc="left", weight="bold", size=9.5)
+        axes.set_title(panel.title, loc="left", weight="bold", size=9.5)
         draw(axes, dimensions, panel)
         if draw is not _draw_lines and n % 2 == 0:  # the panel on the left already labels the rows
             axes.set_ylabel("")
@@ -165,12 +161,8 @@ def _draw_distributions(axes: Axes, dimensions: Sequence[Dimension], panel: Swee
         ticks = MaxNLocator(4, steps=[1, 2, 5, 10]).tick_values(100 - value_range, 100)
         axes.set_xticks(ticks, [f"{tick:.14g}" for tick in ticks])
         axes.set_xlim(right=100 + right_margin * value_range)
-    if len(panel.notes) <= MAX_LABELS:
-        for y, note in enumerate(panel.notes):
-            lines = note.rsplit(", ", 1) if style.text_width(note, SMALL + 1) > 3.3 else [note]
-            axes.text(100, y - 0.15, ",\n".join(lines), ha="right", color=INK, size=SMALL + 1)
     axes.grid(axis="x", color=PALE, linewidth=0.6)
-    _label_rows(axes, dimensions)
+    label_rows(axes, dimensions)
 
 
 def _draw_heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPanel) -> None:
@@ -202,10 +194,10 @@ def _draw_heat_map(axes: Axes, dimensions: Sequence[Dimension], panel: SweepPane
     labels = [truncate_start(label, 3.2 * step / columns) for label in x_dimension.labels[::step]]
     axes.set_xticks(range(0, columns, step), labels)
     axes.set_xlabel(truncate_start(x_dimension.name, 4))
-    _label_rows(axes, others)
+    label_rows(axes, others)
 
 
-def _label_rows(axes: Axes, dimensions: Sequence[Dimension]) -> None:
+def label_rows(axes: Axes, dimensions: Sequence[Dimension]) -> None:
     labels = [", ".join(labels) for labels in product(*(dimension.labels for dimension in dimensions))]
     step = ceil(len(labels) / MAX_LABELS)
     axes.set_yticks(range(0, len(labels), step), [truncate_start(label, 1.8) for label in labels[::step]])

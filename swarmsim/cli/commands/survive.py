@@ -32,9 +32,12 @@ if TYPE_CHECKING:
     from swarmsim.scenario.compose.findings import Category
     from swarmsim.scenario.loader import Scenario
     from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.tools.sweep.ranking import Ranking
+
+RANKING_SEEDS = range(1, 9)
 
 
-@with_overrides(*FILE_OPTIONS, "request", "without", "with_", "with_component")
+@with_overrides(*FILE_OPTIONS, "mtbf", "mttr", "request", "without", "with_", "with_component")
 def survive(
     file: Annotated[
         str, typer.Argument(metavar="FILE", help="A stack file or an imported swarm; - reads the standard input.")
@@ -73,7 +76,8 @@ def survive(
         bool, typer.Option("--all", help="Show every finding and fix, the roles, and all failure cases.")
     ] = False,
     seeds: Annotated[
-        str | None, seeds_option("Seeds for each failure; default: 1..3, and 1 for those that only warn.")
+        str | None,
+        seeds_option("Seeds for each failure; default: 1..3, and 1 for those that only warn. For --mtbf: 1..8."),
     ] = None,
     failure: Annotated[
         list[str] | None, typer.Option(metavar="NAME", help="Try only these, such as gone:w1, or gone for every node.")
@@ -108,6 +112,8 @@ def survive(
     path = resolve_file(file, stack=True)
     if role:
         overrides = overrides.adding(set=_role_settings(role, RunSpec(path, overrides).load()))
+    ranking = _new_ranking(file, path, overrides)
+    overrides = overrides.dropping("mtbf", "mttr")
     spec = RunSpec(path, overrides)
     spec_as_typed = RunSpec(file, overrides)  # for the commands that are printed
     seed_list = parse_seeds("1..3" if seeds is None else seeds)
@@ -135,27 +141,43 @@ def survive(
         examination.find_remedies(report, everything=shows_all_fixes)
         if fix is not None:
             examination.write_override(report, fix)
+        if ranking is not None and report.survey.ready_after is not None:
+            report.ranking = ranking.run(examination, report, seed_list if seeds else RANKING_SEEDS, jobs, progress)
 
     if baseline is not None and write_baseline:
         _write_baseline(report, old_baseline, baseline, outputs)
     if fix is not None and report.with_override is not None:
         outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
     elapsed = time.perf_counter() - started
-    if quiet:
-        echo("\n".join(text.quiet_lines(report, elapsed, table=bool(failure))))
-    else:
-        echo("\n".join(text.lines(report, elapsed, everything=all_, table=bool(failure))))
+    lines = text.quiet_lines if quiet else partial(text.lines, everything=all_)
+    echo("\n".join(lines(report, elapsed, table=bool(failure))))
     if junit is not None:
         outputs.write_junit(report.trials)
     if json_ is not None:
-        outputs.write_json("survive json", report_as_json(report))
+        ranked = {"ranking": ranking.as_json()} if ranking and report.ranking else {}
+        outputs.write_json("survive json", report_as_json(report) | ranked)
     if sarif is not None:
         outputs.write_json("sarif", as_sarif(report))
     if markdown is not None:
         outputs.write("markdown", [as_markdown(report)])
     if html is not None:
         _write_html(report, outputs, examination.spec_of)
+    if ranking is not None and ranking.is_interrupted:
+        echo("The findings are complete, but the ranking has only the seeds that were finished.")
+        raise KeyboardInterrupt
     return report.exit_code
+
+
+def _new_ranking(file: str, path: str, overrides: Overrides) -> Ranking | None:
+    """Check `--mtbf` and `--mttr` before anything runs. Return None without them."""
+    if overrides.mtbf is None and overrides.mttr is None:
+        return None
+    from swarmsim.scenario.run_spec import RunSpec
+    from swarmsim.tools.sweep.ranking import Ranking
+
+    spec = RunSpec(file if RunSpec(file, overrides).path == path else path, overrides.dropping("request"))
+    spec.load()
+    return Ranking(spec)
 
 
 def _check_scenario(scenario: Scenario, spec: RunSpec, file: str, failures: list[str], writes_fix: bool) -> None:

@@ -93,7 +93,7 @@ def as_list(value: Any) -> list[Any]:
     return list(value) if isinstance(value, list | tuple) else [value]
 
 
-def _check_uptime(value: Any) -> str:
+def check_uptime(value: Any) -> str:
     """Return the percentage as text, such as `99.9%`, because a float would lose its last nines."""
     if re.fullmatch(r"0\.\d+|1(\.0+)?", str(value)):
         raise ValueError(f"`{value}` could be a fraction or a percentage; write {float(value) * 100:.12g}%")
@@ -113,7 +113,7 @@ _STRING = {"type": "string"}
 
 DurationField = Annotated[int, BeforeValidator(parse_duration), WithJsonSchema(DURATION_SCHEMA)]
 CountsField = Annotated[Any, BeforeValidator(parse_counts), WithJsonSchema(_COUNTS)]
-UptimeField = Annotated[Any, BeforeValidator(_check_uptime), WithJsonSchema({**_STRING, "title": "percentage"})]
+UptimeField = Annotated[Any, BeforeValidator(check_uptime), WithJsonSchema({**_STRING, "title": "percentage"})]
 TimeRefField = Annotated[
     TimeRef,
     BeforeValidator(_parse_time_ref),

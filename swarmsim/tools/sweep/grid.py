@@ -12,44 +12,33 @@ from the file's folder or the current one. The function may return `math.inf` fo
 
 from __future__ import annotations
 
-import gc
 import os
 import re
-import signal
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
 from contextlib import nullcontext
-from dataclasses import dataclass
 from functools import partial
 from itertools import product
-from math import inf, isnan, nan, prod
-from typing import Any, NamedTuple, SupportsFloat
-from uuid import uuid4
+from math import prod
+from typing import Any
 
-from swarmsim.analysis.checks.uptime_summary import assumptions, describe_lost_data
 from swarmsim.analysis.checks.warnings import Unused
-from swarmsim.analysis.history.metrics import METRICS, UPTIME, Reading, has_recovered
+from swarmsim.analysis.history.metrics import METRICS, UPTIME
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.runner.batch.log import RunLog
-from swarmsim.runner.batch.parallel_map import ParallelMap
-from swarmsim.runner.batch.processes import available_processors
-from swarmsim.runner.batch.record import verdict_line
-from swarmsim.runner.description import may_lose_routes
-from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.signals import postponing
-from swarmsim.text import format_names, suggest
+from swarmsim.text import suggest
 from ..judged_run import run
 from .axes import Axis
+from .dense_runs import RareOutage
 from .grid_results import SweepGrid, SweepRun, Variant, default_measures
-from .mean_uptime import RunDowntime, ended_early, longest_repair, read_downtimes
-
-#: The name of one of `METRICS`, or a user's function that returns a number for a run.
-MeasureSpec = str | Callable[[Result], float]
+from .run_downtime import RunDowntime
+from .seed_loop import MeasureSpec, SeedLoop, Source, measured_services, user_code
+from .target import Target
 
 MAX_VARIANTS, MAX_RUNS = 1_000, 200_000
 _LOGGED_FIELDS = (
@@ -63,6 +52,8 @@ _LOGGED_FIELDS = (
     "downtimes",
     "caveats",
     "assumptions",
+    "guessed",
+    "rare",
 )
 #: The metrics of the first release. A log's header lists only these, and a user's function may replace the others.
 _FIRST_METRICS = [name for name, metric in METRICS.items() if not metric.extends and name != UPTIME]
@@ -107,8 +98,9 @@ def _spec_of(scenario: Scenario, paths: Iterable[str]) -> RunSpec:
     return RunSpec(scenario.file, keys=scenario.data)
 
 
-def _repeat_command(spec: RunSpec, settings: Sequence[Setting], seed: int) -> str:
+def repeat_command(spec: RunSpec, settings: Sequence[Setting], seed: int, *more: Setting) -> str:
     """Return the command that repeats one run, or the Python call if the scenario exists only in memory."""
+    settings = [*settings, *more]
     if spec.keys is None:
         return spec.adding(set=settings).command(seed)
     return f"run_grid(scenario, { {setting.path: [setting.value] for setting in settings} }, [{seed}])"
@@ -124,6 +116,7 @@ class SweepPlan:
         seeds: Sequence[int],
         measures: Sequence[MeasureSpec] = (),
         service: str | None = None,
+        target: float | None = None,
     ) -> None:
         self.spec = spec
         self.seeds = seeds
@@ -132,31 +125,31 @@ class SweepPlan:
         self.service = service
         _check_grid(spec, axes, seeds)
         self.variants = []
-        self._settings = list(product(*(axis.settings() for axis in axes)))  # a variant's own may have hidden values
         self._specs: list[RunSpec] = []
         self.has_clients = has_rates = False
-        for settings in self._settings:
+        for settings in product(*(axis.settings() for axis in axes)):
             scenario = _load_variant(spec, settings)
-            _measured_services(scenario, service, ())  # raises if `service` does not exist
+            measured_services(scenario, service, ())  # raises if `service` does not exist
             self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
             has_rates |= scenario.has_rates
+            if target is not None and not scenario.has_rates:
+                raise SwarmsimError("--target needs failures at a rate; for example, add --mtbf 30d --mttr 1h")
             self._specs.append(spec.adding(set=settings))
             shown = self._specs[-1].shown_variables()
             # The values that a sweep compares are the labels of its rows, so they are never hidden.
             labels = (
                 item if axis.size > 1 else item.printable(shown) for item, axis in zip(settings, axes, strict=True)
             )
-            again = partial(_repeat_command, spec, settings)
-            self.variants.append(Variant(tuple(labels), again, longest_repair(scenario)))
+            again = partial(repeat_command, spec, settings)
+            self.variants.append(Variant(tuple(labels), again, scenario))
         self.name = scenario.name
         if not measures:
             self.measures = _measures_by_name(default_measures(has_rates))
         own = [name for name, measure in self.measures.items() if callable(measure)]
         #: Has the seeds that all variants have finished, also after Ctrl-C.
         self.grid = SweepGrid(self.name, [], self.variants, list(self.measures), has_rates=has_rates, own_measures=own)
+        self.grid.target = None if target is None else Target(target, len(seeds))
         self._loaders = [variant_spec.load for variant_spec in self._specs]
-        # The user's functions, unwrapped from `partial`. Their source is part of the log's fingerprint.
-        self._code = [getattr(measure, "func", measure) for measure in self.measures.values() if callable(measure)]
 
     def open_log(self, path: str) -> RunLog[SweepRun]:
         """Open the sweep's log. The seeds are not part of its header, so a sweep can be extended with more seeds."""
@@ -170,7 +163,7 @@ class SweepPlan:
             path,
             "sweep",
             subject,
-            fingerprint(self._loaders, self._code),
+            fingerprint(self._loaders, user_code(self.measures)),
             key=lambda record: (record.variant, record.seed),
             encode=lambda record: {key: getattr(record, key) for key in _LOGGED_FIELDS},
             decode=self._from_log,
@@ -179,7 +172,8 @@ class SweepPlan:
     def _from_log(self, line: dict[str, Any]) -> SweepRun:
         unused = tuple(Unused(*fields) for fields in line["unused"])
         downtimes = {name: RunDowntime(*fields) for name, fields in line["downtimes"].items()}
-        return SweepRun(self._specs[line["variant"]], **line | {"unused": unused, "downtimes": downtimes})
+        rare = line["rare"] and {name: RareOutage(*fields) for name, fields in line["rare"].items()}
+        return SweepRun(self._specs[line["variant"]], **line | {"unused": unused, "downtimes": downtimes, "rare": rare})
 
     def run(
         self,
@@ -189,32 +183,12 @@ class SweepPlan:
         pool: Executor | None = None,
         raises: bool = False,
     ) -> SweepGrid:
-        """Run the sweep. With `raises`, a dead worker raises an exception, for callers that have no exit code."""
-        total = len(self.variants) * len(self.seeds)
-        work = _SweepWorker(uuid4().hex, self.spec, self.measures, self.service, self.grid.has_rates)
-        items = (_Job(n, seed, settings) for seed in self.seeds for n, settings in enumerate(self._settings))
-        cached = (lambda job: log.get((job.variant, job.seed))) if log else None
-        jobs = min(jobs or available_processors(), total)
-        on_crash = self._dead_worker_run
-        results = ParallelMap(work, items, on_crash, jobs, cached, loaders=self._loaders, code=self._code, pool=pool)
-        progress(0, total)
-        records = []
-        # The generator has no name, so that an exception closes it, and with it the workers, at once.
-        for done, record in enumerate(log.save_new(results) if log else results, 1):
-            if record.worker_died and raises:
-                raise RuntimeError("\n".join(record.report(self.variants[record.variant].again(record.seed))))
-            records.append(record)
-            if len(records) == len(self.variants):
-                with postponing([signal.SIGINT]):
-                    self.grid.add_seed(records)
-                records = []
-            progress(done, total)
-        return self.grid
-
-    def _dead_worker_run(self, job: _Job) -> SweepRun:
-        values, open_ended = [nan] * len(self.measures), [False] * len(self.measures)
-        spec = self._specs[job.variant]
-        return SweepRun.of_dead_worker(spec, job.seed, variant=job.variant, values=values, open_ended=open_ended)
+        """Run the sweep; see `SeedLoop`."""
+        grid, sources = self.grid, [Source(spec, spec.load) for spec in self._specs]
+        loop = SeedLoop(grid, sources, self.measures, self.service, jobs, progress, log, pool, raises)
+        looks = grid.target.looks if grid.target else [len(self.seeds)]
+        loop.run(self.seeds, looks, lambda variant: grid.verdict(variant).needs_seeds)
+        return grid
 
 
 def _measures_by_name(measures: Sequence[MeasureSpec]) -> dict[str, MeasureSpec]:
@@ -260,94 +234,3 @@ def _load_variant(spec: RunSpec, settings: Sequence[Setting]) -> Scenario:
             if re.fullmatch(r"\d[\w.%]*\.\.\d[\w.%]*", setting.text):  # such as `1s..5s`
                 raise SwarmsimError(f"{error}\nto sweep over {setting.text}, add a step: FIRST..LAST:STEP") from None
         raise
-
-
-def _measured_services(scenario: Scenario, service: str | None, present: Iterable[str]) -> list[str]:
-    """Return the services in `present` that are measured. Raise if the scenario does not have `service`."""
-    if service is None:
-        return list(present)
-    known = scenario.known
-    name = service if service in known.services else known.aliases.get(service)
-    if not name:
-        names = format_names(known.services)
-        raise SwarmsimError(f"--service: there is no service `{service}`; the services are {names}")
-    return [name] if name in present else []
-
-
-# ---- in a worker -----------------------------------------------------------------------------------------
-
-_loaded: dict[str, dict[int, Scenario]] = {}  # the variants of the sweep that this process ran last
-
-
-class _Job(NamedTuple):
-    variant: int
-    seed: int
-    settings: tuple[Setting, ...]
-
-
-@dataclass(frozen=True)
-class _SweepWorker:
-    """Runs one variant on one seed."""
-
-    sweep: str  # a unique ID, so that a reused process does not take a variant from an earlier sweep
-    spec: RunSpec
-    measures: dict[str, MeasureSpec]
-    service: str | None
-    has_rates: bool  # whether any variant has faults at a rate
-
-    def __call__(self, job: _Job) -> SweepRun:
-        variant, seed, settings = job
-        gc.collect(0)  # free the previous run; otherwise dozens pile up before the collector runs
-        spec = self.spec.adding(set=settings)
-        if self.sweep not in _loaded:
-            _loaded.clear()
-        scenarios = _loaded.setdefault(self.sweep, {})
-        if variant not in scenarios:
-            scenarios[variant] = spec.load()
-        scenario = scenarios[variant]
-        try:
-            result = run(scenario, seed, gossip=any(_needs_gossip(item, scenario) for item in self.measures.values()))
-            services = _measured_services(scenario, self.service, result.history.services.by_name)
-            readings = [_read_measure(name, measure, result, services) for name, measure in self.measures.items()]
-        except SwarmsimError as error:
-            raise SwarmsimError(f"{error}\nagain: {_repeat_command(self.spec, settings, seed)}") from None
-        return SweepRun(
-            spec,
-            seed,
-            result.state,
-            unused=result.unused,
-            variant=variant,
-            recovered=has_recovered(result.history, services),
-            values=[reading.value for reading in readings],
-            open_ended=[reading.open_ended for reading in readings],
-            downtimes=read_downtimes(result, services) if self.has_rates else {},
-            caveats=self._caveats(result),
-            assumptions=list(assumptions(result.history)) if self.has_rates else (),
-        )
-
-    def _caveats(self, result: Result) -> tuple[str, ...]:
-        """Return the caveats of the verdicts. Lost data is one too if the report shows an uptime."""
-        caveats = tuple(verdict_line(verdict) for verdict in result.verdicts if verdict.caveat)
-        has_uptime = self.has_rates or (UPTIME in self.measures and list(self.measures) != default_measures(False))
-        if has_uptime and not caveats and result.starts_without_data:
-            return (describe_lost_data(result.history, result.starts_without_data),)
-        return caveats
-
-
-def _needs_gossip(measure: MeasureSpec, scenario: Scenario) -> bool:
-    """A user's function may read anything, so it always gets a run with gossip."""
-    return not isinstance(measure, str) or (bool(METRICS[measure].extends) and may_lose_routes(scenario))
-
-
-def _read_measure(name: str, measure: MeasureSpec, result: Result, services: Sequence[str]) -> Reading:
-    if measure == UPTIME and ended_early(result):
-        return Reading(nan)
-    if isinstance(measure, str):
-        return METRICS[measure].read(result.history, services)
-    try:
-        value: object = measure(result)
-    except Exception as error:
-        raise SwarmsimError(f"the measure `{name}` raised {type(error).__name__}: {error}") from None
-    if not isinstance(value, SupportsFloat) or isnan(value):
-        raise SwarmsimError(f"the measure `{name}` returned {value!r}; return a number, or math.inf for never")
-    return Reading(float(value), value == inf)

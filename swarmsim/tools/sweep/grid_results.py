@@ -19,6 +19,13 @@ The JSON report has these keys:
   counts the runs that were not measured to their end, and `ended_down` those that ended during an outage.
   `causes_by_entry` has the fractions by the name of the timeline entry, and `starts_without_data` is the total of all
   runs. `entry_points` has the same keys for each published port and proxy route.
+- Each of these uptimes also has `planned_per_year` in seconds, and `seeds_needed`, with which the runs would no longer
+  be too few. `difference` has its `down_per_year` and `outages_per_year` minus those of the first variant.
+  `rare_outage` has the `length`, the `cause` and the command `again` of its worst outage in the dense runs.
+  The variant has its number of `seeds`, and `too_short` says that `duration` is too short for its `mtbf`.
+- With `--target`, a variant has `target`, with that `percent` and the `verdict`: `meets`, `misses` or `undecided`.
+  `subject` is the entry point or service that decides, `reason` is empty if its interval does, and `seeds_needed` would
+  decide it. The intervals of the means are then wider, and `runs_per_variant` is the most seeds that a variant has.
 
 Rates, means, medians, percentiles and differences have a `value`, and a 95% confidence interval from `low` to `high`. A
 bound is `null` if there are too few seeds. An infinite value is the string `"inf"` or `"-inf"`.
@@ -40,17 +47,25 @@ from swarmsim.analysis.checks.warnings import Unused, unused_in_all
 from swarmsim.analysis.history.metrics import METRICS, UPTIME
 from swarmsim.analysis.history.uptime import LEADER
 from swarmsim.runner.batch.record import RunRecord
+from swarmsim.scenario.language.selectors import TaskSelector
+from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
-from swarmsim.text import count_of, spreadsheet_text
+from swarmsim.text import align_table, count_of, spreadsheet_text
 from .axes import parse_number
-from .intervals import Estimate, differences, quantile_of, rate_difference, rate_of
-from .mean_uptime import ENTRY_POINT, NOT_MEASURED, MeanUptime, RunDowntime, mean_uptime
+from .dense_runs import SEED, RareOutage, longest_repair
+from .intervals import Estimate, Z, differences, quantile_of, rate_difference, rate_of
+from .mean_uptime import Difference, DowntimeSample, MeanUptime, mean_uptime
+from .run_downtime import ENTRY_POINT, NOT_MEASURED, RunDowntime, subject_name
+from .target import Target, TargetVerdict
 
 if TYPE_CHECKING:
     from swarmsim.analysis.plots import Picture
+    from swarmsim.analysis.plots.sweep import Dimension
 
 #: From best to worst. A `Variant` stores the state of each run as an index into this tuple.
 STATES = ("PASS", "UNKNOWN", "FAIL", "BUG")
+#: A run should last for this many times its `mtbf`, so that the swarm is no longer fresh for most of it.
+MIN_MTBFS = 5
 
 
 @dataclass(kw_only=True)
@@ -63,26 +78,35 @@ class SweepRun(RunRecord):
     open_ended: Sequence[bool]
     downtimes: dict[str, RunDowntime] = field(default_factory=dict)  # only with faults at a rate
     assumptions: Sequence[str] = ()  # those of the entry points' uptimes
+    guessed: Sequence[str] = ()  # the services that the entry points are only guessed to need
+    rare: dict[str, RareOutage] | None = None  # the result of the variant's dense runs, which go with its first seed
 
 
 class Variant:
     """One combination of settings, and its runs in seed order. Each run takes about 70 bytes."""
 
-    def __init__(self, settings: tuple[Setting, ...], again: Callable[[int], str], repair: float = 0) -> None:
+    def __init__(
+        self, settings: tuple[Setting, ...], again: Callable[..., str], scenario: Scenario | None = None
+    ) -> None:
         self.settings = settings
-        self.repair = repair  # see `longest_repair`
+        self.repair = longest_repair(scenario) if scenario else 0
+        self.duration, self.mtbf = (scenario.duration or 0, _shortest_mtbf(scenario)) if scenario else (0, 0)
+        self.rare: dict[str, RareOutage] = {}  # by subject
         self.downtimes: dict[str, dict[int, RunDowntime]] = {}  # by service and seed
-        self.again = again  # returns the command that repeats the run of a seed
+        self.again = again  # returns the command that repeats the run of a seed, with any further settings
         self.states, self.recovered = bytearray(), bytearray()
         self.values, self.open_ended = array("d"), bytearray()  # flattened: all measures of each run in turn
         self.unused: tuple[Unused, ...] = ()  # the parts of the scenario that had no effect with any seed
         self.caveats: dict[int, Sequence[str]] = {}  # by seed, for the runs that have any
         self.assumptions: Sequence[str] = ()  # of the run that names the most
+        self.guessed: Sequence[str] = ()
         self._has_result = False
 
     def add(self, run: SweepRun) -> None:
         self.unused = unused_in_all([self.unused if self._has_result else None, run.unused])
         self._has_result |= run.unused is not None
+        self.guessed = run.guessed or self.guessed
+        self.rare = run.rare or self.rare
         if run.caveats:
             self.caveats[run.seed] = run.caveats
         self.assumptions = max(self.assumptions, run.assumptions, key=lambda texts: len("".join(texts)))
@@ -93,9 +117,30 @@ class Variant:
         for name, downtime in run.downtimes.items():
             self.downtimes.setdefault(name, {})[run.seed] = downtime
 
+    def dense_command(self, name: str) -> str:
+        return self.again(SEED, *map(Setting.parse, self.rare[name].settings))
+
+    def rare_outage(self, name: str) -> dict[str, Any] | None:
+        """Describe the subject's worst outage in the dense runs, for JSON."""
+        rare = self.rare.get(name)
+        if rare is None or not rare.length:
+            return None
+        again = self.dense_command(name)
+        return {"length": inf if rare.is_endless else rare.length, "cause": rare.cause, "again": again}
+
+    @property
+    def is_too_short(self) -> bool:
+        return self.duration < MIN_MTBFS * self.mtbf
+
     @property
     def passed(self) -> list[bool]:
         return [STATES[state] == "PASS" for state in self.states]
+
+
+def _shortest_mtbf(scenario: Scenario) -> int:
+    """Count only the failures of nodes among several, because they are what moves the replicas together."""
+    entries = (entry for entry in scenario.timeline if not isinstance(entry.targets.get(entry.verb), TaskSelector))
+    return min((entry.rate.mtbf for entry in entries if entry.rate and len(scenario.hosts) > 1), default=0)
 
 
 class MeasureStats(NamedTuple):
@@ -132,9 +177,10 @@ class SweepGrid:
     died: list[SweepRun] = field(default_factory=list)  # runs whose process died; they count as not measured
     has_rates: bool = False  # whether any variant has faults at a rate
     own_measures: Sequence[str] = ()  # the user's functions, of which one may be called `uptime`
+    target: Target | None = None  # with one, a variant that is decided early has only the first seeds
 
     def add_seed(self, runs: Sequence[SweepRun]) -> None:
-        """Add the runs of all variants with one seed."""
+        """Add the runs with one seed, of all variants that still need seeds."""
         self.seeds.append(runs[0].seed)
         self.died += [run for run in runs if run.worker_died]
         for run in runs:
@@ -152,11 +198,52 @@ class SweepGrid:
     @cached_property
     def all_uptimes(self) -> dict[str, list[MeanUptime]]:
         """The mean uptimes of the entry points, the services and the managers. Empty without faults at a rate."""
+        z = self.target.z if self.target else Z
+        samples = [self.samples(variant) for variant in self.variants]
+        return {name: [mean_uptime(own[name].runs, own[name].unseen, z) for own in samples] for name in self.subjects}
+
+    @property
+    def subjects(self) -> list[str]:
         keys = {name for variant in self.variants for name in variant.downtimes} - {LEADER}
-        names = (
-            [*sorted(keys, key=lambda key: (not key.startswith(ENTRY_POINT), key)), LEADER] if self.has_rates else []
+        return [*sorted(keys, key=lambda key: (not key.startswith(ENTRY_POINT), key)), LEADER] if self.has_rates else []
+
+    @property
+    def main_subjects(self) -> list[str]:
+        """The entry points, or the services if there is none."""
+        names = [name for name in self.subjects if name != LEADER]
+        return [name for name in names if name.startswith(ENTRY_POINT)] or names
+
+    def samples(self, variant: Variant) -> dict[str, DowntimeSample]:
+        unseen = {name: max(variant.repair, rare.unseen) for name, rare in variant.rare.items()}
+        return {
+            name: DowntimeSample(self.downtimes(variant, name), unseen.get(name, variant.repair))
+            for name in self.subjects
+        }
+
+    @cached_property
+    def differences(self) -> dict[str, list[Difference | None]]:
+        """Each variant's difference from the first, by subject."""
+        first, *others = map(self.samples, self.variants)
+        return {name: [None, *(own[name].minus(first[name]) for own in others)] for name in first}
+
+    @cached_property
+    def failing_subjects(self) -> list[str]:
+        """The subjects that were down or not measured. The main ones come first, and among them those that differ."""
+        main = self.main_subjects
+
+        def rank(name: str) -> tuple[bool, bool, bool, float]:
+            differs = any(difference and difference.is_measurable for difference in self.differences[name])
+            down = sum(row.down_per_year.value for row in self.all_uptimes[name] if row.outages)
+            return name not in main, name == LEADER, not differs, -down
+
+        uptimes = self.all_uptimes.items()
+        return sorted(
+            (name for name, rows in uptimes if any(row.outages or row.not_measured for row in rows)), key=rank
         )
-        return {name: [mean_uptime(self.downtimes(v, name), v.repair) for v in self.variants] for name in names}
+
+    def verdict(self, variant: Variant) -> TargetVerdict:
+        assert self.target is not None
+        return self.target.judge(self.samples(variant), self.main_subjects, variant.duration < variant.mtbf)
 
     @property
     def uptimes(self) -> dict[str, list[MeanUptime]]:
@@ -170,7 +257,7 @@ class SweepGrid:
         return {key.removeprefix(ENTRY_POINT): rows for key, rows in uptimes if key.startswith(ENTRY_POINT)}
 
     def downtimes(self, variant: Variant, name: str) -> list[RunDowntime]:
-        return [variant.downtimes.get(name, {}).get(seed, NOT_MEASURED) for seed in self.seeds]
+        return [variant.downtimes.get(name, {}).get(seed, NOT_MEASURED) for seed in self.seeds[: len(variant.states)]]
 
     @cached_property
     def axes(self) -> dict[str, list[str]]:
@@ -181,6 +268,28 @@ class SweepGrid:
 
     def labels(self, variant: Variant) -> list[str]:
         return [setting.text for setting in variant.settings if setting.path in self.axes]
+
+    @cached_property
+    def short_axes(self) -> list[str]:
+        """The last key of each path, if those are unique."""
+        names = [path.rpartition(".")[2] for path in self.axes]
+        return names if len(set(names)) == len(names) else list(self.axes)
+
+    def name_of(self, variant: Variant) -> str:
+        paths = self.short_axes if self.has_rates else self.axes
+        return " and ".join(f"{path}={label}" for path, label in zip(paths, self.labels(variant), strict=True))
+
+    def table(
+        self, title: str, headings: list[str], cells: list[list[str]], notes: list[str], first_row: int = 0
+    ) -> Iterator[str]:
+        """Yield a table with a row for each variant, followed by the notes. Empty columns are left out."""
+        rows = [[*self.labels(variant), *row] for variant, row in zip(self.variants, cells, strict=True)]
+        columns = zip([*self.short_axes, *headings], *rows[first_row:], strict=True)
+        filled = [column for column in columns if any(column[1:])]
+        yield title
+        yield from (f"  {line}" for line in align_table(list(zip(*filled, strict=True))))
+        yield from (f"    {note}" for note in notes)
+        yield ""
 
     def sample(self, variant: Variant, measure: str) -> list[float]:
         """Return one value per seed. A time that outlasted its run is infinite, and NaN means not measured."""
@@ -239,7 +348,7 @@ class SweepGrid:
         width = len(self.measures)
         for variant in self.variants:
             settings = {setting.path: _cell(setting) for setting in variant.settings}
-            for n, seed in enumerate(self.seeds):
+            for n, seed in enumerate(self.seeds[: len(variant.states)]):
                 columns = seed, STATES[variant.states[n]], bool(variant.recovered[n])
                 values = map(_number, variant.values[n * width : (n + 1) * width])
                 yield settings | dict(zip((*self.COLUMNS, *self.measures), (*columns, *values), strict=True))
@@ -273,22 +382,55 @@ class SweepGrid:
         ]
         if self.has_rates:
             for n, data in enumerate(variants):
-                uptimes = {name: rows[n] for name, rows in self.uptimes.items()}
+                uptimes = {name: self.uptime_data(name, n) for name in self.uptimes}
                 data.update(managers_uptime=uptimes.pop(LEADER), uptime=uptimes)
-                data["entry_points"] = {name: rows[n] for name, rows in self.entry_point_uptimes.items()}
+                data["entry_points"] = {
+                    name: self.uptime_data(ENTRY_POINT + name, n) for name in self.entry_point_uptimes
+                }
+                data.update(seeds=len(self.variants[n].states), too_short=self.variants[n].is_too_short)
+                if self.target:
+                    data["target"] = {"percent": self.target.percent, **self.verdict(self.variants[n])._asdict()}
         return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": to_json_data(variants)}
+
+    def uptime_data(self, name: str, n: int) -> dict[str, Any]:
+        more = {"difference": self.differences[name][n], "rare_outage": self.variants[n].rare_outage(name)}
+        return self.all_uptimes[name][n]._asdict() | more
 
     def plot(self, path: str | None = None) -> Picture:
         """Draw the figure, and save it to `path` if given. Measures that are always zero are omitted.
 
         The pass rate gets a panel if it differs between variants, unless only some measures were requested. With
-        faults at a rate, the mean uptimes take the place of the default measures.
+        faults at a rate, the downtime in a year takes the place of the default measures.
         """
-        from swarmsim.analysis.plots.sweep import Dimension, SweepPanel, sweep_figure
+        from swarmsim.analysis.plots.sweep import Dimension
 
         dimensions = [
             Dimension(path, _short_labels(path, texts), _positions(texts)) for path, texts in self.axes.items()
         ]
+        if self.has_rates and self.measures == default_measures(True):
+            figure = self._plot_downtime(dimensions)
+        else:
+            figure = self._plot_measures(dimensions)
+        if path is not None:
+            figure.savefig(path)
+        return figure
+
+    def _plot_downtime(self, dimensions: Sequence[Dimension]) -> Picture:
+        from swarmsim.analysis.plots.yearly_downtime import Bar, downtime_figure
+
+        names = [name for name in self.failing_subjects if not self.target or name in self.main_subjects]
+        panels = {
+            subject_name(name): [
+                Bar(row.down_per_year.value, row.causes, row.observed) for row in self.all_uptimes[name]
+            ]
+            for name in names or self.subjects[:1]
+        }
+        heading = f"{self.name}, {'up to ' if self.target else ''}{count_of(len(self.seeds), 'seed')}"
+        return downtime_figure(heading, dimensions, panels, self.target.allowed if self.target else None)
+
+    def _plot_measures(self, dimensions: Sequence[Dimension]) -> Picture:
+        from swarmsim.analysis.plots.sweep import SweepPanel, sweep_figure
+
         rates = [pass_rate.rate for pass_rate in self.pass_rates]
         is_default = self.measures == default_measures(self.has_rates)
         has_pass_rates = len(set(rates)) > 1 and is_default
@@ -296,12 +438,6 @@ class SweepGrid:
             [] if has_pass_rates else self.measures[:1]
         )
         panels = []
-        if self.has_rates and is_default:
-            shown = []
-            for name, rows in self.all_uptimes.items():
-                panel = SweepPanel.of_rates(f"mean uptime of {name or 'the managers'} (%)", [r.percent for r in rows])
-                notes = [", ".join(filter(None, [row.text, row.lost_data])) for row in rows]
-                panels.append(panel._replace(is_uptime=True, notes=notes))
         for name in shown:
             estimates = [(row.median, row.p95) for row in self.rows[name]]
             samples = [self.sample(variant, name) for variant in self.variants]
@@ -309,10 +445,7 @@ class SweepGrid:
         if has_pass_rates:
             percent = [(100 * value, 100 * (low or 0), 100 * (high or 0)) for value, low, high in rates]
             panels.append(SweepPanel.of_rates("pass rate (% of all runs)", percent))
-        figure = sweep_figure(f"{self.name}, {count_of(len(self.seeds), 'seed')}", dimensions, panels)
-        if path is not None:
-            figure.savefig(path)
-        return figure
+        return sweep_figure(f"{self.name}, {count_of(len(self.seeds), 'seed')}", dimensions, panels)
 
 
 def _measured(values: Sequence[float]) -> list[float]:

@@ -10,8 +10,8 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from itertools import accumulate
-from math import ceil, exp, inf, lgamma, log, sqrt
-from statistics import variance
+from math import ceil, exp, hypot, inf, lgamma, log, sqrt
+from statistics import fmean
 from typing import NamedTuple
 
 #: `TAIL` is the probability on each side of a 95% interval. `Z` is the matching normal quantile.
@@ -55,8 +55,8 @@ def _ranks(n: int, p: float) -> tuple[int, int]:
 
 
 def differences(values: Sequence[float], base: Sequence[float]) -> list[float]:
-    """Subtract `base` from `values`, seed by seed. Two infinite values have a difference of 0."""
-    return [0.0 if value == other else value - other for value, other in zip(values, base, strict=True)]
+    """Subtract `base` from `values`, for the seeds that both have. Two infinite values have a difference of 0."""
+    return [0.0 if value == other else value - other for value, other in zip(values, base, strict=False)]
 
 
 def rate_of(flags: Sequence[float]) -> Estimate:
@@ -76,15 +76,36 @@ def rate_difference(flags: Sequence[float], base: Sequence[float]) -> Estimate:
     return Estimate(sum(changes) / n, max(-1.0, gained - lost - half), min(1.0, gained - lost + half))
 
 
-def total_bounds(totals: Sequence[float], squares: float, unseen: float) -> tuple[float, float]:
+def total_bounds(total: float, spread: float, unseen: float, z: float) -> tuple[float, float]:
     """Bound the expected sum of the sizes of random events, with gamma distributions that have its mean and variance.
 
-    `totals` has the sum of each run. `squares`, the sum of all squared sizes, is the variance if the events are
-    independent; if they come in bursts, the runs differ by more. The upper bound adds an event of the size `unseen`.
+    `spread` is the variance of `total`. The upper bound adds an event of the size `unseen`.
     """
-    total = sum(totals)
-    spread = max(squares, len(totals) * variance(totals)) if len(totals) > 1 else squares
-    return _gamma_quantile(total, spread, -Z), _gamma_quantile(total + unseen, spread + unseen**2, Z)
+    return _gamma_quantile(total, spread, -z), _gamma_quantile(total + unseen, spread + unseen**2, z)
+
+
+def spread_of(totals: Sequence[float], squares: float) -> float:
+    """Return the variance of the sum of the runs' `totals`.
+
+    That is `squares`, the sum of all squared sizes, if the events are independent. In bursts, the runs differ by more.
+    """
+    return max(squares, len(totals) * _variance(totals)) if len(totals) > 1 else squares
+
+
+def margin_of_mean(values: Sequence[float], z: float) -> float:
+    """Return half the width of Student's interval, for two or more values. The quantile is that of Wallace (1959)."""
+    freedom = len(values) - 1
+    quantile = sqrt(freedom * (exp((z * (8 * freedom + 3) / (8 * freedom + 1)) ** 2 / freedom) - 1))
+    return quantile * sqrt(_variance(values) / len(values))
+
+
+def mean_difference(changes: Sequence[float], unseen_in_base: float, unseen: float) -> Estimate:
+    """Estimate the mean of paired differences. Either side may have events of its `unseen` size that no run had."""
+    mean = fmean(changes)
+    if len(changes) == 1:
+        return Estimate(mean, None, None)
+    margin, events = margin_of_mean(changes, Z), -log(TAIL) / len(changes)
+    return Estimate(mean, mean - hypot(margin, events * unseen_in_base), mean + hypot(margin, events * unseen))
 
 
 def _gamma_quantile(mean: float, spread: float, z: float) -> float:
@@ -92,4 +113,10 @@ def _gamma_quantile(mean: float, spread: float, z: float) -> float:
     if not mean:
         return 0.0
     deviation = sqrt(spread) / (3 * mean)
-    return mean * (1 - deviation**2 + z * deviation) ** 3
+    return mean * max(0, 1 - deviation**2 + z * deviation) ** 3
+
+
+def _variance(values: Sequence[float]) -> float:
+    """`statistics.variance` computes with exact fractions, which is much slower."""
+    mean = fmean(values)
+    return sum((value - mean) ** 2 for value in values) / (len(values) - 1)

@@ -1,8 +1,9 @@
 """Estimates the mean uptime over the runs of a scenario whose faults occur at a rate (docs/sweeps.md#uptime).
 
 The spread between runs is not enough for an interval, because a long outage that no run had can outweigh all that were
-seen. The interval therefore allows for unseen outages as long as the file's longest mean repair time, the longest
-outage seen, or `_possible_outage`. The runs are *too few* if the downtime could then be over twice the measured one.
+seen. The interval therefore allows for unseen outages as long as the longest one seen, or those of `dense_runs`.
+The runs are *too few* if the downtime could then be over twice the measured one. Planned downtime recurs in every run,
+so it adds only as much to the interval as the runs differ in it.
 
 A run that was not measured to its end counts as far as it was measured. The rest could have been one long outage, so
 the uptime then has no lower bound.
@@ -11,53 +12,23 @@ the uptime then has no lower bound.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from decimal import Decimal
-from math import inf, nan
+from math import ceil, nan, sqrt
 from typing import NamedTuple
 
-from swarmsim.analysis.history import History
-from swarmsim.analysis.history.down_causes import causes_in, shares, time_by_cause, time_by_entry
-from swarmsim.analysis.history.leaderless import working_managers
-from swarmsim.analysis.history.step_function import Period, StepFunction
-from swarmsim.analysis.history.traffic import service_of
+from swarmsim.analysis.history.down_causes import shares
 from swarmsim.analysis.history.uptime import (
-    LEADER,
-    Subject,
-    Uptime,
-    count_starts_without_data,
     format_uptime,
-    services_of,
-    uptime_of,
 )
-from swarmsim.runner.result import Result
-from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of
-from swarmsim.trace.events import ContainerBoots
-from .intervals import Estimate, total_bounds
+from .formatting import format_number, format_time
+from .intervals import Estimate, Z, margin_of_mean, mean_difference, spread_of, total_bounds
+from .run_downtime import RunDowntime
 
 YEAR = 365 * 86_400
-#: The keys of entry points begin with this, which the name of a service cannot.
-ENTRY_POINT = "entry point "
-_CLEAN_EXITS = ("exit", "stop_engine")
-
-
-class RunDowntime(NamedTuple):
-    """Sums up the periods in which a subject was down in one run. Times are in seconds."""
-
-    measured: float
-    is_complete: bool  # whether the run was measured to its end
-    ends_down: bool
-    outages: int
-    longest: float
-    squares: float  # the sum of the squared lengths
-    causes: dict[str, float]  # the time down for each cause
-    unseen: float = 0  # see `_possible_outage`
-    causes_by_entry: Mapping[str, float] = {}
-    starts_without_data: int = 0
-
-
-NOT_MEASURED = RunDowntime(0, is_complete=False, ends_down=False, outages=0, longest=0, squares=0, causes={})
+#: Further seeds are of no use if more than this many are needed.
+MAX_SEEDS = 200_000
 
 
 class MeanUptime(NamedTuple):
@@ -74,10 +45,21 @@ class MeanUptime(NamedTuple):
     ended_down: int
     causes_by_entry: dict[str, float]
     starts_without_data: int
+    seeds_needed: int | None
+    planned_per_year: float
 
     @property
     def lost_data(self) -> str:
-        return f"{count_of(self.starts_without_data, 'start')} without data" if self.starts_without_data else ""
+        return count_of(self.starts_without_data, "time") if self.starts_without_data else ""
+
+    @property
+    def observed(self) -> str:
+        """What a year brought on average, such as `3.19 min in 10.5 outages`."""
+        count = format_number(self.outages_per_year.value)
+        text = f"{format_time(self.down_per_year.value)} in {count} outage{'' if count == '1' else 's'}"
+        if not self.outages:
+            text = "not measured" if self.not_measured else "no outage seen"
+        return f"{text} (data is lost)" if self.starts_without_data else text
 
     @property
     def text(self) -> str:
@@ -90,28 +72,111 @@ class MeanUptime(NamedTuple):
         if self.outages and high is not None:
             # Add one in the last printed digit, because rounding this bound down would narrow the interval.
             high = min(100, high + min(0.01, 10 ** (Decimal(100 - high).adjusted() - 1)))
+            if 100 - high < (100 - value) / 1000:
+                high = 100  # further nines would say nothing
             text = f"{format_uptime(value)} [{format_uptime(low)}, {format_uptime(high)}]"
-        return f"{text}, too few runs" if self.too_few_runs else text
+        return text
 
 
-def mean_uptime(runs: Sequence[RunDowntime], repair: float) -> MeanUptime:
-    """Combine the runs of one variant. `repair` is the result of `longest_repair`."""
-    years = sum(run.measured for run in runs) / YEAR
-    outages = sum(run.outages for run in runs)
-    not_measured = sum(not run.is_complete for run in runs)
-    totals = [sum(run.causes.values()) for run in runs]
-    unseen = max(repair, *(max(run.longest, run.unseen) for run in runs))
-    down = _per_year(totals, sum(run.squares for run in runs), unseen, years, YEAR)
-    count = _per_year([run.outages for run in runs], outages, 1, years, inf)
-    if not_measured:
-        down, count = down._replace(high=None), count._replace(high=None)
+class Difference(NamedTuple):
+    """By how much one variant exceeds another, over the seeds that both have run."""
+
+    down_per_year: Estimate
+    outages_per_year: Estimate
+
+    @property
+    def negated(self) -> Difference:
+        return Difference(*(Estimate(-value, high and -high, low and -low) for value, low, high in self))
+
+    @property
+    def changes_downtime(self) -> bool:
+        """Rare outages can hide a small change of the time down. The number of outages must then confirm it."""
+        down, outages = self
+        return down.excludes_zero or (outages.excludes_zero and down.value * outages.value > 0)
+
+    @property
+    def is_measurable(self) -> bool:
+        return self.down_per_year.excludes_zero or self.outages_per_year.excludes_zero
+
+
+class DowntimeSample:
+    """The runs of one subject in one variant. An outage that none of them had may last for `unseen` seconds."""
+
+    def __init__(self, runs: Sequence[RunDowntime], unseen: float) -> None:
+        self.runs = runs
+        self.unseen = max(unseen, *(run.longest for run in runs))
+        self.years = sum(run.measured for run in runs) / YEAR
+        self.not_measured = sum(not run.is_complete for run in runs)
+
+    def down_per_year(self, z: float, factor: float = 1) -> Estimate:
+        """With a `factor`, predict the interval for that many times the runs."""
+        pairs = [(max(0, run.total - run.planned), run.planned) for run in self.runs]
+        value, low, high = self._per_year(pairs, sum(run.squares for run in self.runs), self.unseen, z, factor)
+        return Estimate(min(value, YEAR), low and min(low, YEAR), high and min(high, YEAR))
+
+    def outages_per_year(self, z: float) -> Estimate:
+        pairs = [(run.outages - run.planned_outages, run.planned_outages) for run in self.runs]
+        return self._per_year(pairs, sum(count for count, _ in pairs), 1, z, 1)
+
+    def _per_year(
+        self, pairs: Sequence[tuple[float, float]], squares: float, unseen: float, z: float, factor: float
+    ) -> Estimate:
+        """Estimate a total, of which `pairs` has each run's part by chance and its planned part."""
+        if not self.years:
+            return Estimate(nan, None, None)
+        chance, planned = zip(*pairs, strict=True)
+        low, high = total_bounds(sum(chance), spread_of(chance, squares) / factor, unseen / factor, z)
+        margin = (len(planned) * margin_of_mean(planned, z) if len(planned) > 1 else planned[0]) / sqrt(factor)
+        low, high = low + max(0, sum(planned) - margin), high + sum(planned) + margin
+        has_bound = unseen and not self.not_measured
+        return Estimate(sum(chance + planned) / self.years, low / self.years, high / self.years if has_bound else None)
+
+    def seeds_needed(self, z: float, is_enough: Callable[[Estimate], bool]) -> int | None:
+        """Return about how many seeds make the interval of the downtime narrow enough, if they resemble these."""
+        seeds = len(self.runs)
+        while not is_enough(self.down_per_year(z, seeds / len(self.runs))):
+            seeds = round(float(f"{ceil(1.25 * seeds):.2g}"))
+            if seeds > MAX_SEEDS:
+                return None
+        return seeds
+
+    def minus(self, base: DowntimeSample) -> Difference | None:
+        """Return None unless all runs of both were measured."""
+        if self.not_measured or base.not_measured:
+            return None
+        pairs = list(zip(self.runs, base.runs, strict=False))
+        scale = YEAR * 2 * len(pairs) / sum(run.measured + other.measured for run, other in pairs)
+        down = [YEAR * (run.total / run.measured - other.total / other.measured) for run, other in pairs]
+        count = [YEAR * (run.outages / run.measured - other.outages / other.measured) for run, other in pairs]
+        return Difference(
+            mean_difference(down, scale * base.unseen, scale * self.unseen), mean_difference(count, scale, scale)
+        )
+
+
+def mean_uptime(runs: Sequence[RunDowntime], unseen: float, z: float = Z) -> MeanUptime:
+    """Combine the runs of one variant; see `DowntimeSample`."""
+    sample = DowntimeSample(runs, unseen)
+    down, outages = sample.down_per_year(z), sum(run.outages for run in runs)
     low, high = (None if time is None else 100 * (1 - time / YEAR) for time in (down.high, down.low))
-    percent = Estimate(100 * (1 - down.value / YEAR) if outages else nan, low, high)
-    too_few = down.high is None or down.high > 2 * down.value
-    causes, by_entry = _shares(run.causes for run in runs), _shares(run.causes_by_entry for run in runs)
-    starts = sum(run.starts_without_data for run in runs)
-    ended_down = sum(run.ends_down for run in runs)
-    return MeanUptime(percent, down, count, too_few, years, outages, causes, not_measured, ended_down, by_entry, starts)
+    return MeanUptime(
+        percent=Estimate(100 * (1 - down.value / YEAR) if outages else nan, low, high),
+        down_per_year=down,
+        outages_per_year=sample.outages_per_year(z),
+        too_few_runs=not _is_narrow(down),
+        years=sample.years,
+        outages=outages,
+        causes=_shares(run.causes for run in runs),
+        not_measured=sample.not_measured,
+        ended_down=sum(run.ends_down for run in runs),
+        causes_by_entry=_shares(run.causes_by_entry for run in runs),
+        starts_without_data=sum(run.starts_without_data for run in runs),
+        seeds_needed=sample.seeds_needed(z, _is_narrow) if outages and not sample.not_measured else None,
+        planned_per_year=sum(run.planned for run in runs) / (sample.years or nan),
+    )
+
+
+def _is_narrow(down: Estimate) -> bool:
+    return down.high is not None and down.high <= 2 * down.value
 
 
 def _shares(by_run: Iterable[Mapping[str, float]]) -> dict[str, float]:
@@ -119,86 +184,3 @@ def _shares(by_run: Iterable[Mapping[str, float]]) -> dict[str, float]:
     for own in by_run:
         times.update(own)
     return shares(times)
-
-
-def _per_year(totals: Sequence[float], squares: float, unseen: float, years: float, limit: float) -> Estimate:
-    if not years:
-        return Estimate(nan, None, None)
-    value, low, high = (min(limit, total / years) for total in (sum(totals), *total_bounds(totals, squares, unseen)))
-    return Estimate(value, low, high if unseen else None)
-
-
-def longest_repair(scenario: Scenario) -> float:
-    """Return the longest mean repair time of the faults at a rate, in seconds, however rarely they occur."""
-    repairs = (sum(entry.duration_range or ()) / 2 for entry in scenario.timeline if entry.rate)
-    return max(repairs, default=0) / 1e6
-
-
-def ended_early(result: Result) -> bool:
-    return result.ended_at < (result.scenario.duration or 0)
-
-
-def read_downtimes(result: Result, services: Sequence[str]) -> dict[str, RunDowntime]:
-    """Measure these services, their entry points and the `LEADER`. Those without an uptime are left out."""
-    paths = (path for path in result.history.application.entry_points if path.service in services)
-    subjects: dict[str, Subject] = {ENTRY_POINT + path.name: path for path in paths}
-    subjects |= {result.scenario.stack.short_name(name): name for name in (*services, LEADER)}
-    uptimes = {key: uptime_of(result.history, subject) for key, subject in subjects.items()}
-    return {key: _read_downtime(result, subjects[key], uptime) for key, uptime in uptimes.items() if uptime}
-
-
-def _read_downtime(result: Result, subject: Subject, uptime: Uptime) -> RunDowntime:
-    history = result.history
-    parts = causes_in(history, subject, uptime.down_periods)
-    if subject == LEADER:
-        measured, causes = uptime.period.length, _leader_causes(history, uptime)
-    else:
-        service = history.services.by_name[subject if isinstance(subject, str) else subject.service]
-        measured = sum(until - since for since, until, count in service.desired.spans(*uptime.period) if count)
-        causes = time_by_cause(parts)
-    lengths = [period.length / 1e6 for period in uptime.down_periods]
-    names = [name for name in services_of(subject) if name in history.downtime]
-    return RunDowntime(
-        measured=measured / 1e6,
-        is_complete=not (ended_early(result) or history.why_not_measured),
-        ends_down=uptime.ends_down,
-        outages=len(lengths),
-        longest=max(lengths, default=0),
-        squares=sum(length**2 for length in lengths),
-        causes={cause: time / 1e6 for cause, time in causes.items()},
-        unseen=max(_possible_outage(result, name) for name in names or [LEADER]),
-        causes_by_entry={name: time / 1e6 for name, time in time_by_entry(history, parts).items()},
-        starts_without_data=count_starts_without_data(history, subject),
-    )
-
-
-def _possible_outage(result: Result, name: str) -> float:
-    """Return the seconds for which the service could be down, where the time of a repair says nothing about that."""
-    history, rest_of_run = result.history, result.ended_at / 2e6
-    if result.scenario.cluster.swarm.autolock:
-        return rest_of_run  # nobody unlocks a manager after a drawn failure
-    if name == LEADER:
-        return 0
-    can_exit_with_0 = any(entry.rate and entry.verb in _CLEAN_EXITS for entry in result.scenario.timeline)
-    specs = [write.event for write in history.services.by_name[name].events]
-    for spec in specs:
-        if spec.max_attempts or spec.condition == "none" or (spec.condition != "any" and can_exit_with_0):
-            return rest_of_run  # the restart policy can give up
-    boots = (boot.event.takes for boot in history.trace.of(ContainerBoots) if service_of(boot.event.name) == name)
-    restart: int = max(spec.restart_delay + spec.start_time for spec in specs) + max(boots, default=0)
-    return restart / 1e6
-
-
-def _leader_causes(history: History, uptime: Uptime) -> Counter[str]:
-    times: Counter[str] = Counter()
-    for down in uptime.down_periods:
-        spans = history.derived(_has_quorum).spans(*down)
-        times["election" if all(has_quorum for _, _, has_quorum in spans) else "no quorum"] += down.length
-    return times
-
-
-def _has_quorum(history: History) -> StepFunction[bool]:
-    has_quorum = StepFunction(True)
-    for part in working_managers(history, Period(0, history.end)):
-        has_quorum.put(part.period.since, 2 * part.connected > part.members)
-    return has_quorum

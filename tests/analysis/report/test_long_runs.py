@@ -12,7 +12,8 @@ from matplotlib.image import imread
 import swarmsim
 from swarmsim.analysis.checks.verdict import format_seconds, format_timestamp
 from swarmsim.analysis.plots import status
-from swarmsim.analysis.plots.sweep import Dimension, SweepPanel, sweep_figure
+from swarmsim.analysis.plots.sweep import Dimension
+from swarmsim.analysis.plots.yearly_downtime import Bar, downtime_figure
 from swarmsim.analysis.report.page import full_lines, report_lines
 from swarmsim.cli.commands.times import parse_time
 from swarmsim.scenario.run_spec import RunSpec
@@ -125,10 +126,11 @@ def test_a_longer_outage_has_a_higher_mark_in_the_figure():
 
 
 def test_long_titles_and_notes_fit_into_the_figure_of_a_sweep():
-    panel = SweepPanel.of_rates(f"mean uptime of entry point {LONG_NAME}.example.com (%)", [(99.9, 99.8, 99.99)] * 2)
-    note = "99.99903% [99.99014%, 99.99959%], too few runs, 1300 starts without data"
-    panels = [panel._replace(is_uptime=True, notes=[note] * 2)] * 2
-    figure = sweep_figure("site", [Dimension("placement", [LONG_NAME, "none"], None)], panels)
+    bar = Bar(
+        200, {"stop_engine: all replicas on one node": 0.6, "crash": 0.4}, "3.33 min in 1300 outages (data is lost)"
+    )
+    panels = {f"{LONG_NAME}.example.com": [bar] * 2, "db": [bar] * 2}
+    figure = downtime_figure("site", [Dimension("placement", [LONG_NAME, "none"], None)], panels, 100)
     boxes = texts(figure)
     assert overlaps(boxes) == cut_off(boxes, figure) == []
 

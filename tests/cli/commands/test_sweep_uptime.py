@@ -57,7 +57,7 @@ def test_the_report_leads_with_the_mean_of_the_single_runs(capsys: Capture) -> N
     assert web["percent"]["value"] == pytest.approx(sum(percents) / 2, abs=0.01)
     assert variant["measures"]["uptime"]["worst"] == min(percents) < max(percents)
     assert variant["managers_uptime"]["percent"]["value"] is None
-    assert out.startswith("mean uptime of web\n")
+    assert out.startswith("Downtime a year of web: ")
     assert "Only the failures that you gave are counted." in out
 
 
@@ -83,7 +83,7 @@ def test_a_run_that_ends_early_is_reported_with_its_command(monkeypatch: pytest.
     def run(scenario: Any, seed: int, gossip: bool) -> swarmsim.Result:
         return swarmsim.run(scenario, seed, gossip=gossip, until=lambda event: seed == 2 and event.at > 600e6)
 
-    monkeypatch.setattr("swarmsim.tools.sweep.grid.run", run)
+    monkeypatch.setattr("swarmsim.tools.sweep.seed_loop.run", run)
 
     main(f"{SWEEP} --seeds 1..3 --json out.json")
 
@@ -115,7 +115,7 @@ def test_commands_and_unknown_intervals_need_all(option: str, capsys: Capture) -
     main(f"{SWEEP} --seeds 1 --measure down {option}")
 
     out = capsys.readouterr().out
-    assert [text in out for text in ("?", "percentile", "swarmsim run")] == [bool(option)] * 3
+    assert [text in out for text in ("?", "percentile", "swarmsim run rates.yaml --seed 1")] == [bool(option)] * 3
 
 
 def test_ctrl_c_keeps_the_seeds_that_all_variants_finished(monkeypatch: pytest.MonkeyPatch, capsys: Capture) -> None:

@@ -10,7 +10,8 @@ from typing import NamedTuple
 import pytest
 
 import swarmsim
-from swarmsim.tools.sweep.mean_uptime import NOT_MEASURED, YEAR, MeanUptime, RunDowntime, mean_uptime
+from swarmsim.tools.sweep.mean_uptime import YEAR, MeanUptime, mean_uptime
+from swarmsim.tools.sweep.run_downtime import NOT_MEASURED, RunDowntime
 from tests.scenario.test_rates import PINNED, Data, scenario
 from tests.support import nightly
 
@@ -120,7 +121,8 @@ def test_no_outage_gives_a_bound_and_no_value() -> None:
 
     assert isnan(result.percent.value)
     assert result.outages_per_year.high == pytest.approx(-log(0.025) / 20, rel=0.01)
-    assert result.text == "at least 99.9979%, too few runs"
+    assert result.text == "at least 99.9979%"
+    assert result.too_few_runs
     assert mean_uptime(runs, 0).percent.low is None
 
 
@@ -145,7 +147,8 @@ def swept(service: Data, *timeline: Data) -> MeanUptime:
         ({}, "exit", False),
         ({"condition": "on-failure"}, "kill", False),
         ({"condition": "on-failure"}, "exit", True),
-        ({"max_attempts": 99}, "kill", True),
+        ({"max_attempts": 30}, "kill", True),
+        ({"max_attempts": 99}, "kill", False),  # a day has about 24 failures
     ],
     ids=str,
 )
@@ -163,7 +166,10 @@ def test_the_time_of_a_restart_bounds_the_overlaps_of_killed_containers() -> Non
     "service", [{"deploy": {"restart_policy": {"delay": "1h"}}}, {"x-sim": {"listen": "1h"}}], ids=str
 )
 def test_an_unseen_outage_lasts_as_long_as_a_slow_restart(service: Data) -> None:
-    assert swept(service, {"crash": "workers", "mtbf": "999d", "for": "1m"}).text.startswith("at least 84.")
+    result = swept(service, {"crash": "workers", "mtbf": "999d", "for": "1m"})
+
+    assert result.outages == 0
+    assert result.down_per_year.high / result.outages_per_year.high >= HOUR
 
 
 def test_the_time_after_a_removal_is_not_counted() -> None:

@@ -1,0 +1,43 @@
+"""Formats the numbers and intervals in the reports of a sweep."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from decimal import Decimal
+from functools import partial
+from math import inf, isinf, isnan
+
+from swarmsim.text import time_unit
+from .intervals import Estimate
+
+
+def format_estimate(
+    estimate: Estimate | None, sign: str = "", scale: int = 1, number: Callable[[float], str] | None = None
+) -> str:
+    if estimate is None or isnan(estimate.value):
+        return ""
+    number = number or partial(format_number, sign=sign)
+    value, low, high = ("?" if part is None else number(part * scale) for part in estimate)
+    return f"{value} [{low}, {high}]" + (" *" if sign and estimate.excludes_zero else "")
+
+
+def format_number(value: float, sign: str = "") -> str:
+    """Format a number to three significant digits, or as an integer from 100. `sign` is "+" for a difference."""
+    if isnan(value):
+        return ""
+    if isinf(value):
+        return "forever" if value == inf and not sign else f"{value:+}"
+    text = f"{abs(value):.0f}" if abs(value) >= 100 else f"{Decimal(f'{abs(value):.3g}'):f}"
+    if value == 0:
+        return text
+    return f"-{text}" if value < 0 else f"{sign}{text}"
+
+
+def format_time(seconds: float, sign: str = "") -> str:
+    """Format a mean time with one unit, such as `3.19 min`."""
+    unit, size = time_unit(seconds)
+    return "" if isnan(seconds) else f"{format_number(round(seconds, 1) / size, sign)} {unit}"
+
+
+def format_time_estimate(estimate: Estimate, sign: str = "") -> str:
+    return format_estimate(estimate, sign, number=partial(format_time, sign=sign))

@@ -1,0 +1,134 @@
+"""`sweep --target` and `survive --mtbf` answer which design is enough, and what to change first."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from swarmsim.cli import app
+from swarmsim.tools.sweep.grid_results import SweepGrid
+
+SITE = """
+services:
+  web: {image: "site/web:1", ports: ["80:8000"], environment: {DATABASE_URL: "postgresql://db:5432/site"}}
+  db: {image: "postgres:16", volumes: ["data:/var/lib/postgresql/data"]}
+volumes: {data: {}}
+"""
+KILLS = """
+cluster: {managers: 1}
+services: {web: {image: web, deploy: {restart_policy: {delay: 5s}}}, other: {image: other}}
+duration: 10d
+timeline: [{kill: web, mtbf: 2d}]
+"""
+DELAYS = "kills.yaml --set services.web.deploy.restart_policy.delay="
+SURVIVE = "survive site.yml --managers 1 --seeds 1..5 --failure"
+Capture = pytest.CaptureFixture[str]
+
+
+@pytest.fixture(autouse=True)
+def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("site.yml").write_text(SITE)
+    Path("kills.yaml").write_text(KILLS)
+
+
+def main(command: str, code: int = 0, jobs: int = 1) -> Any:
+    assert app.main(shlex.split(f"{command} -j {jobs} --json out.json")) == code
+    return json.loads(Path("out.json").read_text(), parse_constant=pytest.fail)
+
+
+def verdicts(arguments: str, code: int = 0) -> list[tuple[str, int]]:
+    report = main(f"sweep {arguments} --figure ''", code)
+    return [(variant["target"]["verdict"], variant["seeds"]) for variant in report["variants"]]
+
+
+def test_only_undecided_variants_get_more_seeds(capsys: Capture) -> None:
+    assert verdicts(f"{DELAYS}1h,3m,5s --target 99.9% --seeds 1..7") == [("misses", 4), ("undecided", 7), ("meets", 4)]
+
+    assert capsys.readouterr().out.startswith("99.9% (8.76 h down a year) is met with delay=5s.")
+
+
+@pytest.mark.parametrize(("options", "code"), [("1h", 1), ("3m", 1), ("1h --service other", 0)])
+def test_the_exit_code_is_0_only_if_a_variant_meets_the_target(options: str, code: int) -> None:
+    [(verdict, _)] = verdicts(f"{DELAYS}{options} --target 99.9% --seeds 1..4", code)
+
+    assert (verdict == "meets") == (code == 0)
+
+
+def test_the_verdicts_depend_neither_on_the_jobs_nor_on_a_log() -> None:
+    sweep = f"sweep {DELAYS}5s,3m --target 99.9% --figure '' --seeds"
+    main(f"{sweep} 1..4 --log log")
+
+    assert main(f"{sweep} 2..7") == main(f"{sweep} 2..7 --log log", jobs=2)
+
+
+def test_a_variant_that_loses_data_misses_the_target(capsys: Capture) -> None:
+    options = "--mtbf 2d --mttr 5m --set duration=10d --managers 1 --set cluster.workers=0,2 --target 90%"
+
+    assert verdicts(f"site.yml {options}") == [("meets", 4), ("misses", 4)]
+
+    out = " ".join(capsys.readouterr().out.split())
+    assert "counting the guess that requests need db" in out
+    assert "misses: db loses data" in out
+
+
+@pytest.mark.parametrize(
+    ("command", "error"),
+    [
+        ("sweep kills.yaml --target 0.999", "write 99.9%"),
+        ("sweep kills.yaml --target 100%", "write a lower limit"),
+        ("sweep site.yml --target 99%", "add --mtbf 30d --mttr 1h"),
+        ("survive site.yml --mtbf 30d", "--mtbf needs --mttr"),
+    ],
+)
+def test_a_question_without_an_answer_is_refused(command: str, error: str, capsys: Capture) -> None:
+    assert app.main(shlex.split(command)) == 2
+    assert error in capsys.readouterr().err
+
+
+def test_eight_variants_fit_on_a_screen_without_what_never_fails(capsys: Capture) -> None:
+    report = main(f"sweep {DELAYS}1m,5s,2m,3m --set services.web.deploy.replicas=1,2 --seeds 1..4 --figure f.svg")
+
+    out, figure = capsys.readouterr().out, Path("f.svg").read_text()
+    assert len(out.splitlines()) <= 40
+    assert max(len(line) for line in out.splitlines() if not line.startswith("again:")) <= 100
+    assert "but no outage seen with delay=1m and replicas=2." in " ".join(out.split())
+    assert "kill: single replica" in figure
+    assert "managers" not in out + figure
+    first, second = (variant["uptime"]["web"] for variant in report["variants"][:2])
+    assert second["difference"]["down_per_year"]["value"] == pytest.approx(-first["down_per_year"]["value"])
+
+
+def test_the_ranking_changes_no_finding_and_advises_no_change_that_loses_data() -> None:
+    plain = main(f"{SURVIVE} power --workers 0")
+
+    report = main(f"{SURVIVE} power --workers 0 --mtbf 30d --mttr 1h")
+
+    ranking = report.pop("ranking")
+    assert report | {"checksum": ""} == plain | {"checksum": ""}
+    changes = {change["change"]: change for change in ranking["changes"]}
+    assert changes["run 3 managers instead of 1"]["result"] == "harmful"
+    first = ranking["changes"][0]
+    assert (first["change"], first["result"]) == ("repair nodes in half the time", "saves")
+    half = ranking["uptime"]["port 80"]["down_per_year"]["value"] / 2
+    assert first["saves"]["port 80"]["down_per_year"]["value"] == pytest.approx(half, rel=0.02)
+
+
+def test_ctrl_c_reports_the_price_of_keeping_data_so_far(monkeypatch: pytest.MonkeyPatch, capsys: Capture) -> None:
+    def add_seed(grid: SweepGrid, runs: Any, add: Any = SweepGrid.add_seed) -> None:
+        add(grid, runs)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(SweepGrid, "add_seed", add_seed)
+
+    ranking = main(f"{SURVIVE} gone --workers 2 --mtbf 70d --mttr 1h --markdown r.md", 130)["ranking"]
+
+    assert ranking["seeds"] == [1]
+    assert ["db"] in [change["keeps_data"] for change in ranking["changes"]]
+    for text in (capsys.readouterr().out, Path("r.md").read_text()):
+        assert "Keeps the data of db" in text
+        assert "Costs " in text
