@@ -25,14 +25,14 @@ def variants(verb: str) -> list[dict[str, Any]]:
     return [entry]
 
 
-def run_twice(entry: dict[str, Any], managers: int = 3, seed: int = 1) -> swarmsim.Result:
+def run_twice(entry: dict[str, Any], managers: int = 3) -> swarmsim.Result:
     """Apply the fault twice, 10 s apart. Then restart m1, so that it reads its disk."""
     restart = {"at": "40s", "stop_engine": "m1", "for": "1s", "name": "restart"}
     timeline = [{"at": "10s", "name": "first", **entry}, {"at": "20s", "name": "second", **entry}, restart]
     web = {"image": "web:1", "healthcheck": {"test": "true", "interval": "2s"}}
     cluster = {"managers": managers, "workers": 1}
     scenario = swarmsim.Scenario(cluster=cluster, services={"web": web}, timeline=timeline, duration="70s")
-    return swarmsim.run(scenario, seed=seed)
+    return swarmsim.run(scenario)
 
 
 @pytest.mark.parametrize("entry", [entry for verb in BY_VERB for entry in variants(verb)], ids=str)
@@ -46,8 +46,9 @@ def test_a_fault_can_overlap_or_follow_itself(entry: dict[str, Any]) -> None:
         assert "first" in started or "drop_message" in entry  # an idle swarm has no message to drop
 
 
-@pytest.mark.parametrize("seed", range(8))  # some of them choose the same record twice
-def test_a_log_that_is_damaged_twice_stays_damaged(seed: int) -> None:
-    result = run_twice({"corrupt": "m1"}, managers=1, seed=seed)
+def test_a_log_that_is_damaged_twice_stays_damaged() -> None:
+    often_enough_to_hit_one_record_twice = {"corrupt": "m1", "every": "100ms", "times": 20}
+
+    result = run_twice(often_enough_to_hit_one_record_twice, managers=1)
 
     assert any("crc mismatch" in str(recorded.event) for recorded in result.trace.of(ManagerStopped))
