@@ -256,7 +256,7 @@ class Outbox:
         raise NotImplementedError
 
     def absent(self, node: str) -> bool:
-        """Return whether the engine on `node` is off in a long run, so that messages to it may be skipped."""
+        """Return whether the engine on `node` is off or cut off in a long run, so messages to it may be skipped."""
         return False
 
     def excuse(self, node: str) -> None:
@@ -264,7 +264,7 @@ class Outbox:
         raise NotImplementedError
 
     def standstill(self) -> Collection[str] | None:
-        """Return the hosts without power if no manager can grant a session before the next `Disturbed`, else None."""
+        """Return the silent hosts if this host cannot get a session before the next `Disturbed`, else None."""
         return None
 
     def can_send(self, node: str) -> bool:

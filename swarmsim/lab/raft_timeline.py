@@ -59,6 +59,9 @@ class _LinkFault:
         is_across = (src in nodes and dst in peers) or (src in peers and dst in nodes)
         return is_across and self.fault.kind == "partition"
 
+    def isolated(self, hosts: Collection[str]) -> Collection[str]:
+        return ()  # this rule's time is never skipped
+
     def affects(self, nodes: Collection[str]) -> bool:
         return True
 

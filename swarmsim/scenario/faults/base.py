@@ -324,7 +324,7 @@ class LinkFault(Fault):
 
 
 class LinkRule:
-    """The rule that a link fault installs in `sim.network`, which calls `verdict`, `blocks` and `affects`.
+    """The rule that a link fault installs in `sim.network`, whose `NetworkRule` describes the methods.
 
     `names` lists all hosts. Direction `in` selects packets sent to the target nodes, and port 0 means every port.
     """
@@ -365,3 +365,9 @@ class LinkRule:
 
     def affects(self, nodes: Collection[str]) -> bool:
         return not (self.nodes.isdisjoint(nodes) or self.peers.isdisjoint(nodes))
+
+    def isolated(self, hosts: Collection[str]) -> Collection[str]:
+        if self.port or not self.nodes or not self.peers or self.peers != set(hosts) - self.nodes:
+            return ()
+        node, peer = min(self.nodes), min(self.peers)  # the rule treats all such pairs alike
+        return self.nodes if self.blocks(node, peer) and self.blocks(peer, node) else ()

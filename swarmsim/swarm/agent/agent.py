@@ -43,6 +43,7 @@ from .service_binding import ServiceBinding
 from .session import (
     BACKOFF_MAX,
     RPC_TIMEOUT,
+    SYN_INTERVAL,
     WEIGHT_OBSERVED,
     FirstSessionTracker,
     Remotes,
@@ -191,6 +192,9 @@ class Agent(Machine):
             skipped = None
             if self._backoff and wait >= 0:
                 yield out.sleep(wait)
+            elif wait < 0 and manager and not out.absent(manager):  # a partition has dropped the SYNs so far
+                yield out.sleep(wait % SYN_INTERVAL)
+                wait -= wait % SYN_INTERVAL
             if epoch != self._epoch:
                 return  # the session was closed during the backoff
             try:
@@ -224,7 +228,9 @@ class Agent(Machine):
             manager, wait = self._draw_attempt(local, out)
             sent_at = failed_at + wait
             failed_at = sent_at + (RPC_TIMEOUT if manager in skipped.silent else 0)
-            if failed_at > out.now:
+            was_cut_off = manager is not None and manager in skipped.silent and not out.absent(manager)
+            last_chance = failed_at - SYN_INTERVAL if was_cut_off else failed_at
+            if last_chance > out.now:
                 return manager, sent_at - out.now
             self._observe_failure(manager, local)
 

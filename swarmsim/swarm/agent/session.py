@@ -19,6 +19,8 @@ WEIGHT_BIAS = 0.001
 #: The start of current gRPC's error message when a server's certificate is rejected.
 HANDSHAKE_ERROR = "transport: authentication handshake failed: tls: failed to verify certificate: x509:"
 RPC_TIMEOUT: Micros = 5_000_000
+#: Until that timeout, Linux repeats an unanswered SYN at this interval (tcp_syn_linear_timeouts).
+SYN_INTERVAL: Micros = 1_000_000
 BACKOFF_BASE: Micros = 100_000
 BACKOFF_MAX: Micros = 8_000_000
 

@@ -189,7 +189,7 @@ def _candidates(state: GossipState, now: Micros) -> list[str]:
     """Return the failed peers that might answer and are not yet forgotten.
 
     A host is *uncertain* if a fault may keep it from answering. If only failed peers are uncertain, their hosts must be
-    powered off. Those peers are skipped, because the simulator announces their return.
+    off or cut off. Those peers are skipped, because the simulator announces their return.
     """
     failed = [name for name in state.not_alive if _is_retried(state, state.members[name], now)]
     if not failed:

@@ -54,6 +54,9 @@ class Anomaly:
     def blocks(self, src: str, dst: str) -> bool:
         return False
 
+    def isolated(self, hosts: Collection[str]) -> Collection[str]:
+        return ()  # this rule's time is never skipped
+
     def affects(self, nodes: Collection[str]) -> bool:
         return any(node in self.slow for node in nodes)
 

@@ -12,7 +12,7 @@ machine, which starts the leader-only components.
     raft_only           a node that runs only a Raft member
     guard, keyrings     check certificates and roles between hosts, and track the gossip keys of all hosts
     overlays            tracks the nodes on each overlay network, and the time that a join takes
-    standstill          skips elections and attempts to connect while there can be no quorum
+    standstill          skips elections and attempts to connect where there can be no quorum
 
 A manager starts from its Raft directory. If that is lost, the manager asks to join again. The other managers recognize
 its node ID, so it gets its old Raft ID back, with an empty log. A node that lost its whole disk is no longer in a

@@ -1,16 +1,21 @@
-"""Skips the elections and the agents' connection attempts of a long run while too few managers are on for a quorum.
+"""Skips the elections and the agents' connection attempts of a long run where there can be no quorum.
 
 None of them can succeed. `SETTLE_TIME` after the last change, the remaining managers stop their tickers, and the agents
 stop trying (`out.standstill`). Any fault, repair or command ends this *standstill*. The tickers then continue where
 they stopped, which is as random a moment as any other, and the terms have grown by the number of skipped elections.
 Those elections are not in the trace.
 
-Nothing is skipped during a network fault, or if the managers' elections differ from SwarmKit's.
+Partitions divide the hosts into *sides*. Each side treats the others like hosts that are off (`Network.out_of_reach`),
+so a side with a quorum skips its heartbeats, gossip skips its probes, and every other side has its own standstill.
+
+Nothing is skipped during any other network fault, such as a partition of one port or one direction. No elections are
+skipped if they differ from SwarmKit's.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import dataclass
 from math import prod, sqrt
 from typing import NamedTuple
 
@@ -28,6 +33,8 @@ from .swarm_node import SwarmNode
 
 #: Enough for all sessions to fail, all backoffs to reach their limit, and about eight elections.
 SETTLE_TIME: Micros = 120 * SECOND
+#: Enough for about three elections. A partition is more expensive to wait for, because the whole swarm stays awake.
+PARTITION_SETTLE_TIME: Micros = 60 * SECOND
 #: These events are recorded before they take effect, so their effects meet a swarm that is awake.
 _CHANGES = (FaultStarted, FaultEnded, StepSent, EngineStarting)
 
@@ -38,6 +45,15 @@ class Survivor(NamedTuple):
     raft: RaftNode
     driver: Driver
     until_tick: Micros
+
+
+@dataclass
+class Side:
+    """Hosts that reach only each other, and have no quorum."""
+
+    hosts: list[str]
+    survivors: list[Survivor]
+    added_terms: int = 0  # how many of their skipped elections `catch_up` has counted
 
 
 class Standstill:
@@ -52,21 +68,28 @@ class Standstill:
         self._changed_at: Micros = 0
         self._is_check_scheduled = False
         self._since: Micros = 0  # when the current standstill began
-        self._stopped: list[Survivor] = []  # the managers whose tickers it has stopped
-        self._added_terms = 0  # how many of its elections `catch_up` has counted
+        self._stopped: list[Side] = []  # the sides whose tickers it has stopped
         if network.backs_off:  # the managers follow SwarmKit's rules
-            network.on_change.append(lambda node, cause: self._on_change())
+            network.on_change.append(lambda node, cause: self._on_change(cause))
 
     def _on_event(self, recorded: Recorded) -> None:
         if type(recorded.event) in _CHANGES:
-            self._on_change()
+            self._on_change(recorded.seq)
 
-    def _on_change(self) -> None:
+    def _on_change(self, cause: int) -> None:
+        network = self.network
         self._changed_at = self.env.now
-        if self.network.standstill is not None:
+        was_divided, network.out_of_reach = bool(network.out_of_reach), {}
+        if network.standstill:
             self._end()
-        if not self._is_check_scheduled and self.network.disturbed_hosts:
-            self._check_at(max(self.env.now + SETTLE_TIME, FIRST_HOUR))
+        if was_divided:
+            network.excused = {name for name in network.excused if not network.hosts[name].up}
+            network.disturb("", cause)
+        if not self._is_check_scheduled and (network.disturbed_hosts or network.rules):
+            self._check_at(max(self.env.now + self._settle_time(), FIRST_HOUR))
+
+    def _settle_time(self) -> Micros:
+        return PARTITION_SETTLE_TIME if self.network.rules else SETTLE_TIME
 
     def _check_at(self, when: Micros) -> None:
         self._is_check_scheduled = True
@@ -74,23 +97,49 @@ class Standstill:
 
     def _check(self) -> None:
         self._is_check_scheduled = False
-        if self.env.now < self._changed_at + SETTLE_TIME:
-            self._check_at(self._changed_at + SETTLE_TIME)
+        settle_time = self._settle_time()
+        if self.env.now < self._changed_at + settle_time:
+            self._check_at(self._changed_at + settle_time)
             return
-        survivors = self._survivors_without_quorum()
-        if survivors is None:
-            return
-        if self._have_settled([survivor.raft for survivor in survivors]):
-            self._begin(survivors)
-        else:
-            self._check_at(self.env.now + SETTLE_TIME)
+        groups = self._hosts_by_side()
+        if len(groups) > 1 and not self.network.out_of_reach:
+            self._divide(groups)
+        sides = []
+        for hosts in groups:
+            if (survivors := self._survivors_without_quorum(hosts)) is not None:
+                sides.append(Side(hosts, survivors))
+        if not all(self._have_settled([survivor.raft for survivor in side.survivors]) for side in sides):
+            self._check_at(self.env.now + settle_time)
+        elif sides:
+            self._begin(sides)
 
-    def _survivors_without_quorum(self) -> list[Survivor] | None:
-        """Return all running managers, or None unless it is certain that they cannot elect a leader."""
-        if self.network.rules or self.network.lossy or self.network.exact:
-            return None
+    def _hosts_by_side(self) -> list[list[str]]:
+        """Return the hosts of each side, or nothing unless all packets pass within a side and none between two."""
+        network = self.network
+        cuts = [rule.isolated(network.hosts) for rule in network.rules]
+        if network.lossy or network.exact or not all(cuts):
+            return []
+        groups: dict[tuple[bool, ...], list[str]] = {}
+        for name in network.hosts:
+            groups.setdefault(tuple(name in cut for cut in cuts), []).append(name)
+        return list(groups.values())
+
+    def _divide(self, groups: list[list[str]]) -> None:
+        self._listen()
+        for hosts in groups:
+            others = dict.fromkeys(name for group in groups if group is not hosts for name in group)
+            self.network.out_of_reach |= dict.fromkeys(hosts, others)
+        self.network.disturb("", 0)  # gossip looks at the network only when it is told of a change
+
+    def _listen(self) -> None:
+        listeners = self.network.trace.listeners
+        if self._on_event not in listeners:  # not from the start, because most runs never need it
+            listeners.append(self._on_event)
+
+    def _survivors_without_quorum(self, hosts: list[str]) -> list[Survivor] | None:
+        """Return the running managers of a side, or None unless it is certain that they cannot elect a leader."""
         survivors = []
-        for node in self.nodes.values():
+        for node in (self.nodes[name] for name in hosts if name in self.nodes):
             if not (node.host.up and node.runs_manager):
                 continue
             raft = node.raft
@@ -109,40 +158,49 @@ class Standstill:
         for raft in rafts:
             if raft.ticks_without_leader <= LOST_QUORUM_TICKS or raft.is_writing or not raft.raw.promotable():
                 return False
+            # A connection starts to back off with its first message, so each manager must have campaigned.
+            others = self.network.out_of_reach.get(raft.node, ())
+            if not all(self.network.peers.has_failed(raft.node, host) for host in raft.members() if host in others):
+                return False
         views = {(raft.term, raft.raw.conf, raft.raw.election_ticks()) for raft in rafts}
         return len(views) <= 1 and self.network.is_quiet(*(raft.node for raft in rafts))
 
-    def _begin(self, survivors: list[Survivor]) -> None:
+    def _begin(self, sides: list[Side]) -> None:
         network = self.network
-        if self._on_event not in network.trace.listeners:  # not earlier, because most runs never need it
-            network.trace.listeners.append(self._on_event)
-        network.standstill = {name for name in network.hosts if not network.has_power(name)}
-        self._since, self._added_terms = self.env.now, 0
-        self._stopped = survivors if self.skips_elections else []
-        for survivor in self._stopped:
-            survivor.driver.cancel_timer("tick")
+        self._listen()
+        without_power = {name for name in network.hosts if not network.has_power(name)}
+        for side in sides:
+            silent = without_power.union(network.out_of_reach.get(side.hosts[0], ()))
+            network.standstill |= dict.fromkeys(side.hosts, silent)
+        self._since = self.env.now
+        self._stopped = [side for side in sides if side.survivors and self.skips_elections]
+        for side in self._stopped:
+            for survivor in side.survivors:
+                survivor.driver.cancel_timer("tick")
 
     def catch_up(self) -> None:
         """Bring the managers' terms up to date, for a reader. Calling this does not change the course of the run."""
         if not self._stopped:
             return
-        raft = self._stopped[0].raft
-        mean, deviation = election_interval(len(self._stopped), *raft.raw.election_ticks())
-        expected = (self.env.now - self._since) / raft.tick / mean
-        # The central limit theorem of renewal processes gives the distribution of the count.
-        luck = rng.stream(self.network.seed, "standstill", str(self._since)).gauss()
-        terms = max(round(expected + luck * sqrt(expected) * deviation / mean), 0)
-        for survivor in self._stopped:
-            survivor.raft.skip_terms(terms - self._added_terms)
-        self._added_terms = terms
+        luck = rng.stream(self.network.seed, "standstill", str(self._since))
+        for side in self._stopped:
+            raft = side.survivors[0].raft
+            mean, deviation = election_interval(len(side.survivors), *raft.raw.election_ticks())
+            expected = (self.env.now - self._since) / raft.tick / mean
+            # The central limit theorem of renewal processes gives the distribution of the count.
+            terms = max(round(expected + luck.gauss() * sqrt(expected) * deviation / mean), 0)
+            for survivor in side.survivors:
+                survivor.raft.skip_terms(terms - side.added_terms)
+            side.added_terms = terms
 
     def _end(self) -> None:
         self.catch_up()
-        for raft, driver, until_tick in self._stopped:
-            driver.out.save(raft.storage.save(None, (), raft.raw.hard_state(), 0))
-            driver.set_timer("tick", until_tick, None)
+        for side in self._stopped:
+            for raft, driver, until_tick in side.survivors:
+                driver.out.save(raft.storage.save(None, (), raft.raw.hard_state(), 0))
+                driver.set_timer("tick", until_tick, None)
         self._stopped = []
-        self.network.standstill = None
+        self.network.standstill = {}
         for host in self.network.hosts.values():
             host.wake("agent", Disturbed(""))
 

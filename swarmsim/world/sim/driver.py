@@ -417,7 +417,7 @@ class DriverOutbox(Outbox):
         self.network.excused.add(node)
 
     def standstill(self) -> Collection[str] | None:
-        return self.network.standstill
+        return self.network.standstill.get(self.host.name)
 
     def can_send(self, node: str) -> bool:
         return not self.network.peers.has_failed(self.host.name, node)

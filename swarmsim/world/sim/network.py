@@ -65,6 +65,9 @@ class NetworkRule(Protocol):
     def affects(self, nodes: Collection[str]) -> bool:
         """Return whether the rule can affect a packet between any two of `nodes`."""
 
+    def isolated(self, hosts: Collection[str]) -> Collection[str]:
+        """Return the nodes that the rule cuts off completely from the other `hosts`, if that is all it does."""
+
 
 class ConnectionGuard(Protocol):
     """The TLS and authorization checks that keep hosts apart even though packets can pass between them."""
@@ -188,9 +191,12 @@ class Network:
         self.on_change: list[Callable[[str, int], None]] = []  # each is called with the arguments of `wake_sleepers`
         #: Hosts that are off, unresponsive or have a disk fault. Replaced on change, because gossip keeps the old dict.
         self.disturbed_hosts: dict[str, None] = {}
-        #: Managers that are off, and that a leader with a quorum has found inactive. `is_quiet` ignores them.
+        #: Absent managers that a leader with a quorum has found inactive. `is_quiet` ignores them.
         self.excused: set[str] = set()
-        self.standstill: set[str] | None = None  # during one, the hosts without power (see node/standstill)
+        #: For each host in a standstill, the hosts that do not answer it (see node/standstill).
+        self.standstill: dict[str, set[str]] = {}
+        #: While a partition is being skipped, each host -> the hosts that are not on its side. Otherwise empty.
+        self.out_of_reach: dict[str, dict[str, None]] = {}
         # The network is not quiet before this time, because messages that faults delayed are still in flight.
         self._late_until: Micros = 0
         self._links: dict[tuple[str, str, int], NetworkLink] = {}  # by port, so gossip never affects other traffic
@@ -537,6 +543,10 @@ class Network:
         """Wake the machines that skip heartbeats or probes, because the host `node` changed, or a rule if it is ""."""
         for callback in self.on_change:
             callback(node, cause)
+        self.disturb(node, cause)
+
+    def disturb(self, node: str, cause: int) -> None:
+        """Wake the machines and connections that skip their work, without calling `on_change`."""
         self.peers.wake(cause)
         for address in list(self.sleepers):
             host = self.hosts[address.node]
@@ -545,6 +555,8 @@ class Network:
 
     def is_quiet(self, *nodes: str) -> bool:
         """Return whether every exchange among `nodes` is certain to succeed. This draws no random numbers."""
+        if self.out_of_reach:
+            nodes = tuple(node for node in nodes if not (node in self.excused and self.is_absent(node, nodes[0])))
         if self.refused_pairs or self.env.now < self._late_until or self._is_unreliable(nodes, PORT_CONTROL):
             return False
         if self.peers.down and self.peers.has_outage_among(nodes):
@@ -553,7 +565,9 @@ class Network:
         return not disturbed or all(node not in disturbed or node in self.excused for node in nodes)
 
     def is_absent(self, node: str, sender: str) -> bool:
-        """Return whether `node` is off in a long run, and nothing else affects what `sender` sends to it."""
+        """Return whether `node` is off or out of reach in a long run, and nothing else affects `sender`'s packets."""
+        if self.out_of_reach and node in self.out_of_reach[sender]:
+            return True
         if self.env.now < FIRST_HOUR or self.hosts[node].up:
             return False
         return not self._is_unreliable((sender, node), PORT_CONTROL)
@@ -566,11 +580,16 @@ class Network:
 
     def disturbed_for_gossip(self, node: str) -> Collection[str] | None:
         """Return the hosts that cannot gossip with `node`, or None if any of its exchanges could fail."""
-        if node in self.disturbed_hosts or self._is_unreliable(self.hosts, PORT_GOSSIP):
+        disturbed = self.disturbed_hosts
+        if node in disturbed:
+            return None
+        if self.out_of_reach:
+            disturbed = disturbed | self.out_of_reach[node]
+        elif self._is_unreliable(self.hosts, PORT_GOSSIP):
             return None
         if self.ciphers is None:
-            return self.disturbed_hosts
-        return {**self.disturbed_hosts, **self.ciphers.incompatible_hosts(node)}
+            return disturbed
+        return {**disturbed, **self.ciphers.incompatible_hosts(node)}
 
     def set_health(self, node: str, healthy: bool) -> None:
         """Record whether a host is healthy: up, responsive and without a disk fault."""

@@ -305,7 +305,7 @@ class ConnectionOutage:
 
     def _skip_dials(self, started_at: Micros) -> Generator[simpy.Event, None, Micros]:
         """Wait for `wake`. Return the start of the next dial, or of an earlier one that is still waiting for ARP."""
-        duration = 0 if self.network.has_power(self.dst) else ARP_LIMIT
+        duration = 0 if self._receives_from_peer() else ARP_LIMIT
         self._wakeup = simpy.Event(self.env)
         yield self._wakeup
         started_at = replay_start(started_at, self.env.now, self.random_source)

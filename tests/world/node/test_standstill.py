@@ -1,4 +1,4 @@
-"""After a run's first hour, the time in which managers are off is skipped, and the swarm wakes as if it was not."""
+"""After a run's first hour, outages of managers and partitions are skipped, and the swarm wakes as if they were not."""
 
 from __future__ import annotations
 
@@ -27,14 +27,21 @@ OUTAGES: dict[str, tuple[int, dict[str, Any], list[dict[str, Any]]]] = {
     "one of three left": (3, {"crash": ["m1", "m2"]}, []),
     "two of five left": (5, {"crash": ["m2", "m3", "m4"]}, [{"crash": "m5", "for": "10s"}]),
     "only manager": (1, {"crash": "m1"}, [{"crash": "w1", "for": "1m"}]),
+    "follower cut off": (3, {"partition": "m2"}, []),
+    "leader and worker cut off": (3, {"partition": ["m1", "w1"]}, [{"crash": "w2", "for": "1m"}]),
+    "worker cut off": (3, {"partition": "w1"}, [{"scale": "web", "replicas": 4}]),
+    "two of five cut off": (5, {"partition": ["m2", "m3"]}, []),
+    "three sides cut off": (3, {"partition": "m2"}, [{"partition": "m3", "for": "5m"}]),
+    "one cut off, one crashed": (3, {"partition": "m2"}, [{"crash": "m3", "for": "5m"}]),
 }
 
 
 def simulation(managers: int, timeline: list[dict[str, Any]], seed: int = 1, **keys: Any) -> Simulation:
+    gossip = keys.pop("gossip", False)
     cluster = {"managers": managers, "workers": 2, **keys.pop("cluster", {})}
     services = {"web": {"image": "web:1", "deploy": {"replicas": 3}}}
     scenario = swarmsim.Scenario(cluster=cluster, services=services, timeline=timeline, **keys)
-    return Simulation(scenario, seed, live=False, gossip=False)
+    return Simulation(scenario, seed, live=False, gossip=gossip)
 
 
 def outage(name: str, length: str, seed: int = 1, **keys: Any) -> Simulation:
@@ -161,3 +168,26 @@ def test_elections_are_held_if_an_entry_waits_for_one() -> None:
     *_, crash = simulation(3, timeline, duration="71m").run_to_end().trace.of(events.HostCrashed)
 
     assert crash.event.node == "w1"
+
+
+def test_a_manager_that_was_cut_off_deposes_the_leader_with_its_skipped_terms() -> None:
+    *_, elected = outage("follower cut off", "10h").run_to_end().trace.of(events.BecameLeader)
+
+    assert elected.event.term == pytest.approx(36_000 / 14.5, rel=0.015)
+
+
+@pytest.mark.slow
+def test_gossip_is_skipped_during_a_partition_and_does_not_change_the_digest() -> None:
+    name = "leader and worker cut off"
+    short, long = (outage(name, length, gossip=True).run_to_end() for length in ("1h", "10h"))
+
+    assert long.sim_events < 1.3 * short.sim_events
+    assert long.digest == outage(name, "10h").run_to_end().digest
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("keys", [{"at": "50m"}, {"direction": "in"}, {"port": 2377}, {"peers": "managers"}], ids=str)
+def test_every_election_is_held_in_an_early_or_incomplete_partition(keys: dict[str, Any]) -> None:
+    run = simulation(3, [{"at": "61m", "partition": "m2", "for": "5m", **keys}])
+
+    assert len(list(run.run_to_end().trace.of(events.BecameCandidate))) >= 300 // 20

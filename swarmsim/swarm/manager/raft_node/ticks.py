@@ -5,8 +5,8 @@ tells its followers to sleep (`SkipHeartbeats`), and stops its own ticker. It wa
 membership changes, and any network change wakes all members. A member that wakes advances its Raft core (`self.raw`) as
 if all the skipped ticks had happened.
 
-In a long run, a leader also skips heartbeats while a minority of the members is off (`out.absent`), once it has found
-them inactive. It then excuses them, so that its followers and the agents can skip their heartbeats too.
+In a long run, a leader also skips heartbeats while a minority of the members is off or cut off (`out.absent`), once it
+has found them inactive. It then excuses them, so that its followers and the agents can skip their heartbeats too.
 """
 
 from __future__ import annotations
@@ -65,6 +65,8 @@ class TickingLayer(RaftNodeState):
         """Sleep if this follower has the same leader, term and commit index. Otherwise, wake the leader."""
         if self._skipping_since is not None:
             return
+        if not self.raw.leader_id and out.absent(src.node):
+            return  # this message is the simulator's, so it crosses a partition
         leader, raw = self.group.find(src.node), self.raw
         in_sync = (raw.leader_id, raw.current_term, raw.commit_index) == (leader, message.term, message.commit)
         if in_sync and message.at > self._disturbed_at and not self._processing_ready and out.quiet(*self.members()):
