@@ -103,6 +103,20 @@ def test_eight_variants_fit_on_a_screen_without_what_never_fails(capsys: Capture
     assert second["difference"]["down_per_year"]["value"] == pytest.approx(-first["down_per_year"]["value"])
 
 
+def test_the_managers_get_a_table_if_only_they_differ(capsys: Capture) -> None:
+    pinned = "services.web.deploy.placement.constraints=[node.role==worker]"
+    failures = "timeline=[{kill: web, mtbf: 5d}, {crash: m1, mtbf: 2d, for: 10m}]"
+
+    main(
+        f"sweep kills.yaml --set cluster.workers=1 --set '{pinned}' --set '{failures}' "
+        "--set cluster.managers=1,3 --service web --seeds 1..4 --figure ''"
+    )
+
+    out = " ".join(capsys.readouterr().out.split())
+    assert "no difference that these seeds can prove. Downtime a year of the managers" in out
+    assert "the managers: difference from the first variant" in out
+
+
 def test_the_ranking_changes_no_finding_and_advises_no_change_that_loses_data() -> None:
     plain = main(f"{SURVIVE} power --workers 0")
 
@@ -128,6 +142,8 @@ def test_ctrl_c_reports_the_price_of_keeping_data_so_far(monkeypatch: pytest.Mon
     ranking = main(f"{SURVIVE} gone --workers 2 --mtbf 70d --mttr 1h --markdown r.md", 130)["ranking"]
 
     assert ranking["seeds"] == [1]
+    assert sum("3 managers" in change["change"] for change in ranking["changes"]) == 1
+    assert "saves" not in [change["result"] for change in ranking["changes"]]  # one seed proves nothing
     assert ["db"] in [change["keeps_data"] for change in ranking["changes"]]
     for text in (capsys.readouterr().out, Path("r.md").read_text()):
         assert "Keeps the data of db" in text

@@ -27,19 +27,30 @@ class Change(NamedTuple):
     repair_factor: float = 1
 
     @property
+    def effect(self) -> frozenset[str]:
+        """What it changes in a run without updates. Several findings may have fixes with the same effect."""
+        settings = (setting for each in self.candidates for setting in each.diff_settings)
+        experiments = (replace(each.experiment, settings=()) for each in self.candidates if each.experiment)
+        return frozenset(
+            [
+                *(repr((path, value)) for path, value in settings if set(path).isdisjoint(QUIET_KEYS)),
+                *(repr(experiment) for experiment in experiments if experiment != FixExperiment()),
+            ]
+        )
+
+    @property
     def concerns_only_updates(self) -> bool:
-        paths = [path for each in self.candidates for path, _ in each.diff_settings or [((), None)]]
-        return bool(paths) and not any(set(path).isdisjoint(QUIET_KEYS) for path in paths)
+        return bool(self.candidates) and not self.effect
 
 
 def list_changes(report: Report, bench: Bench, remedies: Iterable[Remedy]) -> list[Change]:
-    """Return the tested fixes, more nodes, and quicker repairs."""
+    """Return the tested fixes, more nodes, and quicker repairs. Of those with one effect, the simplest is kept."""
     found = [
-        *(_of_remedy(report, remedy) for remedy in remedies),
+        *sorted((_of_remedy(report, remedy) for remedy in remedies), key=lambda change: -len(change.candidates)),
         *_more_nodes(report, bench),
         Change(judged(Fix("repair nodes in half the time"), []), repair_factor=0.5),
     ]
-    return list({change.fix.text: change for change in found}.values())
+    return list({change.effect or change.fix.text: change for change in found}.values())
 
 
 def _of_remedy(report: Report, remedy: Remedy) -> Change:
@@ -48,6 +59,8 @@ def _of_remedy(report: Report, remedy: Remedy) -> Change:
     for service in services:
         actions = [action(each) for each in remedy.fixes if each.service == service]
         texts.append((f"{report.short_name(service)}: " if service else "") + join_and(actions, len(actions)))
+    if any(each.experiment and each.experiment.more_nodes for each in remedy.fixes) and all(services):
+        texts[-1] += " (new nodes get the same labels)"
     caveats = [f"First confirm that {confirmation(remedy)}."] if confirmation(remedy) else []
     caveats += [f"Trade-off: {trade_off(remedy)}."] if trade_off(remedy) else []
     fix = Fix(report.hide_variables("; ".join(texts)), caveats=tuple(map(report.hide_variables, caveats)))
@@ -57,13 +70,17 @@ def _of_remedy(report: Report, remedy: Remedy) -> Change:
 def _more_nodes(report: Report, bench: Bench) -> Iterator[Change]:
     """New nodes get no labels, because a label may mark the node that has a service's data."""
     scenario = report.survey.scenario
-    additions = {"add a worker": [((scenario.workers or scenario.managers)[-1], "worker")]}
+    additions = {"add a worker": [((scenario.workers or scenario.managers)[0], "worker")]}
     if (count := len(scenario.managers)) < 3:
         additions[f"run 3 managers instead of {count}"] = [(scenario.managers[0], "manager")] * (3 - count)
     # On one node, the survey has left out the failures of nodes.
     with_nodes = replace(bench, surveyor=replace(bench.surveyor, choose=default_cases))
     for text, nodes in additions.items():
-        candidate = Candidate(text, experiment=FixExperiment(unlabelled_nodes=tuple(nodes)))
+        has_labels = any(host.labels for host in scenario.hosts if host.name == nodes[0][0])
+        experiment = (
+            FixExperiment(unlabelled_nodes=tuple(nodes)) if has_labels else FixExperiment(more_nodes=tuple(nodes))
+        )
+        candidate = Candidate(text, experiment=experiment)
         costs = []
         for (cause, service), symptom in with_nodes.survey([candidate], {"gone"}).symptoms.items():
             if cause.category is Category.DATA and symptom.problem.severe and symptom.key not in bench.before.symptoms:

@@ -18,7 +18,7 @@ Times are in seconds, and `null` means never.
 - `ranking`: with `--mtbf`, its `seeds`, the `uptime` of each entry point as in the report of `sweep`, and the sorted
   `changes`. Each `change` has what it `saves` for each entry point (`down_per_year` and `outages_per_year`), the
   services for which it `keeps_data`, its `costs` and `caveats`, and a `result`: `saves`, `keeps data`, `costs`,
-  `harmful`, `no difference` or `not measured`. `only_for_updates` lists the fixes that were not simulated.
+  `harmful`, `uncertain`, `no difference` or `not measured`. `only_for_updates` lists the other fixes.
 - `counts`: the number of findings in each category.
 - `failures`: each failure case with its `name`, `state`, `median` and `worst` recovery time, `requests` and affected
   `services`. A service has `down`, `degraded`, `back_after`, `longest_unreachable` and `total_unreachable`. The last

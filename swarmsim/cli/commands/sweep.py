@@ -86,6 +86,8 @@ def sweep(
     outputs = Outputs({"log": log, "figure": figure, "csv": csv, "sweep json": json_}, force, plan.measures)
     shapes = product(*(axis.settings() if overrides.mtbf else [axis.first()] for axis in axes))
     echo_assumed_cluster(*(plan.spec.adding(set=settings).load() for settings in shapes))
+    if plan.grid.has_rates and len(plan.assumed_labels) > 1:
+        echo("assumed: other node labels for each variant, so pinned tasks meet other failures; add --label")
     run_log = None if log is None else plan.open_log(log)
     if run_log is not None and run_log.outdated:
         echo(f"{log}: {count_of(len(run_log.outdated), 'result')} from another version of swarmsim, kept but not used")

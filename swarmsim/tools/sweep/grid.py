@@ -126,11 +126,13 @@ class SweepPlan:
         _check_grid(spec, axes, seeds)
         self.variants = []
         self._specs: list[RunSpec] = []
+        self.assumed_labels: set[tuple[str, ...]] = set()  # the distinct ones among the variants
         self.has_clients = has_rates = False
         for settings in product(*(axis.settings() for axis in axes)):
             scenario = _load_variant(spec, settings)
             measured_services(scenario, service, ())  # raises if `service` does not exist
             self.has_clients |= any(entry.verb == "request" for entry in scenario.timeline)
+            self.assumed_labels.add(tuple(option for option in scenario.assumed if option.startswith("--label")))
             has_rates |= scenario.has_rates
             if target is not None and not scenario.has_rates:
                 raise SwarmsimError("--target needs failures at a rate; for example, add --mtbf 30d --mttr 1h")

@@ -226,15 +226,17 @@ class SweepGrid:
         first, *others = map(self.samples, self.variants)
         return {name: [None, *(own[name].minus(first[name]) for own in others)] for name in first}
 
+    def differs(self, name: str) -> bool:
+        return any(difference and difference.is_measurable for difference in self.differences[name])
+
     @cached_property
     def failing_subjects(self) -> list[str]:
         """The subjects that were down or not measured. The main ones come first, and among them those that differ."""
         main = self.main_subjects
 
         def rank(name: str) -> tuple[bool, bool, bool, float]:
-            differs = any(difference and difference.is_measurable for difference in self.differences[name])
             down = sum(row.down_per_year.value for row in self.all_uptimes[name] if row.outages)
-            return name not in main, name == LEADER, not differs, -down
+            return name not in main, not self.differs(name), name == LEADER, -down
 
         uptimes = self.all_uptimes.items()
         return sorted(
@@ -419,13 +421,16 @@ class SweepGrid:
         from swarmsim.analysis.plots.yearly_downtime import Bar, downtime_figure
 
         names = [name for name in self.failing_subjects if not self.target or name in self.main_subjects]
+        verdicts = [f"{self.verdict(variant).verdict}: " if self.target else "" for variant in self.variants]
         panels = {
             subject_name(name): [
-                Bar(row.down_per_year.value, row.causes, row.observed) for row in self.all_uptimes[name]
+                Bar(row.down_per_year.value, row.causes, verdict + row.observed)
+                for verdict, row in zip(verdicts, self.all_uptimes[name], strict=True)
             ]
             for name in names or self.subjects[:1]
         }
-        heading = f"{self.name}, {'up to ' if self.target else ''}{count_of(len(self.seeds), 'seed')}"
+        seeds = count_of(len(self.seeds), "seed")
+        heading = f"{self.name}, target {self.target.text}" if self.target else f"{self.name}, {seeds}"
         return downtime_figure(heading, dimensions, panels, self.target.allowed if self.target else None)
 
     def _plot_measures(self, dimensions: Sequence[Dimension]) -> Picture:

@@ -35,12 +35,15 @@ from .uptime_report import basis
 
 #: A change gets no more than these first seeds if it alters no downtime by more than this fraction in any of them.
 FIRST_SEEDS, NO_EFFECT = 3, 0.02
+#: A saving of more than this fraction of the downtime is worth naming, even if chance could explain it.
+SIZEABLE = 0.1
 
 
 class Saving(NamedTuple):
     fix: Fix
     saved: dict[str, Difference]  # by subject; empty if the change was not measured
     keeps_data: list[str]  # the services that no longer start without their data
+    is_sizeable: bool  # the mean saving of some subject exceeds `SIZEABLE`
 
     @property
     def effects(self) -> list[tuple[str, Difference]]:
@@ -66,11 +69,14 @@ class Saving(NamedTuple):
             return "keeps data"
         if self.seconds < 0:
             return "costs"
+        if self.is_sizeable:
+            return "uncertain"
         return "no difference" if self.saved else "not measured"
 
 
 _HEADINGS = {
     "saves": "What to change first (each change by itself):",
+    "uncertain": "These may save downtime, but it takes more --seeds to tell:",
     "keeps data": "These keep data, and save no downtime:",
     "costs": "These add downtime:",
     "harmful": "Not advised as the stack is now, whatever they save:",
@@ -135,7 +141,9 @@ class Ranking:
             kept = [name for name in losing_data(before) if is_complete and name not in losing_data(after)]
             lost = (name for name in losing_data(after) if name not in losing_data(before))
             costs = [Cost("empty-volume", (name,), f"{name} starts without its data", Basis.SIMULATED) for name in lost]
-            savings.append(Saving(judged(change.fix, [], costs), saved, kept))
+            limits = {name: SIZEABLE * self.grid.all_uptimes[name][0].down_per_year.value for name in saved}
+            is_sizeable = any(each.down_per_year.value > limits[name] for name, each in saved.items())
+            savings.append(Saving(judged(change.fix, [], costs), saved, kept, is_sizeable))
         return sorted(savings, key=lambda saving: (saving.result == "harmful", -saving.seconds))
 
     def _lines(self) -> Iterator[str]:
@@ -185,6 +193,8 @@ def _sentences(saving: Saving) -> Iterator[str]:
     """Describe the largest saving, the largest loss, and the price of the change."""
     gains = [(name, saved) for name, saved in saving.effects if saved.down_per_year.value > 0]
     losses = [(name, saved.negated) for name, saved in reversed(saving.effects) if saved.down_per_year.value < 0]
+    if saving.result == "uncertain":
+        gains = [max(saving.saved.items(), key=lambda item: item[1].down_per_year.value)]
     if saving.keeps_data and not losses:  # state the price even if it is uncertain
         name, saved = min(saving.saved.items(), key=lambda item: item[1].down_per_year.value)
         losses = [(name, saved.negated)] if saved.down_per_year.value < 0 else []

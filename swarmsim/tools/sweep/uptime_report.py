@@ -19,7 +19,7 @@ from .run_downtime import ENTRY_POINT, subject_name
 from .target import TargetVerdict
 
 #: Without `--all`, further subjects get tables only while all tables fit into this many lines.
-MAX_TABLE_LINES = 24
+MAX_TABLE_LINES = 30
 #: Without `--all`, the number of variants or subjects that a list names.
 MAX_NAMED = 3
 
@@ -28,7 +28,7 @@ def uptime_report(grid: SweepGrid, everything: bool) -> Iterator[str]:
     names = grid.failing_subjects or grid.subjects
     if everything:
         names = list(dict.fromkeys([*names, *grid.subjects]))
-    yield from paragraph(_target_answer(grid) if grid.target else _comparison(grid, names[0]))
+    yield from paragraph(_target_answer(grid) if grid.target else _comparison(grid, names))
     yield ""
     tables = list(_target_table(grid)) if grid.target else []
     omitted: list[str] = []
@@ -51,14 +51,17 @@ def uptime_report(grid: SweepGrid, everything: bool) -> Iterator[str]:
 # ---- the answer ------------------------------------------------------------------------------------------
 
 
-def _comparison(grid: SweepGrid, name: str) -> str:
-    """Say what differs for the first of the `failing_subjects`."""
+def _comparison(grid: SweepGrid, names: Sequence[str]) -> str:
+    """Say what differs for the first subject, and if nothing does, for the next one that differs."""
+    name = names[0]
     rows, subject = grid.all_uptimes[name], subject_name(name)
     if len(rows) == 1:
         return f"Downtime a year of {subject}: {rows[0].observed}."
     differing = [n for n, each in enumerate(grid.differences[name]) if each and each.is_measurable]
     if not differing:
-        return f"These seeds show no difference between the variants. Downtime a year of {subject}: {_range_of(rows)}."
+        same = f"Downtime a year of {subject}: {_range_of(rows)}, with no difference that these seeds can prove."
+        others = [other for other in names if grid.differs(other)]
+        return f"{same} {_comparison(grid, others)}" if others else same
     n = min(differing, key=lambda n: (bool(rows[n].lost_data), rows[n].down_per_year.value))
     first, other = (f"{rows[i].observed} with {grid.name_of(grid.variants[i])}" for i in (0, n))
     return f"Downtime a year of {subject}: {first}, but {other}."
@@ -170,15 +173,22 @@ def _causes(grid: SweepGrid, rows: dict[Variant, MeanUptime], everything: bool) 
 
 def _difference_table(grid: SweepGrid, name: str, even_if_equal: bool) -> Iterator[str]:
     differences = grid.differences[name]
-    if any(each and (even_if_equal or each.is_measurable) for each in differences):
+    if grid.differs(name) or (even_if_equal and any(differences)):
         cells = [
-            [format_time_estimate(each.down_per_year, "+"), format_estimate(each.outages_per_year, "+")]
+            [
+                format_time_estimate(each.down_per_year, "+"),
+                format_estimate(each.outages_per_year, "+", number=_format_count),
+            ]
             if each
             else ["", ""]
             for each in differences
         ]
         title = f"{subject_name(name)}: difference from the first variant, with the same seeds (*: beyond chance)"
         yield from grid.table(title, ["down a year", "outages a year"], cells, [], first_row=1)
+
+
+def _format_count(count: float) -> str:
+    return format_number(round(count, 3), "+")
 
 
 def _worst_run(grid: SweepGrid, variant: Variant, name: str) -> str:
@@ -227,12 +237,12 @@ def _rare_outage(grid: SweepGrid, variants: Sequence[Variant]) -> Iterator[str]:
     if pairs:
         variant, name = max(pairs, key=rank)
         rare = variant.rare[name]
-        length = "for the rest of the run" if rare.is_endless else f"for {format_time(rare.length)}"
-        yield from paragraph(f"Failures close together took {subject_name(name)} down {length} ({rare.cause}).")
+        length = "to the end" if rare.is_endless else f"for {format_time(rare.length)}"
+        yield from paragraph(f"Rare case, from an extra run: {subject_name(name)} down {length} ({rare.cause}).")
         yield f"again: {variant.dense_command(name)}"
     for variant in variants:
         stores = [name for name, rare in variant.rare.items() if rare.loses_data and not name.startswith(ENTRY_POINT)]
         if stores and not any(run.starts_without_data for run in grid.downtimes(variant, stores[0])):
             label = f" with {grid.name_of(variant)}" if grid.axes else ""
-            yield from paragraph(f"warning: when failures came close together{label}, {stores[0]} lost its data.")
+            yield from paragraph(f"warning: in an extra run with frequent failures{label}, {stores[0]} lost its data.")
             return
