@@ -45,12 +45,12 @@ class Change(NamedTuple):
 
 def list_changes(report: Report, bench: Bench, remedies: Iterable[Remedy]) -> list[Change]:
     """Return the tested fixes, more nodes, and quicker repairs. Of those with one effect, the simplest is kept."""
-    found = [
+    changes = [
         *sorted((_of_remedy(report, remedy) for remedy in remedies), key=lambda change: -len(change.candidates)),
         *_more_nodes(report, bench),
         Change(judged(Fix("repair nodes in half the time"), []), repair_factor=0.5),
     ]
-    return list({change.effect or change.fix.text: change for change in found}.values())
+    return list({change.effect or change.fix.text: change for change in changes}.values())
 
 
 def _of_remedy(report: Report, remedy: Remedy) -> Change:

@@ -80,8 +80,8 @@ def _close_together(scenario: Scenario, group: Sequence[TimelineEntry]) -> dict[
 
 
 def _failures(expected: float) -> int:
-    """Return more failures than an unlucky run has, so that a limit on restarts is reached if it can be."""
-    return min(MAX_FAILURES, max(MIN_FAILURES, ceil(expected + 2 * sqrt(expected) + 4)))
+    """Return as many failures as an unlucky run has, so that a limit on restarts is reached if it can be."""
+    return min(MAX_FAILURES, max(MIN_FAILURES, ceil(expected + 2 * sqrt(expected))))
 
 
 def _during(fault: TimelineEntry, rated: Sequence[TimelineEntry], duration: Micros) -> dict[str, Micros]:

@@ -92,19 +92,21 @@ def spread_of(totals: Sequence[float], squares: float) -> float:
     return max(squares, len(totals) * _variance(totals)) if len(totals) > 1 else squares
 
 
-def margin_of_mean(values: Sequence[float], z: float) -> float:
+def margin_of_mean(values: Sequence[float], z: float, min_variance: float = 0) -> float:
     """Return half the width of Student's interval, for two or more values. The quantile is that of Wallace (1959)."""
     freedom = len(values) - 1
     quantile = sqrt(freedom * (exp((z * (8 * freedom + 3) / (8 * freedom + 1)) ** 2 / freedom) - 1))
-    return quantile * sqrt(_variance(values) / len(values))
+    return quantile * sqrt(max(min_variance, _variance(values)) / len(values))
 
 
-def mean_difference(changes: Sequence[float], unseen_in_base: float, unseen: float) -> Estimate:
+def mean_difference(
+    changes: Sequence[float], unseen_in_base: float, unseen: float, min_variance: float = 0
+) -> Estimate:
     """Estimate the mean of paired differences. Either side may have events of its `unseen` size that no run had."""
     mean = fmean(changes)
     if len(changes) == 1:
         return Estimate(mean, None, None)
-    margin, events = margin_of_mean(changes, Z), -log(TAIL) / len(changes)
+    margin, events = margin_of_mean(changes, Z, min_variance), -log(TAIL) / len(changes)
     return Estimate(mean, mean - hypot(margin, events * unseen_in_base), mean + hypot(margin, events * unseen))
 
 

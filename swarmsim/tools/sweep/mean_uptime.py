@@ -15,6 +15,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from decimal import Decimal
 from math import ceil, nan, sqrt
+from statistics import fmean
 from typing import NamedTuple
 
 from swarmsim.analysis.history.down_causes import shares
@@ -148,8 +149,11 @@ class DowntimeSample:
         scale = YEAR * 2 * len(pairs) / sum(run.measured + other.measured for run, other in pairs)
         down = [YEAR * (run.total / run.measured - other.total / other.measured) for run, other in pairs]
         count = [YEAR * (run.outages / run.measured - other.outages / other.measured) for run, other in pairs]
+        # A few seeds can be alike by luck. A difference varies at least as much as the two deviations differ.
+        own, other = (scale * sqrt(fmean(run.squares for run in runs)) for runs in zip(*pairs, strict=True))
         return Difference(
-            mean_difference(down, scale * base.unseen, scale * self.unseen), mean_difference(count, scale, scale)
+            mean_difference(down, scale * base.unseen, scale * self.unseen, (own - other) ** 2),
+            mean_difference(count, scale, scale),
         )
 
 

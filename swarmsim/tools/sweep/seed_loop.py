@@ -137,7 +137,7 @@ class _Job(NamedTuple):
 
 @dataclass(frozen=True)
 class _SweepWorker:
-    """Runs one variant on one seed."""
+    """Runs one variant on one seed. Without `measures`, only the downtimes are wanted, and the run is not judged."""
 
     sweep: str  # a unique ID, so that a reused process does not take a variant from an earlier sweep
     measures: dict[str, MeasureSpec]
@@ -162,14 +162,14 @@ class _SweepWorker:
         return SweepRun(
             job.source.spec,
             seed,
-            result.state,
-            unused=result.unused,
+            result.state if self.measures else "UNKNOWN",
+            unused=result.unused if self.measures else (),
             variant=variant,
             recovered=has_recovered(result.history, services),
             values=[reading.value for reading in readings],
             open_ended=[reading.open_ended for reading in readings],
             downtimes=read_downtimes(result, services) if self.has_rates else {},
-            caveats=self._caveats(result),
+            caveats=self._caveats(result) if self.measures else (),
             assumptions=list(assumptions(result.history)) if self.has_rates else (),
             guessed=guessed_needs(result, services) if self.has_rates else (),
             rare=self._rare_outages(scenario, subjects_of(result, services), job.again) if job.has_dense_runs else None,

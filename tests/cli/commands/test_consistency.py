@@ -30,7 +30,7 @@ ALIASES = {("shrink", "--save")} | {
 #: Options that do not apply, because these commands generate the failures themselves.
 INAPPLICABLE_OPTIONS = {
     "explore": {"--crash", "--mtbf", "--mttr", "--request", "--failure"},
-    "survive": {"--crash", "--mtbf", "--mttr", "--missing"},
+    "survive": {"--crash", "--missing"},
 }
 FILE_COMMANDS = ("run", "test", "validate", "survive", "explore", "shrink", "sweep", "diff", "why", "play", "serve")
 

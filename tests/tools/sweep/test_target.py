@@ -92,3 +92,9 @@ def test_the_interval_of_a_difference_holds_the_true_saving() -> None:
 
 def test_the_margin_agrees_with_the_table_of_students_distribution() -> None:
     assert margin_of_mean([-1, 1] * 5, Z) == pytest.approx(2.262 / 3, rel=0.01)
+
+
+def test_seeds_that_are_alike_by_luck_do_not_narrow_a_difference() -> None:
+    before = DowntimeSample([downtime(YEAR, [HOUR] * 100, True, False)] * 4, 1)
+
+    assert before.minus(DowntimeSample([QUIET] * 4, 1)).down_per_year.low < 90 * HOUR
