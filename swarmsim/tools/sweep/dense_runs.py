@@ -6,6 +6,7 @@ longest planned faults also get one each. Repairs keep their length, so the outa
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from math import ceil, sqrt
 from statistics import fmean
@@ -18,6 +19,8 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
+from swarmsim.trace.events import ContainerFailing, FaultEnded, FaultStarted
+from swarmsim.trace.recorder import Recorded
 from .run_downtime import chance_outages, ended_early, is_planned, length_of
 
 #: Dense runs have a seed of their own, so that their result does not depend on `--seeds`.
@@ -30,6 +33,7 @@ MIN_FAILURES, MAX_FAILURES = 12, 50
 MAX_PLANNED = 3
 #: The seconds that an unseen outage is taken to last if nothing touched the subject: an election and a moved task.
 MIN_UNSEEN = 60
+MAX_RESTARTS = 200
 
 
 class RareOutage(NamedTuple):
@@ -113,6 +117,29 @@ def _mean_repair(entry: TimelineEntry) -> Micros:
 
 def _whole_seconds(time: float) -> Micros:
     return max(1, round(time / UNITS["s"])) * UNITS["s"]
+
+
+class EndlessRestarts:
+    """Ends a dense run once a service keeps failing for lack of another, although all is repaired.
+
+    Days of such restarts would take many minutes to simulate, and would show nothing new.
+    """
+
+    def __init__(self) -> None:
+        self._repairs: set[str] = set()
+        self._failures: Counter[str] = Counter()
+
+    def __call__(self, recorded: Recorded) -> bool:
+        event = recorded.event
+        if type(event) is FaultStarted and event.duration:
+            self._repairs.add(event.entry)
+        elif type(event) is FaultEnded:
+            self._repairs.discard(event.entry)
+            self._failures.clear()
+        elif type(event) is ContainerFailing and event.needs and not self._repairs:
+            self._failures[event.name] += 1
+            return self._failures[event.name] > MAX_RESTARTS
+        return False
 
 
 def read_rare_outage(result: Result, subject: Subject, settings: Sequence[Setting], duration: Micros) -> RareOutage:

@@ -26,7 +26,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.signals import postponing
 from swarmsim.text import format_names
 from ..judged_run import run
-from .dense_runs import SEED, RareOutage, dense_settings, read_rare_outage
+from .dense_runs import SEED, EndlessRestarts, RareOutage, dense_settings, read_rare_outage
 from .grid_results import SweepGrid, SweepRun, Variant, default_measures
 from .run_downtime import ended_early, guessed_needs, read_downtimes, subjects_of
 
@@ -181,11 +181,13 @@ class _SweepWorker:
         worst: dict[str, RareOutage] = {}
         for settings in dense_settings(scenario):
             try:
-                result = run(scenario.with_run_settings(settings), SEED, gossip=False)
+                result = run(scenario.with_run_settings(settings), SEED, gossip=False, until=EndlessRestarts())
             except ScenarioError:  # it has too many failures to simulate, so nothing is ruled out
                 return dict.fromkeys(names, RareOutage((scenario.duration or 0) / 2e6, 0, False, "", (), False))
             except SwarmsimError as error:
                 raise SwarmsimError(f"{error}\nagain: {again(SEED, *settings)}") from None
+            if result.history.entries.steady_at is None:
+                break
             services = measured_services(scenario, self.service, result.history.downtime)
             for name, subject in subjects_of(result, services).items():
                 outage = read_rare_outage(result, subject, settings, scenario.duration or 0)

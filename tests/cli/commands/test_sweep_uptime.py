@@ -80,7 +80,7 @@ def test_the_managers_are_down_for_an_election_or_without_a_quorum() -> None:
 
 
 def test_a_run_that_ends_early_is_reported_with_its_command(monkeypatch: pytest.MonkeyPatch, capsys: Capture) -> None:
-    def run(scenario: Any, seed: int, gossip: bool) -> swarmsim.Result:
+    def run(scenario: Any, seed: int, gossip: bool, **_: Any) -> swarmsim.Result:
         return swarmsim.run(scenario, seed, gossip=gossip, until=lambda event: seed == 2 and event.at > 600e6)
 
     monkeypatch.setattr("swarmsim.tools.sweep.seed_loop.run", run)

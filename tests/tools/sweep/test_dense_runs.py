@@ -58,6 +58,14 @@ def test_a_hang_that_a_health_check_ends_leaves_the_interval_narrow() -> None:
     assert sweep(text).uptimes["app"][0].percent.low > 99.9
 
 
+def test_a_dense_run_does_not_simulate_days_of_restarts() -> None:
+    grid = sweep(ONE_NODE + NEEDS.replace("{db: fail}", "db") + "timeline: [{kill: db, mtbf: 99d}]", 1)
+
+    rare = grid.variants[0].rare["db"]
+    assert rare.is_endless
+    assert rare.length < 3600
+
+
 def test_an_unseen_election_outlasts_a_short_repair() -> None:
     text = APP.replace("managers: 1", "managers: 3") + "timeline: [{crash: leader, mtbf: 9000d, for: 1s}]"
 
