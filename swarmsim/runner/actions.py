@@ -125,6 +125,8 @@ class LiveActions:
         has_open_expectations = bool(original.expect) and original_may_go_on
         stops_early = has_open_expectations or original.has_rates or any(state.fired_at is None for state in states)
         data = {key: value for key, value in original.data.items() if key not in _REWRITTEN_KEYS}
+        if original.has_rounds:  # their number depends on `duration`
+            data["duration"], stops_early = original.data["duration"], True
         data["timeline"] = list(self.entries)
         if original.data.get("expect"):
             data["expect"] = original.data["expect"]

@@ -157,6 +157,9 @@ class Simulation:
             self.trace.record(FailuresEnded(max(0, self.timeline.repairs_due - ended_at)), ended_at, 0)
             if reason == "duration" and (end := end_of_recovery(self.timeline)) > ended_at:
                 ended_at, reason = self._run_until_end(end)
+        if self.scenario.has_rounds and not self.scenario.stops_early:
+            while reason == "duration" and (end := end_of_recovery(self.timeline)) > ended_at:
+                ended_at, reason = self._run_until_end(end)
         scenario = self.scenario.with_drawn(self.timeline.drawn)
         self.cluster.standstill.catch_up()
         self._events_before_end = len(self.trace)

@@ -14,9 +14,9 @@ from swarmsim.scenario.language.time_refs import STEADY, TimeRef
 
 
 class OpenEntries:
-    """The counts of open entries. `anchor` returns the label of the entry that a start time is relative to."""
+    """The counts of open entries. `anchor` returns the labels of the entries that a start time waits for."""
 
-    def __init__(self, entries: Iterable[TimelineEntry], anchor: Callable[[TimeRef], str]) -> None:
+    def __init__(self, entries: Iterable[TimelineEntry], anchor: Callable[[TimeRef], list[str]]) -> None:
         entries = list(entries)
         self.under_way = len(entries)
         self.waiting = 0
@@ -26,15 +26,16 @@ class OpenEntries:
         self._dependents: dict[str, list[str]] = {}
         conditions = []
         for entry in entries:
-            if entry.when is not None:
+            if entry.when is not None or (entry.at.entry and len(anchor(entry.at)) > 1):
                 conditions.append(entry.label)
             elif entry.at.anchor == STEADY:
                 self._dependents.setdefault(STEADY, []).append(entry.label)
             elif entry.at.anchor is not None:
-                self._dependents.setdefault(anchor(entry.at), []).append(entry.label)
+                self._dependents.setdefault(anchor(entry.at)[0], []).append(entry.label)
         self._set_waiting([*conditions, *self._dependents.get(STEADY, ())], waits=True)
 
     def mark_fired(self, label: str) -> None:
+        """Record that an entry has started, or is now certain to."""
         self._set_waiting([label], waits=False)
 
     def mark_steady(self) -> None:

@@ -25,7 +25,7 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim import rng
 from .invariant_setup import limits_of
 from .targets import NoMatch
-from .timeline import BEGIN_PRIORITY, ProcessBody, TimelineRunner
+from .timeline import BEGIN_PRIORITY, EntryState, ProcessBody, TimelineRunner
 
 #: Exponential times are rounded to this, so that the last bits of a platform's logarithm do not matter.
 RESOLUTION: Micros = 1_000
@@ -113,9 +113,10 @@ class RateRunner:
 
 
 def end_of_recovery(timeline: TimelineRunner) -> Micros:
-    """Return when the checks and expectations can judge the recovery from the last drawn failure."""
+    """Return when the checks and expectations can judge the recovery from the last drawn failure or round."""
     scenario = timeline.scenario
     ends = [state.ended_at for state in timeline.states.values() if state.entry.rate and state.ended_at]
+    ends += [_busy_until(state) for state in timeline.states.values() if state.entry.is_periodic and not state.reason]
     if not ends:
         return 0
     bound = ConvergenceBound(limits_of(scenario))
@@ -126,6 +127,14 @@ def end_of_recovery(timeline: TimelineRunner) -> Micros:
         limit = e.within[1] if e.within else e.restored_within or 0
         waits.append(limit + e.after.low if e.after else e.bound or 0)
     return max(ends) + max(waits) + bound.quiet_time
+
+
+def _busy_until(state: EntryState) -> Micros:
+    """Return the latest time that is known so far at which an entry acts."""
+    if state.fired_at is None:
+        return state.due_at or 0
+    length = state.injection.duration if state.injection else getattr(state.entry.action, "retry", 0)
+    return state.ended_at or state.fired_at + (length or 0)
 
 
 def _exponential(mean: Micros, uniform: float) -> Micros:

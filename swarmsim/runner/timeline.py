@@ -66,6 +66,7 @@ class EntryState:
     ended: simpy.Event
     lifted: simpy.Event  # ends a fault without `for`; only a live simulation triggers it
     met_at: Micros | None = None  # when its `when` condition became true
+    due_at: Micros | None = None  # when it will fire, or begin to wait for its condition
     fired_at: Micros | None = None
     ended_at: Micros | None = None
     reason: str = ""  # the reason why the entry did not fire, or ""
@@ -157,10 +158,10 @@ class TimelineRunner:
     def _new_state(self, entry: TimelineEntry) -> EntryState:
         return EntryState(entry, simpy.Event(self.env), simpy.Event(self.env), simpy.Event(self.env))
 
-    def _anchored_to(self, time_ref: TimeRef) -> str:
-        """Return the label of the entry that the time is relative to."""
+    def _anchored_to(self, time_ref: TimeRef) -> list[str]:
+        """Return the labels of the entries that the time is relative to."""
         assert time_ref.anchor is not None
-        return self.scenario.anchors.find(time_ref.anchor).label
+        return self.scenario.anchors.awaited(time_ref.anchor)
 
     def start(self) -> None:
         """Start all processes. They run in the order of creation, so the first request precedes every entry."""
@@ -241,7 +242,9 @@ class TimelineRunner:
         if isinstance(anchor_time, str):
             self._mark_not_fired(state, anchor_time)
             return
-        start_time = anchor_time + offset
+        start_time = state.due_at = anchor_time + offset
+        if entry.when is None and entry.at.at_end:
+            self.open_entries.mark_fired(entry.label)
         if self.scenario.restores_state and not self._is_part_of_state(entry):
             if not self.created:
                 yield self._creation_done
@@ -257,9 +260,9 @@ class TimelineRunner:
                 return
             state.met_at = anchor_time = self.env.now
             # The condition holds at the end of this microsecond, and entries begin at the start of one.
-            start_time = self.env.now + max(1, draws.pick_time("wait", *entry.wait))
+            start_time = state.due_at = self.env.now + max(1, draws.pick_time("wait", *entry.wait))
         run_end = self.scenario.duration
-        if run_end is not None and start_time > run_end and not self.scenario.stops_early:
+        if run_end is not None and start_time > run_end and not (self.scenario.stops_early or entry.is_periodic):
             self._mark_not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
             return
         yield self.event_at(start_time, BEGIN_PRIORITY + entry.order)
@@ -338,13 +341,14 @@ class TimelineRunner:
                     return str(reason)
             assert self.steady_at is not None, "steady came without a time"
             return self.steady_at
-        state = self.states[self._anchored_to(time_ref)]
-        event = state.ended if time_ref.at_end else state.fired
-        if not event.processed:
-            yield event
-        if state.reason:
-            return f"`{state.entry.label}` did not fire"
-        at = state.ended_at if time_ref.at_end else state.fired_at
+        for label in self._anchored_to(time_ref):
+            state = self.states[label]
+            event = state.ended if time_ref.at_end else state.fired
+            if not event.processed:
+                yield event
+            if state.reason:
+                return f"`{label}` did not fire"
+        at = self.time_of(TimeRef(time_ref.anchor))
         assert at is not None, f"{time_ref} came without a time"
         return at
 
@@ -478,6 +482,10 @@ class TimelineRunner:
             yield from self._make_up_for_pause(state.fired_at or 0, END_PRIORITY + state.entry.order)
         state.error, state.answer = context.error, context.answer
         self._mark_ended(state)
+        if state.error and step.refused is None and state.entry.round:
+            for other in self.states.values():
+                if other.fired_at is None and other.entry.round == state.entry.round:
+                    self._mark_not_fired(other, f"`{state.entry.label}` was refused")
 
     def _register_stack(self, entry: TimelineEntry) -> None:
         """Register the stack or service that a live entry introduces, which earlier entries must not see."""
@@ -506,6 +514,8 @@ class TimelineRunner:
         self._notify()
 
     def _mark_not_fired(self, state: EntryState, reason: str) -> None:
+        if state.reason:
+            return  # its round was stopped
         state.reason = reason
         self.open_entries.mark_finished(state.entry.label)
         self.trace.record(EntryNotFired(state.entry.label, reason), self.env.now, 0)
@@ -551,6 +561,6 @@ class TimelineRunner:
             return time_ref.low
         if time_ref.anchor == STEADY:
             return None if self.steady_at is None else self.steady_at + time_ref.low
-        state = self.states[self._anchored_to(time_ref)]
-        at = state.ended_at if time_ref.at_end else state.fired_at
-        return None if at is None else at + time_ref.low
+        states = [self.states[label] for label in self._anchored_to(time_ref)]
+        times = [state.ended_at if time_ref.at_end else state.fired_at for state in states]
+        return None if None in times else max(at or 0 for at in times) + time_ref.low

@@ -60,7 +60,8 @@ def _references(scenario: Scenario) -> Iterator[_Reference]:
         for key, text in _written({"at": entry.at, "when": in_when, **entry.targets}, entry.index, scenario):
             yield _Reference(key, text, entry.line, (entry.verb, key))
     for e in scenario.expect:
-        followed = scenario.anchors.find(str(e.batches[0].anchor)).index if e.batches else None
+        follows_steps = e.batches and e.batches[0].entry not in scenario.anchors.runbooks
+        followed = scenario.anchors.find(str(e.batches[0].anchor)).index if follows_steps else None
         values = {"from": e.from_, "until": e.until, e.subject: e.target, "nodes": e.nodes}
         for key, text in _written(values, followed, scenario):
             yield _Reference(key, text, e.line, (e.subject, e.aspect))

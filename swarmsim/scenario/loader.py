@@ -32,6 +32,7 @@ from .language.cluster_schema import ClusterConfig, HostConfig
 from .language.problems import ProblemCollector, no_line, yaml_syntax_hint
 from .language.repetition import EntryDraft
 from .language.resolved import Expectation, TimelineEntry
+from .language.runbooks import literal_each_warnings
 from .language.schema import TEN_YEARS, BudgetConfig, CommandConfig, as_list
 from .language.selectors import KnownNames
 from .language.time_refs import AnchorResolver, OptionEntryName
@@ -168,7 +169,11 @@ class Scenario:
         assert self.cluster is not None, "a scenario without a cluster passed"
         size_warnings += heartbeat_warnings(self.cluster, self.managers, self.timeline, time_limit or 0)
         # Collect the stacks' warnings last, because checking `update` entries may have added some.
-        self.warnings = [*size_warnings, *self._stack_warnings(from_options=preloaded_stack is not None)]
+        self.warnings = [
+            *size_warnings,
+            *literal_each_warnings(self.timeline),
+            *self._stack_warnings(from_options=preloaded_stack is not None),
+        ]
 
     def _read_run_keys(self, problems: ProblemCollector) -> Micros | None:
         """Read the keys that refer to no node or service. Return the value of `duration`, ignoring `stop_at`."""
@@ -359,6 +364,10 @@ class Scenario:
     @property
     def has_rates(self) -> bool:
         return any(entry.rate is not None for entry in self.timeline)
+
+    @property
+    def has_rounds(self) -> bool:
+        return any(entry.is_periodic for entry in self.timeline)
 
     @property
     def is_size_assumed(self) -> bool:

@@ -1,4 +1,4 @@
-"""A shorthand means its expansion: `times`, `parallel`, `for_each`, `--crash`, `--request` and `--set`.
+"""A shorthand means its expansion: `times`, `parallel`, `for_each`, `repeat`, `--crash`, `--request` and `--set`.
 
 Each case is written twice, and the long form uses no code of the product. Both must give the same events at the same
 times, and the same verdicts. An expectation with the `after` of a repeated entry stands for one per repetition.
@@ -18,6 +18,13 @@ import swarmsim
 from tests.support import nightly
 
 Keys = dict[str, Any]
+PERIOD = 1000
+SECOND_ROUND = {
+    "10s": "1010s",
+    "steady": "steady + 1000s",
+    "steady + 5s": "steady + 1005s",
+    "steady + 1s..9s": "steady + 1001s..1009s",
+}
 SERVICES: list[Keys] = [
     {"deploy": {"mode": "global"}},
     {"deploy": {"mode": "replicated-job", "replicas": 2}, "x-sim": {"run": "25s"}},
@@ -44,6 +51,7 @@ class Case:
         self.short, self.long = Form(), Form()
         self.options: Keys = {}
         self.replicas = 3
+        self.length: Keys = {}
         self.other = self.random.choice(SERVICES)
         shorthands = [self.add_times, self.add_parallel, self.add_for_each]
         shorthands[seed % 3]("a")
@@ -64,9 +72,9 @@ class Case:
         waits = {"at": "steady", "when": {"service": "web", "running": "1.."}, "wait": "2s"}
         return self.random.choice([{"at": "10s"}, {"at": "steady + 5s"}, {"at": "steady + 1s..9s"}, waits])
 
-    def later(self, start: Keys, first: str, seconds: int) -> Keys:
+    def later(self, start: Keys, first: str, seconds: int, delay: int = 0) -> Keys:
         """Return the time that many seconds after the start of the entry `first`."""
-        fixed = {"10s": f"{10 + seconds}s", "steady + 5s": f"steady + {5 + seconds}s"}
+        fixed = {"10s": f"{10 + delay + seconds}s", "steady + 5s": f"steady + {5 + delay + seconds}s"}
         return {"at": fixed.get(start["at"], f"{first} + {seconds}s")}
 
     def batches(self) -> tuple[Any, int, list[list[str]]]:
@@ -103,25 +111,35 @@ class Case:
     def add_for_each(self, name: str) -> None:
         selector, width, batches = self.batches()
         empty, ready = {"service": "web", "running": 0, "nodes": "each"}, {"node": "each", "state": "ready"}
-        first = self.random.choice([{"drain": "each"}, {"pause": "each"}, {"kill": "one of web"}, self.fault("each")])
+        if selector == "managers" and self.random.random() < 0.5:
+            ready = {"node": "each", "reachability": "reachable"}
+        retry = self.random.choice([{}, {"retry": "10s"}, {"retry": "2m"}])
+        first = self.random.choice(
+            [{"drain": "each", **retry}, {"pause": "each"}, {"kill": "one of web"}, self.fault("each")]
+        )
         before = self.random.choice([{}, {"wait": "5s"}, {"wait": "1s..4s"}, {"when": empty}])
         after = self.random.choice([{}, {"wait": "5s"}, {"when": ready}, {"when": ready, "wait": "1s..3s"}])
         steps = [
             {**first, "name": f"{name}_first"},
             {**before, **self.fault("each"), "name": name},
-            {**after, "activate": "each", "name": f"{name}_last"},
+            {**after, **retry, "activate": "each", "name": f"{name}_last"},
         ]
-        start, pace = self.add_turns(steps, batches)
+        rounds = self.random.choice([1, 2])
+        start, pace = self.add_turns(steps, batches, rounds)
+        if rounds > 1:
+            pace["repeat"], self.length = f"{PERIOD}s", {"duration": f"{rounds * PERIOD}s"}
         self.short.timeline.append({**start, **pace, "for_each": selector, "parallel": width, "do": steps})
-        self.add_expectations(name, len(batches))
+        self.add_expectations(name, rounds * len(batches))
 
-    def add_turns(self, steps: list[Keys], batches: list[list[str]]) -> tuple[Keys, Keys]:
+    def add_turns(self, steps: list[Keys], batches: list[list[str]], rounds: int = 1) -> tuple[Keys, Keys]:
         """Write the steps out for each batch. Return the keys for the start and the pace of the short form."""
         start, every = self.start(), self.random.choice([0, 0, 10, 30])
-        at = start
-        for n, nodes in enumerate(batches):
-            if n and every:
-                at = self.later(start, steps[0]["name"], n * every)
+        for n, nodes in enumerate(batches * rounds):
+            round_, turn = divmod(n, len(batches))
+            if not turn:
+                at = {**start, "at": SECOND_ROUND[start["at"]]} if round_ else start
+            elif every:
+                at = self.later(start, label(steps[0]["name"], n - turn), turn * every, round_ * PERIOD)
             for step in steps:
                 entry = {**at, **with_nodes(step, nodes[0] if len(nodes) == 1 else nodes)}
                 entry["name"] = label(step["name"], n)
@@ -151,6 +169,7 @@ class Case:
         keys = {
             "cluster": {"managers": len(self.managers), "workers": 3},
             "services": {"web": web, "other": {"image": "other:1", **self.other}},
+            **self.length,
             "timeline": form.timeline,
             "expect": [item for group in form.expect for item in group],
         }
@@ -178,6 +197,12 @@ def test_a_shorthand_means_its_expansion(seed: int, tmp_path: Path) -> None:
     short = swarmsim.run(swarmsim.load(case.write(case.short, 3, file), **case.options), seed)
     long = swarmsim.run(swarmsim.load(case.write(case.long, case.replicas, file)), seed)
 
+    steps = {entry.label for entry in short.scenario.timeline if entry.step}
+    if stops := [action.ended_at for action in short.history.entries.actions if action.error and action.label in steps]:
+        # The law's exception: a refused step stops a runbook, whereas the entries that are written out go on.
+        assert short.state == long.state == "FAIL"
+        assert [r for r in short.trace if r.at < min(stops)] == [r for r in long.trace if r.at < min(stops)]
+        return
     assert short.digest == long.digest
     assert states(short, case.short) == states(long, case.long)
     assert (short.passed, short.outcome) == (long.passed, long.outcome)

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ClientStarted, EntryNotFired, FaultStarted, StepAnswered, StepSent
+from swarmsim.trace.events import ClientStarted, EntryNotFired, FaultStarted, NodeChanged, StepAnswered, StepSent
 from swarmsim.trace.recorder import Recorded
+from .stopped_rounds import StoppedRounds
 from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, EntryToCheck, Handlers, State, Verdict, format_seconds
 from .violation import Violation, violation
 
@@ -36,6 +37,11 @@ class TimelineCheck:
             StepSent: self._on_step_sent,
             StepAnswered: self._on_step_answered,
         }
+        self._rounds = StoppedRounds(entries)
+        self._stopped: set[str] = set()  # the entries that did not fire because their round was stopped
+        self._stops: dict[int, tuple[int, int]] = {}  # the round that each of `_failures` stopped, by its position
+        if any(entry.round for entry in entries):
+            self.handlers[NodeChanged] = self._rounds.on_node_changed
 
     def verdict(self, end: Micros) -> Verdict:
         unknown = list(self._unknown)
@@ -44,15 +50,20 @@ class TimelineCheck:
             text = f"`{step}` was sent at {format_seconds(at)} and not answered before the end"
             unknown.append(self._violation("step-not-answered", label, text, at, verb))
         for label in self._entries:
-            if label not in self._fired:
+            if label not in self._fired and label not in self._stopped:
                 unknown.append(self._violation("entry-not-fired", label, f"`{label}` did not fire", end))
         problems = self._failures + unknown
         if not problems:
             return Verdict(self.name, PASS, NOTHING_SEEN, always=True)
         state: State = FAIL if self._failures else UNKNOWN
-        first, *others = problems
+        first = problems[0]
         line = first.facts["line"]
-        details = tuple(problem.text for problem in others)
+        texts = []
+        for n, problem in enumerate(problems):
+            texts.append(problem.text)
+            if n in self._stops:
+                texts.append(self._rounds.describe(self._stops[n], self._fired))
+        details = tuple(texts[1:])
         return Verdict(self.name, state, first.text, line, details, always=True, violations=tuple(problems))
 
     def _violation(self, kind: str, label: str, text: str, at: Micros, verb: str = "") -> Violation:
@@ -61,6 +72,9 @@ class TimelineCheck:
 
     def _on_not_fired(self, recorded: Recorded) -> None:
         e: EntryNotFired = recorded.event
+        if e.entry in self._entries and self._entries[e.entry].round in self._rounds.refused:
+            self._stopped.add(e.entry)
+            return
         # So that `verdict` does not report it a second time.
         self._fired[e.entry] = None
         text = f"`{e.entry}` did not fire: {e.reason}"
@@ -68,10 +82,12 @@ class TimelineCheck:
 
     def _on_entry_started(self, recorded: Recorded) -> None:
         self._fired[recorded.event.entry] = None
+        if (entry := self._entries.get(recorded.event.entry)) and entry.round:
+            self._rounds.on_start(*entry.round)
 
     def _on_step_sent(self, recorded: Recorded) -> None:
         e: StepSent = recorded.event
-        self._fired[e.entry] = None
+        self._on_entry_started(recorded)
         self._waiting[e.entry, e.target] = (e.verb, recorded.at)
 
     def _on_step_answered(self, recorded: Recorded) -> None:
@@ -85,6 +101,8 @@ class TimelineCheck:
         if not refusal and e.error:
             kind = "step-refused"
             text = f"{step} was refused at {at}: {error}"
+            if entry and entry.round and self._rounds.refused.setdefault(entry.round, e.entry) == e.entry:
+                self._stops[len(self._failures)] = entry.round
         elif refusal and not e.error:
             kind = "step-accepted"
             text = f"{step} was accepted at {at}, but was expected to be refused with `{refusal}`"

@@ -173,6 +173,8 @@ class EntryToCheck:
     line: int = 0
     refused: str = ""  # the error text with which the step must be refused
     is_request: bool = False  # whether it is an Engine API request
+    round: tuple[int, int] | None = None  # for a step of a runbook; see `TimelineEntry.round`
+    turn: tuple[str, ...] = ()  # and the nodes that it is for
 
 
 def event_violation(check: str, at: Micros, seq: int, text: str, rule: str = "", subject: str = "") -> Violation:

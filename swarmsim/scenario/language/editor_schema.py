@@ -123,6 +123,9 @@ FOR_EACH_KEYS = {
         "Entries without `at`, `times`, `every` or `parallel`. Each begins when the one before it has ended, after its "
         "own `when` and `wait`. `each` stands for the node, and `agent.each` for a global service's task on it.",
     ),
+    "repeat": _key(
+        _DURATION, "Start a new round at this interval, until `duration`. A round that has begun is finished."
+    ),
 }
 _HAS_START = {"anyOf": [{"required": ["at"]}, {"required": ["when"]}, {"required": ["mtbf"]}]}
 

@@ -17,6 +17,7 @@ from swarmsim.errors import Problem, ScenarioError
 from swarmsim.text import closest_match, describe_value, format_names, key_without_value, quoted_number_error
 from ..compose.reader import read_text
 from ..compose.yaml_hints import with_yaml_hint
+from .hints import intended_word
 from .schema import comparison_hint
 from .vocabulary import FUTURE_KEYS
 
@@ -201,7 +202,7 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
         return f"{text}; write multiple values as a list: [{', '.join(items)}]" if items else ""
     if key in FUTURE_KEYS:
         return f"`{key}` is reserved but not supported yet; see docs/reference/scenario-keys.md#reserved-words"
-    close = closest_match(key, known)
+    close = intended_word(key, known)
     if close:
         return f"{text}; did you mean `{close}`?"
     return f"{text}; valid keys are {format_names(known)}"

@@ -45,6 +45,7 @@ class Runbook(NamedTuple):
     when: Any
     wait: tuple[Micros, Micros]
     repeat: Repeat
+    period: Micros | None = None  # the value of the key `repeat`
 
 
 @dataclass

@@ -83,6 +83,16 @@ class TimelineEntry:
         return self.name or f"{self.verb} {self.ordinal}"
 
     @property
+    def round(self) -> tuple[int, int] | None:
+        """Identifies the round of a runbook to which the entry belongs."""
+        return (self.index, self.step.round or 0) if self.step else None
+
+    @property
+    def is_periodic(self) -> bool:
+        """Whether it is a step of a runbook with `repeat`, which the run waits for even after its `duration`."""
+        return self.step is not None and self.step.round is not None
+
+    @property
     def is_drawn(self) -> bool:
         return self.rate is not None and bool(self.repeats)
 

@@ -2,25 +2,31 @@
 
 Each step of `do` becomes a repeated entry with one repetition per batch of nodes, named as in `repetition.py`. It is
 anchored to the end of the step before it, or to the start of an instant fault, which has no end. So if one step does
-not fire, neither do those that wait for it.
+not fire, neither do those that wait for it. With `repeat`, all of this is one *round*, and the numbers of the
+repetitions continue in the next.
 
-`each` is replaced only inside `do`, and only where nodes or tasks are expected. It is therefore no reserved name.
+`each` is replaced only inside `do`, where nodes, tasks or the value of a constraint are expected. It is therefore no
+reserved name.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import re
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from .problems import ProblemCollector
+from swarmsim.api.values import Micros, parse_duration
+from .problems import Path, ProblemCollector
 from .repetition import EntryDraft, Runbook, node_batches, nth_label
+from .resolved import TimelineEntry
 from .selectors import EACH, KnownNames
 from .time_refs import RunbookStep, TimeRef
 
-RUNBOOK_KEYS = ("for_each", "do", "at", "when", "wait", "name", "parallel", "every")
+RUNBOOK_KEYS = ("for_each", "do", "at", "when", "wait", "name", "parallel", "every", "repeat")
 #: The largest timeline to which runbooks may be expanded.
 MAX_ENTRIES = 5_000
+_WITH_EACH = re.compile(rf"(?<![a-zA-Z])(?:[a-z]+[-_])?{EACH}(?![a-zA-Z])(?:[-_][a-z]+)?")
 
 
 def expand_runbook(
@@ -33,18 +39,51 @@ def expand_runbook(
         text = f"`for_each` makes the timeline longer than {MAX_ENTRIES} entries; write a larger `parallel`"
         problems.add(path, text)
         batches = []
+    room = (MAX_ENTRIES - entries_before) // (len(batches) * len(steps)) if batches else 0
+    rounds = _count_rounds(runbook, room, (*path[:2], "repeat"), known, problems) if batches else 1
     entries: list[EntryDraft] = []
-    for n, nodes in enumerate(batches or [known.names[:1]]):
-        labels = {step.label: nth_label(step.label, n) for step in steps}
-        for number, step in enumerate(steps):
-            entry = _for_nodes(step, nodes, labels, problems)
-            entry.step = RunbookStep(runbook.name, number, len(entries) / MAX_ENTRIES)
-            if n:
-                entry.name = entry.label = labels[step.label]
-                entry.repeats = step.label
-            _schedule(entry, runbook, n, entries, begins_batch=number == 0)
-            entries.append(entry)
+    for round_ in range(rounds):
+        delay = round_ * (runbook.period or 0)
+        shifted = runbook._replace(at=runbook.at.plus(delay, delay), has_own_at=runbook.has_own_at or round_ > 0)
+        earlier: list[EntryDraft] = []
+        for n, nodes in enumerate(batches or [known.names[:1]]):
+            labels = {step.label: nth_label(step.label, round_ * len(batches) + n) for step in steps}
+            for number, step in enumerate(steps):
+                entry = _for_nodes(step, nodes, labels, problems)
+                order, own_round = len(entries) / MAX_ENTRIES, round_ if runbook.period else None
+                entry.step = RunbookStep(runbook.name, number, order, own_round, tuple(nodes), step is steps[-1])
+                if n or round_:
+                    entry.name = entry.label = labels[step.label]
+                    entry.repeats = step.label
+                _schedule(entry, shifted, n, earlier, begins_batch=number == 0)
+                earlier.append(entry)
+                entries.append(entry)
     return entries
+
+
+def parse_period(value: Any) -> Micros:
+    if value in (0, "0") or not parse_duration(value):
+        raise ValueError("the time from one round to the next must be more than zero; write repeat: 30d")
+    return parse_duration(value)
+
+
+def _count_rounds(runbook: Runbook, limit: int, path: Path, known: KnownNames, problems: ProblemCollector) -> int:
+    """Return how many rounds begin before the scenario's `duration`, or 1 after a problem."""
+    if runbook.period is None:
+        return 1
+    if known.entries.duration is None:
+        problems.add(path, "`repeat` requires the scenario's `duration`; write duration: 90d at the top of the file")
+        return 1
+    try:
+        start = known.entries.earliest(runbook.at) or 0
+    except ValueError:
+        return 1  # the cycle is reported later
+    rounds = len(range(start, known.entries.duration, runbook.period))
+    if rounds > limit:
+        text = f"{rounds:,} rounds make the timeline longer than {MAX_ENTRIES} entries"
+        problems.add(path, f"`repeat`: {text}; write a longer `repeat` or a shorter `duration`")
+        return 1
+    return max(1, rounds)
 
 
 def _schedule(entry: EntryDraft, runbook: Runbook, n: int, earlier: list[EntryDraft], begins_batch: bool) -> None:
@@ -55,23 +94,23 @@ def _schedule(entry: EntryDraft, runbook: Runbook, n: int, earlier: list[EntryDr
             entry.when = runbook.when
             entry.wait = (runbook.wait[0] + entry.wait[0], runbook.wait[1] + entry.wait[1])
     elif begins_batch and runbook.repeat.every is not None:
-        entry.at = _batch_start(runbook, n, entry)
+        entry.at = _batch_start(runbook, n, entry, earlier)
     else:
         entry.at = TimeRef(f"{earlier[-1].label}.end" if earlier[-1].has_end else earlier[-1].label)
     if entry.when is None:
         entry.at, entry.wait = entry.at.plus(*entry.wait), (0, 0)
 
 
-def _batch_start(runbook: Runbook, n: int, first_step: EntryDraft) -> TimeRef:
+def _batch_start(runbook: Runbook, n: int, first_step: EntryDraft, earlier: list[EntryDraft]) -> TimeRef:
     """Return the start of batch `n`. If that is not fixed, count back from the first step of an earlier batch."""
     assert runbook.repeat.every is not None
     low, high = runbook.repeat.every
     if low != high:
-        start = TimeRef(nth_label(first_step.repeats, n - 1), low, high)
+        start = TimeRef(earlier[-len(earlier) // n].label, low, high)
     elif runbook.when is None and runbook.at.low == runbook.at.high:
         return runbook.at.plus(n * low, n * low)
     else:
-        start = TimeRef(first_step.repeats, n * low, n * low)
+        start = TimeRef(earlier[0].label, n * low, n * low)
     wait = first_step.wait[0]
     if first_step.when is not None:  # otherwise the wait is added again
         wait = min(wait, start.low)
@@ -90,6 +129,8 @@ def _for_nodes(step: EntryDraft, nodes: list[str], labels: Mapping[str, str], pr
     for key in ("token", "key"):  # they can name the step that printed the value
         if getattr(action, key, None) in labels:
             changes[key] = labels[getattr(action, key)]
+    if step.verb == "update" and "deploy" in action.patch:
+        changes["deploy"] = problems.check_key((*step.path, "deploy"), _in_constraints, action.patch["deploy"], nodes)
     if isinstance(when, Mapping):
         when = dict(when)
         for key, value in when.items():
@@ -111,6 +152,41 @@ def _replace_each(selector: Any, nodes: list[str], labels: Mapping[str, str], se
     if selector == EACH:
         return nodes[0] if len(nodes) == 1 else nodes
     return f"{labels[name]}.target" if suffix == "target" and name in labels else selector
+
+
+def _in_constraints(value: Any, nodes: list[str], key: str = "") -> Any:
+    """Replace `each` in the constraints among these Compose keys. `!= each` excludes all nodes of the turn."""
+    if isinstance(value, Mapping):
+        return {name: _in_constraints(item, nodes, name) for name, item in value.items()}
+    if key != "constraints" or not isinstance(value, list):
+        return value
+    constraints = []
+    for text in value:
+        match = re.fullmatch(rf"(.*([=!]=)\s*){EACH}\s*", str(text))
+        if match and match[2] == "==" and len(nodes) > 1:
+            raise ValueError(f"`{text}` takes one node, but `each` stands for several; remove `parallel`")
+        constraints += [match[1] + node for node in nodes] if match else [text]
+    return constraints
+
+
+def literal_each_warnings(timeline: Sequence[TimelineEntry]) -> Iterator[str]:
+    """Warn about each text in a step that still has the word `each`."""
+    for entry in timeline:
+        if entry.step and not entry.repeats and EACH not in entry.step.turn:
+            texts = _texts([value for key, value in entry.action if key != "refused"])
+            for word in dict.fromkeys(word for text in texts for word in _WITH_EACH.findall(text)):
+                yield (
+                    f"`{word}` in the step `{entry.label}` is taken literally; "
+                    "`each` is replaced only as a whole node name, in SERVICE.each, and as the value of a constraint"
+                )
+
+
+def _texts(value: Any) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, Mapping | list | tuple):
+        for item in value.items() if isinstance(value, Mapping) else value:
+            yield from _texts(item)
 
 
 def _only_node(nodes: Sequence[str], path: tuple[Any, ...], problems: ProblemCollector) -> str:

@@ -339,7 +339,7 @@ def _parse_target(entry: str, known: KnownNames) -> TargetOf:
     assert known.entries is not None, "no timeline to look in"
     if known.lacks_entries:
         return TargetOf(entry)
-    if entry in known.entries.runbooks or entry.endswith(".end"):
+    if known.entries.steps_of(entry) or entry.endswith(".end"):
         raise ValueError(f"`{entry}.target`: `{entry}` is not a step or a fault; name one, or write the nodes")
     referenced = known.entries.find(entry)
     if referenced.action.selector_fields[referenced.verb] not in ("nodes", "host", "tasks"):

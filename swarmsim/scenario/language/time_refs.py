@@ -96,6 +96,14 @@ class RunbookStep(NamedTuple):
     runbook: str | None  # the `name` of the entry with `for_each`
     number: int  # its index in `do`
     order: float = 0  # less than 1, and larger for each further entry of the same runbook
+    round: int | None = None  # counted from 0, if the runbook has `repeat`
+    turn: tuple[str, ...] = ()  # the nodes that `each` stands for
+    ends_turn: bool = False
+
+    @property
+    def round_name(self) -> str:
+        """The anchor of its round, or "" if the runbook has no name."""
+        return f"{self.runbook}-{self.round + 1}" if self.runbook and self.round else self.runbook or ""
 
 
 def entry_path(index: int, step: RunbookStep | None) -> tuple[Any, ...]:
@@ -159,8 +167,8 @@ class AnchorResolver:
         from_file = (e for e in entries if not isinstance(e.name, OptionEntryName) and not e.live)
         self._by_verb = group_by(from_file, lambda e: e.verb)
         self._later_repetitions = group_by((e for e in entries if e.repeats), lambda e: e.repeats)
-        #: The steps of each runbook that has a name.
-        self.runbooks = group_pairs((e.step.runbook, e) for e in entries if e.step and e.step.runbook)
+        #: The steps of each round of the runbooks that have a name.
+        self.runbooks = group_pairs((e.step.round_name, e) for e in entries if e.step and e.step.runbook)
         self._earliest: dict[str, Micros] = {}
 
     def find(self, anchor: str) -> Anchorable:
@@ -169,8 +177,8 @@ class AnchorResolver:
         `NAME-1` is the first repetition of `NAME`. A runbook begins with its first entry, and ends with its last.
         """
         at_end, anchor = anchor.endswith(".end"), anchor.removesuffix(".end")
-        if anchor in self.runbooks:
-            return self.runbooks[anchor][-1 if at_end else 0]
+        if steps := self.steps_of(anchor):
+            return steps[-1 if at_end else 0]
         entry = self._by_label.get(anchor) or self._by_label.get(anchor.removesuffix("-1"))
         if entry is not None:
             return entry
@@ -186,8 +194,26 @@ class AnchorResolver:
         names = [*self.runbooks, *self._by_name, *dict.fromkeys(e.verb for e in self.entries)]
         raise ValueError(_unknown_anchor_message(anchor, names))
 
+    def steps_of(self, name: str) -> list[Anchorable]:
+        """Return the entries of a runbook's round, or [] if this is the name of something else."""
+        return self.runbooks.get(
+            name if name in self.runbooks or name in self._by_label else name.removesuffix("-1"), []
+        )
+
+    def awaited(self, anchor: str) -> list[str]:
+        """Return the labels of the entries that an anchor waits for. The end of a round is that of all its turns."""
+        steps = self.steps_of(anchor.removesuffix(".end")) if anchor.endswith(".end") else []
+        return [entry.label for entry in steps if entry.step and entry.step.ends_turn] or [self.find(anchor).label]
+
     def repetitions(self, name: str) -> list[str]:
         """Return the labels of all batches or repetitions if this is the bare name of a repeated entry, or else []."""
+        rounds = (
+            [key for key, (first, *_) in self.runbooks.items() if first.step and first.step.runbook == name]
+            if name in self.runbooks
+            else []
+        )
+        if len(rounds) > 1:
+            return rounds
         later = self._later_repetitions.get(name)
         return [name, *(entry.label for entry in later)] if later else []
 

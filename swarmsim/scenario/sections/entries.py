@@ -23,11 +23,12 @@ from ..deployment.deploys import check_known_stack, stacks
 from ..faults.base import Fault
 from ..faults.wipe import Wipe
 from ..language import selectors, time_refs
+from ..language.hints import intended_word
 from ..language.problems import ProblemCollector, unknown_key
 from ..language.rates import RATE_KEYS, parse_rate
 from ..language.repetition import REPEAT_KEYS, EntryDraft, Runbook, expand_batches, expand_repetitions, parse_repeat
 from ..language.resolved import TimelineEntry
-from ..language.runbooks import RUNBOOK_KEYS, expand_runbook
+from ..language.runbooks import RUNBOOK_KEYS, expand_runbook, parse_period
 from ..language.selectors import EACH, NODE_OF_EVENT, KnownNames, TargetOf, flatten
 from ..language.time_refs import AnchorResolver, RunbookStep, entry_path
 from ..language.vocabulary import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name
@@ -45,6 +46,7 @@ _NOT_IN_STEPS = {
     "at": "a step begins when the one before it has ended, so write wait: 30s",
     **dict.fromkeys(REPEAT_KEYS, "a step happens once for each node; `parallel` and `every` go beside `for_each`"),
     **dict.fromkeys(RATE_KEYS, "a fault with a rate is an entry of its own"),
+    "repeat": "it goes beside `for_each`",
     "live": "remove it",
 }
 #: The keys that are not given to the verb's model.
@@ -110,6 +112,7 @@ def _read_runbook(index: int, data: Mapping[Any, Any], problems: ProblemCollecto
         when=data.get("when"),
         wait=_parse_wait(data, path, problems),
         repeat=parse_repeat({"parallel": 1, **data}, path, problems),
+        period=problems.check_key((*path, "repeat"), parse_period, data["repeat"]) if "repeat" in data else None,
     )
     drafts = [_read_step(index, RunbookStep(runbook.name, n), item, problems) for n, item in enumerate(data["do"])]
     steps = [replace(draft, runbook=runbook) for draft in drafts if draft is not None]
@@ -207,7 +210,7 @@ def _parse_start(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: Pr
     if "at" in data or "when" in data:
         return problems.check_key((*path, "at"), partial(time_refs.parse, allow_range=True), data.get("at", "0s"))
     is_misspelled = any(closest_match(str(key), ["at"]) or str(key).startswith("at:") for key in data)
-    if not is_misspelled:
+    if not is_misspelled and not any(intended_word(str(key), ["mtbf"]) for key in data if key != "mtbf"):
         problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
     return None
 
@@ -268,7 +271,7 @@ def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollecto
     others = [key for key in data if key not in ("at", "when", "wait", "name", "for", "via")]
     suspects = [key for key in others if key not in settings] or others
     for key in suspects:
-        if close := closest_match(str(key), VERBS):
+        if close := intended_word(str(key), VERBS):
             problems.add((*path, key), f"unknown verb `{key}`; did you mean `{close}`?")
             return None
     unknown_verb = next(iter(suspects), None)
@@ -294,7 +297,7 @@ def resolve_entries(
     repetitions of a runbook's `deploy` steps are added to `deploys`.
     """
     _register_joining_hosts(drafts, known, problems)
-    drafts = _expand(drafts, known, problems)
+    drafts = _expand(drafts, known, duration, problems)
     _check_names(drafts, problems)
     deploys |= {draft.label: deploys[draft.repeats] for draft in drafts if draft.step and draft.repeats in deploys}
     known.entries = AnchorResolver(drafts, duration)
@@ -335,9 +338,11 @@ def resolve_entries(
     return timeline
 
 
-def _expand(drafts: list[EntryDraft], known: KnownNames, problems: ProblemCollector) -> list[EntryDraft]:
+def _expand(
+    drafts: list[EntryDraft], known: KnownNames, duration: Micros | None, problems: ProblemCollector
+) -> list[EntryDraft]:
     """Replace the entries that have `parallel` or `for_each` with ordinary ones."""
-    known.entries = AnchorResolver(drafts, None)
+    known.entries = AnchorResolver(drafts, duration)
     expanded: list[EntryDraft] = []
     for (_, runbook), group in groupby(drafts, lambda draft: (draft.index, draft.runbook)):
         if runbook is None:
@@ -356,6 +361,8 @@ def _check_names(drafts: list[EntryDraft], problems: ProblemCollector) -> None:
         if path_by_name.setdefault(name, path) != path:
             problems.add((*path, "name"), f"two entries are called `{name}`; names must be unique")
     for draft in drafts:
+        if draft.step and draft.step.round and (name := draft.step.round_name) in path_by_name:
+            problems.add((*path_by_name[name], "name"), f"`{name}` is also the name of a round; choose another name")
         if draft.label in path_by_name and (draft.repeats or not draft.name):
             text = f"an unnamed `{draft.verb}` is already called `{draft.label}`"
             if draft.repeats:
@@ -423,7 +430,10 @@ def _register_joining_hosts(drafts: list[EntryDraft], known: KnownNames, problem
         if name in known.names and (known.roles_unknown or any(_may_leave_swarm(d.action) for d in drafts)):
             continue  # the host may be outside the swarm by then, which only the run can show
         if name in known.names:
-            problems.add(path, f"`join`: the cluster already has a node `{name}`; choose another name for the new node")
+            hint = (
+                "choose another name for the new node, or first take it out with `leave`, or `wipe` and `what: swarm`"
+            )
+            problems.add(path, f"`join`: the cluster already has a node `{name}`; {hint}")
         elif draft.action.role == "manager":
             known.managers = [*known.managers, name]
         else:
@@ -503,7 +513,8 @@ def check_anchors(timeline: list[TimelineEntry], resolver: AnchorResolver, probl
                 problems.add(path, f"`at`: {cycle}")
             reported_cycles.add(members)
             continue
-        problems.check_key(path, resolver.check, entry.at)
+        if not (entry.is_periodic and entry.step and entry.step.order):  # a round may outlast `duration`
+            problems.check_key(path, resolver.check, entry.at)
         for part in (part for selector in entry.targets.values() for part in flatten(selector)):
             if isinstance(part, TargetOf) and part.entry == entry.label:
                 problems.add(path, f"`{part.entry}.target` is used by `{part.entry}` itself; refer to another entry")

@@ -19,7 +19,7 @@ from swarmsim.api.mounts import with_sorted_mounts
 from swarmsim.api.objects import Service
 from swarmsim.api.records import dataclass
 from swarmsim.api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
-from swarmsim.api.values import Micros, is_integer, is_number, parse_duration
+from swarmsim.api.values import UNITS, Micros, is_integer, is_number, parse_duration
 from swarmsim.errors import ApiError, ClientError
 from swarmsim.text import describe_value, quoted_number_error
 from swarmsim.trace.events import ClientSaid, StepAnswered, StepSent
@@ -30,6 +30,13 @@ if TYPE_CHECKING:
 
 #: How long Docker's client waits for an answer.
 CLIENT_TIMEOUT = 20_000_000
+RETRY_INTERVAL, MAX_RETRY = 5 * UNITS["s"], 7 * UNITS["d"]
+#: Docker's errors for a command that found no manager or no leader. As for a real script, only the text tells them
+#: apart: the client wraps them, and their status codes are shared with other errors.
+_UNAVAILABLE = re.compile(
+    "Cannot connect to the Docker daemon|error during connect|is not a swarm manager|needs to be unlocked"
+    "|does not have a leader|lost leader status|code = (Unavailable|DeadlineExceeded|Aborted|Canceled)"
+)
 #: The label that holds a service's image as written in its stack file (cli/compose/convert).
 IMAGE_LABEL = "com.docker.stack.image"
 
@@ -46,6 +53,12 @@ _OUTDATED_PREFIX = re.compile(
     r"^rpc error: code = \w+ desc = "
     r"(?=Cannot connect|This node is|Timeout was|error during connect|scale can|max-concurrent can|\w+ \S+ not found$)"
 )
+
+
+def _parse_retry(value: Any) -> Micros:
+    if value in (0, "0") or not RETRY_INTERVAL <= parse_duration(value) <= MAX_RETRY:
+        raise ValueError(f"`{value}` is out of range; write how long to keep trying, from 5s to 7d, such as 2m")
+    return parse_duration(value)
 
 
 def parse_text(value: Any) -> str:
@@ -86,6 +99,7 @@ Name = Annotated[str, BeforeValidator(_parse_name), WithJsonSchema({"type": "str
 Text = Annotated[str, BeforeValidator(parse_text), WithJsonSchema({"type": "string", "minLength": 1})]
 RawSelector = action.RawSelector
 Duration = Annotated[Micros, BeforeValidator(parse_duration), WithJsonSchema({"type": "string"})]
+Retry = Annotated[Micros, BeforeValidator(_parse_retry), WithJsonSchema({"type": "string"})]
 HistoryLimit = Annotated[int, BeforeValidator(parse_history_limit), WithJsonSchema({"type": "integer"})]
 ServiceName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a service's name"})]
 ManagerName = Annotated[Any, WithJsonSchema({"type": "string", "description": "a manager's name"})]
@@ -197,6 +211,9 @@ class Step(action.Action):
         "a worker if the timeline promotes it, or together with `refused`.",
     )
     refused: Text | None = Field(None, description="The step must fail with an error that contains this text.")
+    retry: Retry | None = Field(
+        None, description="Send the command again every 5 s, for this long, while it finds no manager or no leader."
+    )
 
     def detail(self, context: StepContext) -> str:
         """Format the step's settings for reports."""
@@ -239,11 +256,19 @@ class Step(action.Action):
         trace, env = cluster.trace, cluster.env
         sent = self.start_event(cluster, context)
         context.cause = trace.record(sent, int(env.now), context.cause)
-        context.error = ""
-        try:
-            context.answer = yield from self.send(cluster, context)
-        except ApiError as error:
-            context.answer, context.error = error, self.format_error(context, error)
+        last_start, previous = env.now + (self.retry or 0), ""
+        while True:
+            context.error = ""
+            try:
+                context.answer = yield from self.send(cluster, context)
+            except ApiError as error:
+                context.answer, context.error = error, self.format_error(context, error)
+            if env.now + RETRY_INTERVAL > last_start or not _UNAVAILABLE.search(context.error):
+                break
+            if context.error != previous:
+                print_line(cluster, context, f"retrying after: {context.error}")
+            previous = context.error
+            yield env.timeout(RETRY_INTERVAL)
         answered = StepAnswered(context.entry, sent.verb, sent.target, context.error)
         trace.record(answered, int(env.now), context.cause)
 

@@ -57,7 +57,7 @@ def verbs(raft: bool) -> list[dict[str, Any]]:
 def _form(kind: type[Fault] | type[Step]) -> dict[str, Any]:
     declared = {field["name"]: field for field in _declared_fields(kind)}
     target = declared.pop(kind.verb)
-    fields = [field for name, field in declared.items() if name not in ("via", "refused", "content")]
+    fields = [field for name, field in declared.items() if name not in ("via", "refused", "retry", "content")]
     if kind.verb.startswith("create"):
         target["suggests"] = ""  # the name is new
     if kind.verb == "create":

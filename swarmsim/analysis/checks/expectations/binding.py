@@ -10,6 +10,7 @@ from dataclasses import replace
 from typing import Any, Protocol
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.time_refs import TimeRef
@@ -49,7 +50,12 @@ class ScenarioBinding:
             if entry.rate is not None:
                 continue  # some seeds draw no failure
             refused = getattr(entry.action, "refused", None) or ""  # only steps have this key
-            entries.append(EntryToCheck(entry.label, entry.line, refused, is_request=entry.verb == "api"))
+            turn = entry.step.turn if entry.step else ()
+            entries.append(
+                EntryToCheck(
+                    entry.label, entry.line, refused, is_request=entry.verb == "api", round=entry.round, turn=turn
+                )
+            )
         return entries
 
     def expectations(self) -> list[BoundExpectation]:
@@ -188,8 +194,9 @@ class ScenarioBinding:
         return matches[0] if len(matches) == 1 else name
 
     def _label(self, entry: str) -> str:
-        """Return the label under which the trace records the entry that an anchor names."""
-        return str(self.scenario.anchors.find(entry).label)
+        """Return the label under which the trace records the entry that an anchor names; of several, the last."""
+        labels: list[str] = self.scenario.anchors.awaited(entry)
+        return max(labels, key=lambda label: self.entry_history.ended.get(label, FOREVER))
 
     def _did_not_fire(self, label: str) -> str:
         reason = self.entry_history.not_fired.get(label)
