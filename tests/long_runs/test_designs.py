@@ -66,6 +66,22 @@ def test_the_verdicts_depend_neither_on_the_jobs_nor_on_a_log() -> None:
     assert main(f"{sweep} 2..7") == main(f"{sweep} 2..7 --log log", jobs=2)
 
 
+def test_a_pass_names_a_service_that_no_entry_point_is_known_to_need(capsys: Capture) -> None:
+    assert verdicts(f"{DELAYS}1h --set services.other.ports=[80:80] --target 99.9%") == [("meets", 4)]
+
+    out = capsys.readouterr().out
+    assert "Also down in a year: web " in out
+    assert "if requests do not need web" in out.splitlines()[-1]
+
+
+def test_a_variant_that_never_starts_is_not_called_equal(capsys: Capture) -> None:
+    main(
+        "sweep kills.yaml --set services.web.deploy.placement.constraints=[node.role==worker],[] --seeds 1 --figure ''"
+    )
+
+    assert capsys.readouterr().out.startswith("1 of 2 variants have no uptime")
+
+
 def test_a_variant_that_loses_data_misses_the_target(capsys: Capture) -> None:
     options = "--mtbf 2d --mttr 5m --set duration=10d --managers 1 --set cluster.workers=0,2 --target 90%"
 

@@ -31,13 +31,18 @@ def uptime_report(grid: SweepGrid, everything: bool) -> Iterator[str]:
     yield from paragraph(_target_answer(grid) if grid.target else _comparison(grid, names))
     yield ""
     tables = list(_target_table(grid)) if grid.target else []
+    in_tables = {grid.verdict(variant).subject for variant in grid.variants} if grid.target else {names[0]}
     omitted: list[str] = []
     for name in names:
         own = list(_uptime_table(grid, name, everything)) if everything or not grid.target else []
-        own += _difference_table(grid, name, everything or name == names[0])
-        if everything or name == names[0] or (own and not omitted and len(tables) + len(own) <= MAX_TABLE_LINES):
+        own += _difference_table(grid, name, everything or (name == names[0] and name in in_tables))
+        if (
+            everything
+            or (name == names[0] and name in in_tables)
+            or (own and not omitted and len(tables) + len(own) <= MAX_TABLE_LINES)
+        ):
             tables += own
-        else:
+        elif any(row.outages for row in grid.all_uptimes[name]):
             omitted.append(name)
     yield from tables
     if omitted:
@@ -58,6 +63,10 @@ def _comparison(grid: SweepGrid, names: Sequence[str]) -> str:
     if len(rows) == 1:
         return f"Downtime a year of {subject}: {rows[0].observed}."
     differing = [n for n, each in enumerate(grid.differences[name]) if each and each.is_measurable]
+    if unmeasured := sum(not row.years for row in rows):
+        return (
+            f"{unmeasured} of {len(rows)} variants have no uptime, as happens if a service never gets all its replicas."
+        )
     if not differing:
         same = f"Downtime a year of {subject}: {_range_of(rows)}, with no difference that these seeds can prove."
         others = [other for other in names if grid.differs(other)]
@@ -85,11 +94,19 @@ def _target_answer(grid: SweepGrid) -> str:
         answer = f"{target} is missed" + (" by every variant" if grid.axes else "")
     if guessed := list(dict.fromkeys(name for variant in grid.variants for name in variant.guessed)):
         answer += f", counting the guess that requests need {join_and(guessed, MAX_NAMED)}"
-    if meeting:
-        n, allowed = grid.variants.index(meeting[0]), grid.target.allowed
-        if worse := [name for name, rows in grid.uptimes.items() if name and rows[n].down_per_year.value > allowed]:
-            answer += f". That assumes that requests can do without {join_and(worse, MAX_NAMED)}, with more downtime"
+    if left_out := _left_out(grid):
+        answer += f". That does not hold if requests need {left_out}, whose downtime is higher"
     return f"{answer}."
+
+
+def _left_out(grid: SweepGrid) -> str:
+    """Name the services that are down for too long in the first variant that meets the target."""
+    assert grid.target is not None
+    for n, variant in enumerate(grid.variants):
+        if grid.verdict(variant).verdict == "meets":
+            down = {name: rows[n].down_per_year.value for name, rows in grid.uptimes.items() if name}
+            return join_and([name for name in down if down[name] > grid.target.allowed], MAX_NAMED)
+    return ""
 
 
 def target_summary(grid: SweepGrid) -> tuple[str, bool]:
@@ -99,6 +116,8 @@ def target_summary(grid: SweepGrid) -> tuple[str, bool]:
     meeting, undecided = verdicts.count("meets"), verdicts.count("undecided")
     word = "PASS" if meeting else "UNKNOWN" if undecided else "FAIL"
     text = f"{word}: {grid.target.text} met by {meeting} of {count_of(len(verdicts), 'variant')}"
+    if left_out := _left_out(grid):
+        text += f", if requests do not need {left_out}"
     return f"{text}, {undecided} undecided" if undecided else text, meeting > 0
 
 
