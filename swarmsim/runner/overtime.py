@@ -2,7 +2,8 @@
 
 `RunWatcher` ends a run when the swarm has converged, or when the time allowed for that (the convergence bound) has
 passed. That is too early for an outage that is still within its `restored_within` or `reachable_within`, for routes
-that gossip is about to restore, and for a `within` whose containers have not had time to exit.
+that gossip is about to restore, for a `within` whose containers have not had time to exit, and for the `reachability`
+of a manager whose connection has yet to be retried.
 
 These cases need the run's `History`, so they are checked only when the run is about to end
 (docs/scenarios.md#time).
@@ -18,6 +19,7 @@ from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, ConvergenceBo
 from swarmsim.analysis.checks.expectations.evaluation import evaluate
 from swarmsim.analysis.checks.expectations.recoveries import REACHABLE_WITHIN, deadline_of, recoveries
 from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.manager_status import DELAYED_EVENTS, delayed_change
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.behaviour import all_dependencies
@@ -80,6 +82,8 @@ class Overtime:
             deadlines += self._lasting_deadlines(e, names, history, converged)
         if e.property == "serving" and e.at_end and self._awaits_gossip(e.names, history):
             awaits_gossip = evaluate(e, history, now).state is FAIL
+        if e.property == "reachability":
+            deadlines += (delayed_change(recorded) + 1 for recorded in history.trace.of(*DELAYED_EVENTS))
         parts = [batch for _, batch in e.batches] or [e]
         for part in parts:
             if part.restored_within is None or part.missing:
@@ -106,7 +110,7 @@ class Overtime:
     def _may_need_more(self, scenario: Scenario, converged: bool) -> bool:
         """Return whether an expectation might need more time. This test spares most runs a second `History`."""
         is_settled = converged and not any(service.ends_alone for service in self._bound.services.values())
-        if any(e.restored_within is not None for e in scenario.expect):
+        if any(e.restored_within is not None or e.aspect == "reachability" for e in scenario.expect):
             return True
         if any(e.aspect == "serving" and not (e.after or e.from_ or e.until) for e in scenario.expect):
             return True

@@ -42,6 +42,10 @@ BEYOND_THE_WITNESS = {
     "memory": "it does not follow the crash loops in which containers kill each other",
 }
 LEFT_OUT = {
+    **dict.fromkeys(
+        ("expectation: node reachability", "when: node reachability"),
+        "test_manager_reachability.py compares it with the simulated leader's own view",
+    ),
     "expectation: violates": "it inverts the verdict of a check, and reads no replica",
     "expectation: convergence services": "it only limits a waiver to some services; saved tests exercise it",
     **dict.fromkeys(

@@ -13,6 +13,7 @@ related to:
 
 - the leader, if it affects a manager;
 - a node's `state`, if it affects a manager, names the node, or is a link fault between the node and a manager;
+- a node's `reachability`, if it affects a manager, or promotes or demotes one;
 - a node's `running`, if it is related to a service whose container starts or stops there when the condition ends;
 - a service, in the cases that `to_service` lists.
 """
@@ -157,6 +158,14 @@ def to_node_state(name: str, history: History, disturbance: Disturbance, change:
     if name in _nodes(disturbance) or name in _peers_of_a_manager(history, disturbance, change):
         return True
     return _affects_a_manager(history, disturbance, change)
+
+
+def to_reachability(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
+    """While the leader stays, only an entry that involves the node or the leader is related."""
+    if _verb(disturbance) not in ("promote", "demote") and not _affects_a_manager(history, disturbance, change):
+        return False
+    leader = history.nodes.leader
+    return _changes_between(leader, disturbance.at, change) or bool({name, leader.at(change)} & {*_nodes(disturbance)})
 
 
 def to_node_containers(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:

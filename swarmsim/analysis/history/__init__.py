@@ -17,6 +17,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     pipeline        each task's path through those stages
     elections       the candidacies that were started by an election timeout
     reachability    which hosts can reach each other on each port, and which can reach the quorum
+    manager_status  whether `docker node ls` shows a manager as reachable
     entries         the start, end and target nodes of each fault and step
     replicas        the one record of whether each replica is available and reachable, with its `reasons` and `routes`
     downtime        the outages, and the time down, degraded or unreachable; `starts` finds interrupted starts
@@ -54,6 +55,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.application import Application
+from swarmsim.trace.partitions import Partitions
 from swarmsim.trace.recorder import Recorded, Trace
 from .crash_loops import CrashLoops
 from .downtime import MIN_UPTIME, Downtime, ServiceOutage, read_downtime
@@ -183,6 +185,14 @@ class History:
         from .elections import read_timeouts
 
         return read_timeouts(self.trace)
+
+    @cached_property
+    def partitions(self) -> Partitions:
+        """The network faults over time. Unlike `reachability`, this follows a live run."""
+        partitions = Partitions(self.trace)
+        for kind in Partitions.EVENTS:
+            self._handlers.setdefault(kind, []).append(partitions.on_event)
+        return partitions
 
     @cached_property
     def reachability(self) -> Reachability:

@@ -65,7 +65,7 @@ class WorkingManagers(NamedTuple):
 
 def working_managers(history: History, period: Period) -> Iterator[WorkingManagers]:
     """Divide the period wherever a manager or a link changes. It counts up to the end of the run."""
-    stalls, is_blocked = _stalls(history, with_disks=True), history.reachability.is_blocked
+    stalls, is_blocked = stalls_by_node(history, with_disks=True), history.reachability.is_blocked
     until = min(period.until, history.end + 1)
     edges = {at for at in _Quorum(history).change_times() if period.since < at < until}
     for at, to in pairwise(sorted({period.since, *edges, until})):
@@ -79,7 +79,7 @@ def working_managers(history: History, period: Period) -> Iterator[WorkingManage
 
 def leader_answers(history: History) -> StepFunction[bool]:
     """Return when a leader answers commands that only read. That needs no majority, but a leader that is not frozen."""
-    leader, freezes = history.nodes.leader, _stalls(history, with_disks=False)
+    leader, freezes = history.nodes.leader, stalls_by_node(history, with_disks=False)
     edges = (at for periods in freezes.values() for period in periods for at in period if at <= history.end)
     answers = StepFunction(False)
     for at in sorted({0, *leader.times, *edges}):
@@ -128,7 +128,7 @@ class _Quorum:
     def __init__(self, history: History) -> None:
         self._nodes = history.nodes
         self._reachability = history.reachability
-        self._stalls = _stalls(history, with_disks=True)
+        self._stalls = stalls_by_node(history, with_disks=True)
         self._backoffs = _backoffs(history)
 
     def change_times(self) -> set[Micros]:
@@ -168,7 +168,7 @@ def _covers(periods: list[Period], at: Micros) -> bool:
     return period_at(periods, at) is not None
 
 
-def _stalls(history: History, *, with_disks: bool) -> dict[str, list[Period]]:
+def stalls_by_node(history: History, *, with_disks: bool) -> dict[str, list[Period]]:
     """Return, by node, the periods in which its engine is frozen or, optionally, its disk accepts no writes."""
     stalls: dict[str, list[Period]] = {}
     for action in history.entries.actions:

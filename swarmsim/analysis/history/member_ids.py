@@ -29,7 +29,8 @@ class RaftMemberIds:
     def on_node_changed(self, e: NodeChanged) -> None:
         self._leaving[e.id] = e.action == "REMOVE" or e.desired_role is NodeRole.WORKER
 
-    def on_configuration_changed(self, e: ConfigurationEvent) -> None:
+    def on_configuration_changed(self, e: ConfigurationEvent) -> list[str]:
+        """Apply a change, and return the hosts that it removes or adds."""
         removed, added = self._latest.apply(e)
         for host in removed:
             ids = [id for member_host, id in self._members if member_host == host]
@@ -37,3 +38,4 @@ class RaftMemberIds:
             leaving = next((id for id in ids if self._leaving.get(id)), ids[0])
             self._members.remove((host, leaving))
         self._members += [(host, self._ids.get(host, host)) for host in added]
+        return removed + added

@@ -101,6 +101,7 @@ class NodeHistory:
         self.since = since
         self.on: StepFunction[bool] = StepFunction(True)  # whether its engine runs; `OffPeriods` has the details
         self.member: StepFunction[bool] = StepFunction(False)  # whether it is in the Raft group
+        self.has_manager_status: StepFunction[bool] = StepFunction(False)  # its stored node is a Raft member
         self.role: StepFunction[RaftRole] = StepFunction(RaftRole.NONE)
         self.term: StepFunction[int] = StepFunction(0)  # 0 until an event reports it
         self.state: StepFunction[NodeState | None] = StepFunction(None)  # None while not in the store
@@ -178,7 +179,7 @@ class NodeHistories:
 
     def _on_swarm_ready(self, recorded: Recorded) -> None:
         e: events.SwarmReady = recorded.event
-        self.group.on_configuration_changed(e)
+        self._on_configuration_changed(recorded)
         for name in (*e.managers, *e.workers):
             self.get(name).state = StepFunction(NodeState.READY)
         for name in e.managers:
@@ -202,6 +203,11 @@ class NodeHistories:
         return node
 
     # -- the Raft group --
+    def _on_configuration_changed(self, recorded: Recorded) -> None:
+        for name in self.group.on_configuration_changed(recorded.event):
+            if (node := self.by_name.get(name)) and node.event:
+                node.has_manager_status.put(recorded.at, node.event.id in self.group)
+
     def _set_role(self, node: NodeHistory, role: RaftRole, at: Micros) -> None:
         """Set the node's role from `at` on, and update `leader`. A follower that is not a member has no role."""
         if role is RaftRole.FOLLOWER and not node.member.now:
@@ -256,7 +262,7 @@ class NodeHistories:
     def _on_membership_changed(self, recorded: Recorded) -> None:
         """Update a server's own membership from the configuration that it has applied."""
         e: events.MembershipChanged = recorded.event
-        self.group.on_configuration_changed(e)
+        self._on_configuration_changed(recorded)
         node = self.get(e.node, recorded.at)
         node.has_empty_log.put(recorded.at, False)
         node.member.put(recorded.at, e.node in e.members or e.node in e.outgoing)
@@ -268,7 +274,7 @@ class NodeHistories:
         self._leave_raft(self.get(recorded.event.node, recorded.at), recorded.at)
 
     def _on_new_cluster_forced(self, recorded: Recorded) -> None:
-        self.group.on_configuration_changed(recorded.event)
+        self._on_configuration_changed(recorded)
         for name in recorded.event.former:
             self._leave_raft(self.get(name, recorded.at), recorded.at)
 
@@ -303,6 +309,7 @@ class NodeHistories:
         removed = e.action == "REMOVE"
         node.event = None if removed else e
         node.state.put(at, None if removed else e.state)
+        node.has_manager_status.put(at, not removed and e.id in self.group)
         node.availability.put(at, e.availability)
         node.was_unavailable = node.was_unavailable or e.state is NodeState.DOWN or e.availability is Availability.DRAIN
         if e.role is NodeRole.WORKER and node.role.now is RaftRole.FOLLOWER:

@@ -16,10 +16,11 @@ from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.errors import NO_DAEMON
 from swarmsim.text import align_table, natural_key
-from swarmsim.trace.events import ConnectionDelayed, NodeChanged, TaskChanged
+from swarmsim.trace.events import NodeChanged, TaskChanged
 from swarmsim.trace.recorder import Trace
 from ..history import History
-from ..history.nodes import NodeHistory, RaftRole
+from ..history.manager_status import why_unreachable
+from ..history.nodes import NodeHistory
 from ..history.services import ServiceHistory
 from ..history.tasks import TaskHistory
 
@@ -37,8 +38,6 @@ NO_LEADER = (
 #: Docker truncates errors to `ERROR_LENGTH` (docker/cli task/print.go `maxErrLength`), and IDs to `ID_LENGTH`
 #: (stringid.TruncateID).
 ERROR_LENGTH, ID_LENGTH = 30, 12
-#: Once a link has been blocked this long, the stream is closed and the peer is unreachable (raft/transport/peer.go).
-STREAM_TIMEOUT: Micros = 2_000_000
 
 
 def node_ls(trace: Trace) -> str:
@@ -104,24 +103,9 @@ def _node_row(event: NodeChanged, status: str, is_local: bool) -> Row:
 
 def manager_status(history: History, name: str) -> str:
     """Return the leader's view of a member: reachable while its stream works (manager/state/raft `GetMemberlist`)."""
-    leader = history.nodes.leader.now
-    if name == leader:
+    if name == history.nodes.leader.now:
         return "Leader"
-    node = history.nodes.by_name[name]
-    listens = node.role.now is not RaftRole.NONE or node.has_empty_log.now
-    if not node.on.now or not listens or is_cut_off(history, leader, name):
-        return "Unreachable"
-    return "Reachable"
-
-
-def is_cut_off(history: History, leader: str, member: str) -> bool:
-    """Return whether the leader's connection to the member is backing off, or blocked past the stream timeout."""
-    delays = history.trace.of(ConnectionDelayed)
-    if any((r.event.node, r.event.peer) == (leader, member) and r.at + r.event.wait > history.end for r in delays):
-        return True
-    since = history.end - STREAM_TIMEOUT
-    times = [since, *(at for at in history.reachability.blocks.times if at > since)]
-    return since >= 0 and all(history.reachability.is_blocked(leader, member, at) for at in times)
+    return "Unreachable" if why_unreachable(history, history.nodes.by_name[name], history.end) else "Reachable"
 
 
 def service_rows(history: History) -> list[Row]:

@@ -24,6 +24,7 @@ from ..checks.verdict import Verdict
 from ..history import History, ServiceOutage, StepFunction
 from ..history.entries import TimelineAction, describe_command, format_step
 from ..history.long_runs import is_long
+from ..history.manager_status import STREAM_TIMEOUT
 from ..history.nodes import NodeHistories, NodeHistory
 from ..history.reachability import Reachability
 from ..history.requests import ClientRequests
@@ -37,7 +38,7 @@ from ..report.lost_data import MissingData
 from ..report.partitions import explain_partitions
 from ..report.requests import describe_client
 from ..report.sentences import fields, predicate
-from ..report.tables import NO_LEADER, STREAM_TIMEOUT
+from ..report.tables import NO_LEADER
 from ..report.timeline.collect import collect_notes, violation_notes
 from ..report.timeline.lines import group_notes
 from ..report.timeline.text_run import fault_targets

@@ -15,10 +15,10 @@ from ..checks.safety.raft_safety import RaftSafety
 from ..history import Downtime, History, StepFunction
 from ..history.downtime import read_downtime
 from ..history.elections import read_timeouts
+from ..history.manager_status import STREAM_TIMEOUT
 from ..history.reachability import Reachability
 from ..history.stages import ActionReader
 from ..report.chain import timeout_text
-from ..report.tables import STREAM_TIMEOUT
 from .data import (
     Json,
     StringTable,

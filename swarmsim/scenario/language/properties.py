@@ -22,6 +22,7 @@ class PropertyKind(Enum):
     LOST_REQUESTS = auto()
     UPDATE_STATE = auto()
     NODE_STATE = auto()
+    REACHABILITY = auto()
     NODE_CONTAINERS = auto()
     LEADER = auto()
     LEADER_CHANGES = auto()
@@ -45,7 +46,7 @@ class PropertyRow(NamedTuple):
     kind: PropertyKind
     description: str = ""  # for the reference and for editors
     noun: str = ""  # what it counts, in the singular; `{state}` stands for the expectation's `state`
-    value_type: Literal["counts", "duration", "percentage", "update state", "node state", "nodes"] = "counts"
+    value_type: Literal["counts", "duration", "percentage", "update state", "node state", "status", "nodes"] = "counts"
 
 
 _SERVICE_PROPERTIES = {
@@ -106,6 +107,12 @@ _NODE_PROPERTIES = {
         PropertyKind.NODE_STATE, "The node's state, as the managers have stored it.", value_type="node state"
     ),
     "running": PropertyRow(PropertyKind.NODE_CONTAINERS, "The containers that run on the node.", "running container"),
+    "reachability": PropertyRow(
+        PropertyKind.REACHABILITY,
+        "A manager's status in `docker node ls`. The leader is `reachable`. Neither value holds for a worker, or while "
+        "there is no leader.",
+        value_type="status",
+    ),
 }
 _LEADER_PROPERTIES = {
     "": PropertyRow(PropertyKind.LEADER, value_type="nodes"),

@@ -242,6 +242,7 @@ _VALUE_FIELDS = {
     "percentage": UptimeField,
     "update state": UpdateStateField | None,
     "node state": Literal["ready", "down", "unknown", "disconnected"] | None,
+    "status": Literal["reachable", "unreachable"] | None,
     "nodes": NodesField,
 }
 

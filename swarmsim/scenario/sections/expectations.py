@@ -38,7 +38,8 @@ _MISTAKEN_KEYS = {
     "eventually": f"{_DEADLINE_HINT}; {_RESTORED_HINT}",
     "sometime": _DEADLINE_HINT,
     **dict.fromkeys(("restored", "recovered", "recovered_within", "recovers_within", "recovery"), _RESTORED_HINT),
-    "reachable": "to check that clients get an answer from every replica again, write reachable_within: 30s",
+    "reachable": "to check that clients get an answer from every replica again, write reachable_within: 30s; "
+    "for the status of a manager, write reachability: reachable",
 }
 
 
@@ -408,8 +409,8 @@ def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath,
 def _format_expectation(model: Any, subject: str, aspect: str) -> str:
     """Format the expectation for reports, such as `web running 12 within 25s after crash`."""
     parts = _format_subject(model, subject, aspect)
-    if aspect == "state":
-        parts.append(model.state)
+    if aspect in ("state", "reachability"):
+        parts.append(getattr(model, aspect))
     elif aspect:
         parts += [aspect.replace("_", " "), _format_value(model, subject, aspect)]
     if aspect in RECOVERY_KEYS and model.after:

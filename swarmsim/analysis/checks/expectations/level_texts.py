@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import outage_periods
+from swarmsim.analysis.history.manager_status import why_unreachable
 from swarmsim.analysis.history.step_function import FOREVER, Period
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
@@ -192,6 +193,16 @@ def _node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> W
     return Wording(f"{q.node} to be {e.expected.capitalize()}", describe, causes)
 
 
+def _reachability_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+    def causes(_: Micros, at: Micros) -> list[str]:
+        sentences = explain_leader(history, at) or last_entries(history, at, q.relation)
+        if q.steps.at(at) == "unreachable":
+            sentences.append(f"At {format_seconds(at)}, {why_unreachable(history, history.nodes.by_name[q.node], at)}.")
+        return sentences
+
+    return Wording(f"{q.node} to be {e.expected}", lambda value: f"it was {value}", causes)
+
+
 def _leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def causes(_: Micros, at: Micros) -> list[str]:
         leader, sentences = history.nodes.leader.at(at), explain_leader(history, at)
@@ -208,6 +219,7 @@ def _leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordi
 _WORDINGS = {
     PropertyKind.UPDATE_STATE: _update_wording,
     PropertyKind.NODE_STATE: _node_state_wording,
+    PropertyKind.REACHABILITY: _reachability_wording,
     PropertyKind.LEADER: _leader_wording,
 }
 

@@ -12,6 +12,7 @@ from typing import Any
 
 from swarmsim.analysis.history import History, StepFunction, View
 from swarmsim.analysis.history.downtime import outage_periods
+from swarmsim.analysis.history.manager_status import reachability_at, reachability_of
 from swarmsim.analysis.history.nodes import NodeHistory
 from swarmsim.analysis.history.step_function import Period, period_at
 from swarmsim.api.states import NodeState, TaskState, UpdateState
@@ -91,6 +92,21 @@ class NodeStateProperty(LevelProperty):
             relation = partial(related.to_node_state, name)
             quantities.append(Quantity(node.state, lambda state: state is expected, text, relation, node=name))
         return quantities
+
+
+class ManagerReachability(LevelProperty):
+    """A manager's status in `docker node ls`."""
+
+    def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
+        def quantity(name: str, node: NodeHistory) -> Quantity:
+            relation = partial(related.to_reachability, name)
+            return Quantity(reachability_of(history, node), lambda value: value == e.expected, str, relation, name)
+
+        return [quantity(name, node) for name, node in _nodes(e, history).items()]
+
+    def holds_now(self, e: BoundExpectation, history: History) -> bool:
+        """Read only the present, because a trigger asks after every event."""
+        return all(reachability_at(history, node, history.end) == e.expected for node in _nodes(e, history).values())
 
 
 class NodeContainers(LevelProperty):
@@ -186,6 +202,7 @@ JUDGES: dict[PropertyKind, Property] = {
     PropertyKind.LOST_REQUESTS: LostRequests(),
     PropertyKind.UPDATE_STATE: UpdateStateProperty(),
     PropertyKind.NODE_STATE: NodeStateProperty(),
+    PropertyKind.REACHABILITY: ManagerReachability(),
     PropertyKind.NODE_CONTAINERS: NodeContainers(),
     PropertyKind.LEADER: LeaderProperty(),
     PropertyKind.LEADER_CHANGES: LeaderChanges(),

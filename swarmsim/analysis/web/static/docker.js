@@ -41,8 +41,19 @@ export function managerStatus(model, name, time) {
   if (name === leader) return "Leader";
   const node = model.nodes.find((candidate) => candidate.name === name);
   if (!node) return "Unreachable"; // a new member that has not reported its host name yet
+  if (isFrozen(model, node, time - model.stall) && isFrozen(model, node, time)) return "Unreachable";
   const isListening = node.role.at(time) || node.emptyLog.at(time);
   return node.on.at(time) && isListening && !isCutOff(model, leader, name, time) ? "Reachable" : "Unreachable";
+}
+
+/** Return whether the node's engine is frozen. A freeze also ends when the frozen process dies. */
+function isFrozen(model, node, time) {
+  return model.ofKind("FaultStarted", time).some((seq) => {
+    const { kind, nodes, entry } = model.fields(seq);
+    if (kind !== "freeze" || !nodes.split(/[ ,]+/).includes(node.name)) return false;
+    const follows = (name, key, value) => model.ofKind(name, time).some((s) => s > seq && model.field(s, key) === value);
+    return !follows("FaultEnded", "entry", entry) && !follows("HostCrashed", "node", node.name);
+  });
 }
 
 /** Return whether the leader's connection to a member is backing off, or has been blocked long enough to break. */

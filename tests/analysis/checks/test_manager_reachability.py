@@ -1,0 +1,82 @@
+"""`reachability` is a manager's status in `docker node ls`, as an expectation and as a condition."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.manager_status import reachability_of
+from swarmsim.analysis.report.tables import manager_status
+from swarmsim.trace.reader import read_trace
+
+Data = dict[str, Any]
+VALUES = ("reachable", "unreachable")
+FAULTS = ("crash", "stop_engine", "partition", "freeze")
+
+
+def run(timeline: list[Data], **keys: Any) -> swarmsim.Result:
+    return swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, timeline=timeline, **keys))
+
+
+@pytest.mark.parametrize(
+    ("entry", "node", "value", "words"),
+    [
+        ({"crash": "m3"}, "m1", "reachable", "expected m1 to be unreachable at the end, but it was reachable"),
+        ({"crash": "m3"}, "m3", "unreachable", "no manager was running on m3"),
+        ({"partition": "m3"}, "m3", "unreachable", "the link from the leader m1 to m3 was blocked"),
+        ({"freeze": "m3"}, "m3", "unreachable", "m3 was frozen"),
+        ({"promote": "w1"}, "w1", "reachable", "`promote w1`"),
+        ({"crash": "w1"}, "w1", None, "not listed as a manager"),
+        ({"demote": "m3"}, "m3", None, "not listed as a manager"),
+        ({"crash": "m1"}, "m1", None, "no leader answered"),
+        ({"crash": "m1"}, "m2", None, "no leader answered"),
+        ({"freeze": "m1"}, "m1", None, "no leader answered"),
+    ],
+)
+def test_only_the_listed_status_passes(entry: Data, node: str, value: str | None, words: str) -> None:
+    result = run([{"at": "1s", **entry}], duration="9s", expect=[{"node": node, "reachability": v} for v in VALUES])
+
+    for expected, verdict in zip(VALUES, result.verdicts, strict=False):
+        assert verdict.state == ("PASS" if expected == value else "FAIL")
+        assert verdict.passed or words in verdict.seen
+
+
+@pytest.mark.parametrize("verb", FAULTS)
+@pytest.mark.parametrize("duration", ["15s", "3m"])
+def test_the_status_is_the_leaders_own_view(verb: str, duration: str) -> None:
+    expect = [{"node": "m3", "reachability": "reachable"}]
+
+    result = run([{"at": "10s", verb: "m3", "for": "7s"}], duration=duration, expect=expect)
+
+    is_active = result.cluster.nodes["m1"].raft.is_active(3)
+    assert result.verdicts[0].passed == is_active == (manager_status(result.history, "m3") == "Reachable")
+
+
+@pytest.mark.parametrize("verb", FAULTS)
+def test_a_condition_fires_when_the_status_in_the_stored_trace_of_a_long_run_changes(verb: str) -> None:
+    timeline = [
+        {"at": "7d", verb: "m3", "for": "100s"},
+        {"when": {"node": "m3", "reachability": "unreachable"}, "pause": "w1"},
+        {"at": "pause", "when": {"node": "m3", "reachability": "reachable"}, "activate": "w1"},
+    ]
+
+    history = History(read_trace(run(timeline, duration="8d").trace.lines(), "stored"))
+
+    changes = reachability_of(history, history.nodes.by_name["m3"]).times[1:3]
+    assert [history.entries.began[label] - 1 for label in ("pause", "activate")] == changes
+
+
+@pytest.mark.parametrize(("limit", "state"), [("1s", "FAIL"), ("1m", "PASS")])
+def test_a_manager_is_reachable_only_once_the_leader_has_connected_again(limit: str, state: str) -> None:
+    timeline = [{"at": "10s", "crash": "m3", "for": "100s"}, {"at": "5m", "demote": "m3"}]
+
+    result = run(timeline, expect=[{"node": "m3", "reachability": "reachable", "within": limit, "after": "crash.end"}])
+
+    assert result.verdicts[0].state == state
+
+
+def test_a_run_without_duration_waits_for_the_leader_to_connect_again() -> None:
+    assert run([{"at": "10s", "crash": "m3", "for": "5m"}], expect=[{"node": "m3", "reachability": "reachable"}]).passed
