@@ -153,7 +153,7 @@ def json_schema() -> dict[str, Any]:
         "propertyNames": {"not": {"enum": ["at", "live", *REPEAT_KEYS, *RATE_KEYS]}},
     }
     keys = {key: (ENTRY_KEYS | FOR_EACH_KEYS)[key] for key in RUNBOOK_KEYS}
-    entries.append({**_MAPPING, "properties": keys, "required": list(FOR_EACH_KEYS), "additionalProperties": False})
+    entries.append({**_MAPPING, "properties": keys, "required": ["for_each", "do"], "additionalProperties": False})
     all_services = schema_of(AllServices) | {"anyOf": [{"required": [key]} for key in SUBJECTLESS_KEYS]}
     expectations = [*map(schema_of, SUBJECTS.values()), all_services]
     sections = {

@@ -31,11 +31,12 @@ if TYPE_CHECKING:
 #: How long Docker's client waits for an answer.
 CLIENT_TIMEOUT = 20_000_000
 RETRY_INTERVAL, MAX_RETRY = 5 * UNITS["s"], 7 * UNITS["d"]
-#: Docker's errors for a command that found no manager or no leader. As for a real script, only the text tells them
-#: apart: the client wraps them, and their status codes are shared with other errors.
-_UNAVAILABLE = re.compile(
+#: Docker's errors for a command that found no manager or no leader, or lost a race with another write, such as that of
+#: a returning node's status. Only the text tells them apart: the client wraps them, and other errors share their codes.
+_TRANSIENT = re.compile(
     "Cannot connect to the Docker daemon|error during connect|is not a swarm manager|needs to be unlocked"
     "|does not have a leader|lost leader status|code = (Unavailable|DeadlineExceeded|Aborted|Canceled)"
+    "|update out of sequence"
 )
 #: The label that holds a service's image as written in its stack file (cli/compose/convert).
 IMAGE_LABEL = "com.docker.stack.image"
@@ -212,7 +213,9 @@ class Step(action.Action):
     )
     refused: Text | None = Field(None, description="The step must fail with an error that contains this text.")
     retry: Retry | None = Field(
-        None, description="Send the command again every 5 s, for this long, while it finds no manager or no leader."
+        None,
+        description="Send the command again every 5 s, for this long, while it finds no manager or no leader, "
+        "or gets `update out of sequence`.",
     )
 
     def detail(self, context: StepContext) -> str:
@@ -263,7 +266,7 @@ class Step(action.Action):
                 context.answer = yield from self.send(cluster, context)
             except ApiError as error:
                 context.answer, context.error = error, self.format_error(context, error)
-            if env.now + RETRY_INTERVAL > last_start or not _UNAVAILABLE.search(context.error):
+            if env.now + RETRY_INTERVAL > last_start or not _TRANSIENT.search(context.error):
                 break
             if context.error != previous:
                 print_line(cluster, context, f"retrying after: {context.error}")
