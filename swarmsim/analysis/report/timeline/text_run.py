@@ -170,7 +170,7 @@ def _describe_answer(e: ev.StepSent, at: Micros, answer: Recorded | None) -> str
         return f"{node} does not answer before the run ends"
     took = answer.at - at
     if took > SLOW_ANSWER_TIME:
-        return f"waiting for {node}"
+        return f"waiting for {e.via or 'a manager'}"
     error = answer.event.error
     when = f"in {format_seconds(took)}" if took else "immediately"
     return f"{node} refuses {when}: {strip_error(error)}" if error else f"{node} answers {when}"
