@@ -38,7 +38,8 @@ class StoppedRounds:
                 progress = "not begun"
             states += [(f"{progress} ({_state(nodes.get(name))})", name) for name in turn]
         groups = "; ".join(f"{join_and(names, 8)} {state}" for state, names in group_pairs(states).items())
-        return f"the runbook stopped there: {groups}"
+        when = "the start of the next round" if round_ in self._nodes_after else "the end of the run"
+        return f"This stopped the runbook: {groups}. Those are the states in `docker node ls` at {when}."
 
 
 def _state(node: NodeChanged | None) -> str:

@@ -56,7 +56,8 @@ def parse_condition(
     timing_keys = [key for key in ("within", "reached_within", "after", "from", "until") if key in data]
     if timing_keys:
         key = timing_keys[0]
-        problems.add((*path, key), f"`{key}` is not allowed in `when`; add wait: 1s to the entry, or write at: crash")
+        hint = "a step waits without a time limit" if "do" in path else "add wait: 1s to the entry, or write at: crash"
+        problems.add((*path, key), f"`{key}` is not allowed in `when`; {hint}")
         return None
     # The index 0 is a placeholder, because a condition is not an item of `expect`.
     expectation = _parse_expectation(0, data, known, path, problems, check_anchors=False)

@@ -125,6 +125,9 @@ def last_entries(history: History, at: Micros, relation: related.Relation | None
 
 def _describe_action(action: TimelineAction) -> str:
     name, time = describe_entry(action, in_full=True), format_seconds(action.at)
+    if action.error:
+        ended = format_seconds(action.ended_at or action.at)
+        return f"{name} was refused at {ended}" + ("." if ended == time else f", after trying since {time}.")
     if isinstance(action.event, StepSent):
-        return f"{name} was {'refused' if action.error else 'sent'} at {time}."
+        return f"{name} was sent at {time}."
     return f"{name} began at {time}."
