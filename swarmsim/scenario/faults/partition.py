@@ -29,7 +29,8 @@ class Partition(LinkFault):
     With `port`, the fault acts as a firewall:
 
     - `2377` (managers): the node is DOWN or cannot join, but its containers keep serving. After 12 to 24 hours gossip
-      fails too, because the node has missed the new gossip keys.
+      fails too, because the node has missed the new gossip keys. Gossip then stays broken after the fault, until the
+      next key rotation or a restart of the engine. This was read in Docker's source, not recorded.
     - `7946` (gossip): all nodes are READY, but a published port answers only on those that know where the tasks run.
     - `7946/udp`: nodes learn of new tasks late, in the full exchange of state every 30 s.
     - `7946/tcp`: a node that was away or has just joined does not learn what it missed.

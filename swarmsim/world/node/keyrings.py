@@ -5,6 +5,11 @@ node has three keys, encrypts with the middle one and decrypts with any of them,
 everywhere before it is used. A node that missed one rotation can still gossip with the others. After two missed
 rotations it cannot: both datagrams and streams are lost.
 
+A new session does not end that. `handleKeyChange` passes only the newest of the new keys to gossip, and `SetPrimaryKey`
+in networkdb/cluster.go ignores a key that was never added. So the node lacks the key that the others encrypt with,
+until the next rotation or a restart of its engine. This was read in the source, not recorded. Docker also keeps some
+retired keys, and may switch to one of them. That is left out, because it gives the node no current key.
+
 `Network.ciphers` is set only while some node cannot decrypt another node's packets.
 """
 
@@ -26,10 +31,41 @@ class Keyring(NamedTuple):
 
     newest: int = -1
     keys: tuple[str, ...] = ()
+    #: Those of `keys` that the engine has received, but has never passed to gossip.
+    skipped: tuple[str, ...] = ()
+    #: The key that it still encrypts with because the middle key was skipped, or "".
+    old_primary: str = ""
+
+    def updated(self, received: Keyring) -> Keyring:
+        """Return the keyring after a session has delivered keys. Gossip takes all of them only when it starts."""
+        if not self.keys or not received.keys:
+            return received
+        new = [key for key in received.keys if key not in self.keys]
+        skipped = tuple(key for key in received.keys if key in self.skipped or key in new[:-1])
+        if not skipped:
+            return received
+        return received._replace(skipped=skipped, old_primary=self.primary if received.primary in skipped else "")
+
+    @property
+    def primary(self) -> str:
+        """The key that it encrypts with."""
+        return self.old_primary or self.keys[len(self.keys) // 2]
 
     def can_decrypt(self, other: Keyring) -> bool:
-        """Return whether this keyring has the key that `other` encrypts with, which is its middle key."""
-        return bool(other.keys) and other.keys[len(other.keys) // 2] in self.keys
+        """Return whether this keyring has the key that `other` encrypts with."""
+        if not other.keys:
+            return False
+        key = other.primary
+        return key == self.old_primary or (key in self.keys and key not in self.skipped)
+
+    def is_behind(self, other: Keyring) -> bool:
+        """Return whether this is the outdated one of two incompatible keyrings.
+
+        A node that has just returned to gossip lacks the previous key. The nodes that still use it are not outdated.
+        """
+        if not self.keys:
+            return False
+        return bool(self.old_primary) or (self.newest < other.newest and self.primary not in other.keys)
 
     def is_compatible(self, other: Keyring) -> bool:
         """Return whether the two nodes can decrypt each other's packets."""
@@ -59,7 +95,10 @@ class Keyrings:
 
     def set_keyring(self, name: str, ring: Keyring, cause: int) -> None:
         """Set a host's keyring: `NO_KEYS` when its gossip starts, and new keys when its session delivers them."""
-        if self._ring_of.get(name) == ring:
+        current = self._ring_of.get(name)
+        if current is not None:
+            ring = current.updated(ring)
+        if current == ring:
             return
         incompatible_before = self.incompatible_hosts(name)
         self._drop(name)
@@ -107,10 +146,15 @@ class Keyrings:
         incompatible = self._incompatible.get(self._ring_of[name], ()) if name in self._ring_of else ()
         return {other: None for ring in incompatible for other in self._hosts_with.get(ring, ()) if other != name}
 
+    def is_split_by_skipped_key(self, name: str, other: str) -> bool:
+        """Return whether two hosts cannot gossip because one of them has skipped the swarm's current key."""
+        rings = [self._ring_of.get(host, NO_KEYS) for host in (name, other)]
+        return other in self.incompatible_hosts(name) and any(ring.old_primary for ring in rings)
+
     # -- notifications --
     def _record_outdated(self, cause: int) -> None:
         """Record an event for each host whose keys have become too old to gossip, or are up to date again."""
-        old = [ring for ring, others in self._incompatible.items() if ring.keys and ring.newest < max(others).newest]
+        old = [ring for ring, others in self._incompatible.items() if any(map(ring.is_behind, others))]
         outdated = {name: None for ring in old for name in self._hosts_with[ring]}
         trace, now = self.network.trace, self.network.env.now
         for name in [name for name in self._outdated if name not in outdated]:

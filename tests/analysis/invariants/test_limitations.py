@@ -58,7 +58,7 @@ def test_an_unrelated_bug_in_the_same_run_is_still_reported(
     scenario = scenario.but(
         services={"bystander": {"image": "bystander:1"}},
         timeline=timeline,
-        duration="400s" if limitation.name == "gossip-split" else None,
+        duration={"gossip-split": "400s", "gossip-key-skipped": "26h"}.get(limitation.name),
     )
 
     runs = (swarmsim.run(scenario, seed) for seed in range(1, 21))

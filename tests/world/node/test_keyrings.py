@@ -1,7 +1,8 @@
-"""Gossip keys: a node that misses two rotations cannot gossip until a new session delivers the current keys."""
+"""Gossip keys: a node that misses two rotations cannot gossip until the rotation after its return, or a restart."""
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -51,16 +52,16 @@ def test_keyrings_are_compatible_after_one_missed_rotation_but_not_after_two(mis
 
 
 @pytest.mark.slow
-def test_a_node_that_missed_two_rotations_is_cut_off_from_gossip_until_its_next_session() -> None:
-    result = run({"at": "1h", **FIREWALL, "for": "29h"}, hours=31)
+def test_a_node_that_missed_two_rotations_is_cut_off_from_gossip_until_the_rotation_after_its_return() -> None:
+    result = run({"at": "1h", **FIREWALL, "for": "29h"}, hours=37)
 
     (cut,), (back,) = result.trace.of(GossipKeysOutdated), result.trace.of(GossipKeysRenewed)
-    assert (cut.event.node, cut.at // HOUR, back.event.node, back.at // HOUR) == ("w1", 24, "w1", 30)
+    assert (cut.event.node, cut.at // HOUR, back.event.node, back.at // HOUR) == ("w1", 24, "w1", 36)
     assert type(result.history.root(cut.seq).event) is FaultStarted, "who has no session hears of no keys"
     dead = {(r.event.node, r.event.peer) for r in result.trace.of(PeerDeclaredDead)}
     assert dead == {("w1", "m1"), ("w1", "w2"), ("m1", "w1"), ("w2", "w1")}
     assert {(r.event.node, r.event.peer) for r in result.trace.of(PeerRecovered)} == dead
-    dropped = [r for r in result.trace.of(EndpointDropped) if cut.at < r.at < back.at]
+    dropped = [r for r in result.trace.of(EndpointDropped) if cut.at < r.at < 30 * HOUR]  # then web.w1 is replaced
     assert {r.event.node for r in dropped} == {"m1", "w1", "w2"}, "load balancers know their own side only"
     assert all(cut in result.trace.chain(r.seq) for r in dropped)
 
@@ -104,3 +105,31 @@ def test_outdated_keys_are_recorded_even_without_gossip() -> None:
 
     assert without.digest == with_it.digest
     assert len(list(without.trace.of(GossipKeysOutdated))) == 1
+
+
+@pytest.mark.parametrize("missed", [1, 2, 3, 7])
+def test_a_session_adds_only_the_newest_key(missed: int) -> None:
+    """agent.go `handleKeyChange`."""
+    ring = after(0).updated(after(missed))
+
+    assert ring.is_compatible(after(missed)) is (missed == 1)
+    assert ring.is_compatible(after(0))
+    assert ring.updated(after(missed)) == ring
+    assert ring.updated(after(missed + 1)).is_compatible(after(missed + 1))
+    assert ring.updated(after(missed + 1)).updated(after(missed + 2)) == after(missed + 2)
+
+
+def test_a_node_that_returns_to_gossip_first_does_not_outdate_the_others() -> None:
+    assert not after(2).is_behind(after(0).updated(after(2)).updated(after(3)))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("more", "duration"), [([{"at": "25h30m", "stop_engine": "w1", "for": "5s"}], "26h"), ([], "37h")]
+)
+def test_a_restart_or_the_next_rotation_ends_the_limitation(more: list[dict[str, str]], duration: str) -> None:
+    scenario = swarmsim.load(Path(__file__).parents[3] / "scenarios/limitations/gossip-key-skipped.yaml")
+
+    result = swarmsim.run(scenario.but(timeline=[*scenario.data["timeline"], *more], duration=duration))
+
+    assert result.judgement.summary == "recovered"

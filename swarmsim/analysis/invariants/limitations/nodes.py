@@ -246,6 +246,12 @@ def _reports_reassigned_task(problem: Violation, run: RunSnapshot) -> bool:
     return moved and any(r.at >= run.at - TRANSITION_TIME for r in failures)
 
 
+def _lacks_gossip_key(problem: Violation, run: RunSnapshot) -> bool:
+    if problem.kind != endpoints.MISSING:
+        return False
+    return run.cluster.keyrings.is_split_by_skipped_key(problem.node, problem.facts["host"])
+
+
 def _gossip_is_split(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the two hosts are in separate gossip groups, and neither will look for the other group."""
     if problem.kind != endpoints.MISSING:
@@ -410,6 +416,15 @@ LIMITATIONS = (
         derived_from("node/node.go learns of managers only through an open session"),
         _for_cut_off_node(_knows_no_manager),
         observed_on=("28.2.2",),
+    ),
+    Limitation(
+        "gossip-key-skipped",
+        "a node that has missed two key rotations is READY again, but it and the others do not route to each other",
+        "The node or the task's node has received several new gossip keys at once, and lacks the key in use.",
+        "Restart the engine of the node that was cut off, which also stops its containers. Or wait for the next "
+        "rotation, which takes up to 12 hours under one leader.",
+        derived_from("`handleKeyChange` in libnetwork's agent.go passes only the newest key to gossip"),
+        _lacks_gossip_key,
     ),
     Limitation(
         "gossip-split",

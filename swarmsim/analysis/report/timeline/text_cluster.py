@@ -340,7 +340,8 @@ def format_keys_outdated(group: NoteGroup[ev.GossipKeysOutdated], history: Histo
     """Report outdated gossip keys and their visible effect: published ports lead to fewer tasks."""
     age = format_exact(round(group.first.silent, -6))
     effect = "load balancers no longer know the tasks on the other side"
-    return [f"{_node_names(group)} cut off from gossip: no new keys for {age}", effect]
+    outlook = "after a reconnect, this lasts until the next key rotation or an engine restart"
+    return [f"{_node_names(group)} cut off from gossip: no new keys for {age}", effect, outlook]
 
 
 def format_keys_renewed(group: NoteGroup[ev.GossipKeysRenewed], history: History) -> list[str]:
