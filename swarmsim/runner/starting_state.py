@@ -34,6 +34,7 @@ from swarmsim.swarm.manager.scheduler.scheduler import Scheduler
 from swarmsim.swarm.store import Transaction
 from swarmsim.trace.events import StateRestored, TaskNotPlaced
 from swarmsim.world.sim import rng
+from swarmsim.world.sim.known_failures import error_of
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
@@ -138,7 +139,7 @@ class StartingState:
             if entry.activity in (Activity.RESTARTING, Activity.FAILING) and not _is_in_flight(state, entry):
                 attempts -= 1  # the orchestrator makes the last of these restarts
             for _ in range(attempts):
-                yield _creation(_ended(self._task(service, state, entry), TaskState.FAILED, TaskState.SHUTDOWN))
+                yield _creation(self._ended(self._task(service, state, entry), TaskState.FAILED, TaskState.SHUTDOWN))
             if entry.activity is Activity.RUNNING:
                 task = self._task(service, state, entry)
                 self._cluster.known_failures.already_running.add(task.id)
@@ -153,10 +154,19 @@ class StartingState:
             elif entry.activity is not Activity.WAITING:
                 is_periodic = entry.activity is Activity.RESTARTING and restart_condition(task) is RestartCondition.ANY
                 is_complete = (is_periodic and not is_job(service)) or entry.activity is Activity.FINISHED
-                task = _ended(task, TaskState.COMPLETE if is_complete else TaskState.FAILED, task.desired_state)
+                task = self._ended(task, TaskState.COMPLETE if is_complete else TaskState.FAILED, task.desired_state)
             yield _creation(task)
             if entry.is_dropped:
                 yield partial(self._drop, task)
+
+    def _ended(self, task: Task, state: TaskState, desired: TaskState) -> Task:
+        status = TaskStatus(state, "finished", "", task.status.timestamp, 0)
+        if state is TaskState.FAILED:
+            error, code = "it failed before the simulation began", 1
+            if failure := self._cluster.known_failures.of(task, task.node_id):
+                error, code = error_of(failure, task, task.node_id) or error, failure.exit or code
+            status = TaskStatus(state, "started", error, task.status.timestamp, code)
+        return task.evolve(status=status, desired_state=desired)
 
     def _drop(self, task: Task, tx: Transaction) -> None:
         """Keep a new task out of the scheduler's queue, with the error of its last attempt."""
@@ -223,13 +233,6 @@ def _is_in_flight(state: ServiceNow, entry: TaskNow) -> bool:
 
 def _is_on_its_way(task: Task) -> bool:
     return task.status.state < TaskState.RUNNING and not task.status.err
-
-
-def _ended(task: Task, state: TaskState, desired: TaskState) -> Task:
-    is_failed = state is TaskState.FAILED
-    error = "it failed before the simulation began" if is_failed else ""
-    status = TaskStatus(state, "started" if is_failed else "finished", error, task.status.timestamp, int(is_failed))
-    return task.evolve(status=status, desired_state=desired)
 
 
 def _data_elsewhere(service: Service, state: ServiceNow) -> Iterator[tuple[str, str, tuple[str, ...]]]:
