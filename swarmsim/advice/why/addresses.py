@@ -12,7 +12,7 @@ from swarmsim.api.docker_json.shapes import Json
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.swarm.manager.validation import needs_ingress
 from swarmsim.text import join_and
-from .diagnosis import Certainty, LiveFinding, docker
+from .diagnosis import WINDOWS_LOG, Certainty, LiveFinding, docker
 from .swarm import ExaminedSwarm
 
 _OUTLOOK = "The task waits until an address is free. Constraints and reservations play no part before that."
@@ -22,7 +22,13 @@ FREE_ADDRESSES = Fix(
     "Free addresses by removing a service or replicas. A larger subnet needs a new network.",
     costs=(unnamed_restart("it stops containers"),),
 )
-_READ_LOG = Fix.run("journalctl -u docker | grep -i allocat", "Run it on the leader, which logs the reason.")
+
+
+def _read_log(swarm: ExaminedSwarm) -> Fix:
+    leaders = (node for node in swarm.inspected.objects["node"] if node.get("ManagerStatus", {}).get("Leader"))
+    is_windows = any(swarm.present.is_windows(node.get("ID", "")) for node in leaders)
+    command = WINDOWS_LOG if is_windows else "journalctl -u docker | grep -i allocat"
+    return Fix.run(command, "Run it on the leader, which logs the reason.")
 
 
 def unallocated(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
@@ -39,7 +45,7 @@ def unallocated(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
     cause = "The task has not passed the allocator, which gives it its addresses."
     why = "If that lasts, a network has no free address or an unusable subnet. The dump shows neither."
     steps = [Fix.run(docker("network inspect", *names), "It shows the subnets. It only reads.")] if names else []
-    steps.append(_READ_LOG)
+    steps.append(_read_log(swarm))
     return LiveFinding("new", Certainty.UNKNOWN, cause, _OUTLOOK, (why,), steps=tuple(steps))
 
 
@@ -51,7 +57,7 @@ def _network_problem(swarm: ExaminedSwarm, network: Json) -> LiveFinding | None:
     if not network.get("Driver") or (not subnets and network["Driver"] == "overlay"):
         cause = f"The network {name} has not been set up, so the task gets no address."
         why = "Usually its subnet overlaps that of another network, or the swarm's address pool is used up."
-        return LiveFinding("no-address", Certainty.LIKELY, cause, _OUTLOOK, (why,), steps=(inspect, _READ_LOG))
+        return LiveFinding("no-address", Certainty.LIKELY, cause, _OUTLOOK, (why,), steps=(inspect, _read_log(swarm)))
     size = sum(_size(text) - _RESERVED for text in subnets)
     users, free = _users(swarm, network["Id"], size), _reported_free(network.get("Status"))
     if free is None and subnets and users.total() >= size:

@@ -8,6 +8,9 @@ from enum import StrEnum
 from swarmsim.advice.findings.finding import Basis, Fix
 from swarmsim.text import shell_quote
 
+#: Shows the engine's log on Windows, which has no journal.
+WINDOWS_LOG = "powershell Get-EventLog -LogName Application -Source Docker -Newest 100"
+
 
 class Certainty(StrEnum):
     CERTAIN = "certain"  # it follows from the objects and SwarmKit's rules

@@ -34,6 +34,8 @@ _PORT_IN_USE = re.compile(
     r":(\d+)(?::(?:[\d.]+|\[?[\da-f:]*:[\da-f]*\]?):\d+)?(?:/\w+)?:? "
     r"(?:failed: port is already allocated|(?:bind: )?address already in use)"
 )
+#: The characters that end a string in single quotes, unless they are doubled.
+_POWERSHELL_QUOTE = re.compile("['\u2018-\u201b]")
 _SORTS_MOUNTS = (
     "It replaces every task, because each `docker service update` sorts the mounts, and theirs are not in order."
 )
@@ -160,11 +162,16 @@ def _image(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> 
 def _mount(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> _Explanation:
     last = crashes[-1]
     binds = [mount.source for mount in service.specs[last.spec].task.container.mounts if mount.type == "bind"]
-    named = [path for path in binds if re.search(rf"does not exist: {re.escape(path)}/?$", last.error)]
+    flags = re.IGNORECASE if service.is_on_windows(last) else re.NOFLAG
+    named = [path for path in binds if re.search(rf"does not exist: {re.escape(path)}/?$", last.error, flags)]
     if not named:
         return Certainty.CERTAIN, f"A mount of the service fails on {nodes}.", [], [_full_error(service)]
-    text = f"Run it on {last.node}. A disk may not be mounted. If another node has the folder, pin the service there."
-    steps = [Fix.run(f"ls -ld {shell_path(named[0])}", text)]
+    command, where = f"ls -ld {shell_path(named[0])}", f"on {last.node or 'its node'}"
+    if service.is_on_windows(last) or (not last.node and not named[0].startswith("/")):
+        quoted = _POWERSHELL_QUOTE.sub(r"\g<0>\g<0>", named[0])
+        command, where = f"Test-Path -LiteralPath '{quoted}'", f"in PowerShell {where}"
+    text = f"Run it {where}. A disk may not be mounted. If another node has the folder, pin the service there."
+    steps = [Fix.run(command, text)] if command.isprintable() else []
     has_data = any(mount.source == named[0] and mount.local_data for mount in service.spec.task.container.mounts)
     if not (has_data and service.stored.node_of(service.slot_of(last))):
         costs = (missing_data(service.name, "with a new folder"),) if has_data else ()
@@ -182,7 +189,8 @@ def _not_started(service: PresentService, crashes: Sequence[RealTask], nodes: st
     last = crashes[-1]
     if port := _PORT_IN_USE.search(last.error):
         cause = f"Something outside the swarm holds port {port[1]} on {nodes}, so the container cannot start."
-        step = Fix.run(f"ss -lntup sport = :{port[1]}", f"Run it on {last.node}. `docker ps` shows a plain container.")
+        command = "netstat -ano | findstr" if service.is_on_windows(last) else "ss -lntup sport ="
+        step = Fix.run(f"{command} :{port[1]}", f"Run it on {last.node}. `docker ps` shows a plain container.")
         return Certainty.LIKELY, cause, [], [step]
     if "ip addresses may be exhausted" in last.error:
         cause = f"A network of the service has no free address for the load balancer of {nodes}."

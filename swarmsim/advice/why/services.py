@@ -19,7 +19,7 @@ from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, sl
 from swarmsim.text import count_of, format_range, join_and
 from .addresses import unallocated
 from .data import data_remarks, with_data
-from .diagnosis import Certainty, LiveFinding, docker, look_again
+from .diagnosis import WINDOWS_LOG, Certainty, LiveFinding, docker, look_again
 from .failures import crash_problem, error_of, failing, image_of, logs, not_restarted, with_full_error
 from .jobs import abandoned, waits_for_node
 from .pending import pending, without_nodes
@@ -187,20 +187,25 @@ def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow,
     if is_late:
         node = task.node or "its node"
         cause = f"A task has been {task.state} on {node} for much longer than usual, so look at that node."
-        look = Fix.run("journalctl -u docker", f"Run it on {node}. A pull, a volume or the engine itself may hang.")
+        command = WINDOWS_LOG if service.is_on_windows(task) else "journalctl -u docker"
+        look = Fix.run(command, f"Run it on {node}. A pull, a volume or the engine itself may hang.")
         outlook = "It may never start. Docker has no timeout for this, and does not try another node."
         return LiveFinding("stalled", Certainty.UNKNOWN, cause, outlook, steps=(look,))
     outlook = "It may yet start. The managers do not see how far it has come."
     return LiveFinding("starting", Certainty.UNKNOWN, cause, outlook, steps=(again,))
 
 
+def _keep_history(afterwards: str) -> Fix:
+    text = f"It keeps the next failures, and their containers. {afterwards}"
+    entry = {"update_swarm": "default", "task_history_limit": 5}
+    return Fix.run(docker("swarm update --task-history-limit 5"), text, entry)._replace(is_conditional=True)
+
+
 def _without_history(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding:
     limit = swarm.present.history_limit
     why = "the dump lacks them" if limit is None else f"the task history limit is {limit}, so they are not kept"
     cause = f"A task has just replaced another. Earlier failures are not known, because {why}."
-    text = "It keeps the next failures, and their containers. Ask again after a minute."
-    entry = {"update_swarm": "default", "task_history_limit": 5}
-    keep = Fix.run(docker("swarm update --task-history-limit 5"), text, entry)._replace(is_conditional=True)
+    keep = _keep_history("Ask again after a minute.")
     outlook = "This is how a crash loop looks without its history, but also a single restart."
     return LiveFinding("may-be-failing", Certainty.UNKNOWN, cause, outlook, steps=(logs(service), keep))
 
@@ -326,6 +331,11 @@ def _other_problem(swarm: ExaminedSwarm, service: PresentService) -> LiveFinding
         return LiveFinding("updating", Certainty.CERTAIN, cause, outlook, steps=(step,))
     if service.has_no_node:
         return without_nodes(swarm, service)
+    if service.now.unknown_slots and service.forgets_last_task and swarm.present.has_tasks:
+        cause = "A task has probably ended. How it ended is not known, because the task history limit is 0."
+        outlook = "Its restart condition does not replace such a task."
+        keep = _keep_history("It does not bring back this task or its logs.")
+        return LiveFinding("may-be-failing", Certainty.UNKNOWN, cause, outlook, steps=(keep,))
     return None
 
 

@@ -49,6 +49,7 @@ from .task_endings import (
 from .task_records import SAME_TIME, TaskRecord, TaskRecords, parse_timestamp
 
 _UPDATE_STATES = {state.name.lower(): state for state in UpdateState if state}
+_NO_HISTORY = "the task history limit is 0, so tasks that have ended are not kept"
 _ROLLBACKS = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED)
 _NO_TIME = -1
 #: The managers react to a change within this time, even if they first have to elect a leader.
@@ -112,6 +113,10 @@ class PresentSwarm:
     def is_down(self, node_id: str) -> bool:
         return node_id in self.nodes and self.nodes[node_id].status.state is NodeState.DOWN
 
+    def is_windows(self, node_id: str) -> bool:
+        description = self.nodes[node_id].description if node_id in self.nodes else None
+        return description is not None and description.platform.os == "windows"
+
     def describe(self, stack: str = "", with_data_at_risk: Sequence[str] = ()) -> str:
         """Return the sentence with which a report begins. The services of `stack` lose its name."""
         lacking = "" if self.services or self._unreadable else "services"
@@ -147,6 +152,8 @@ class PresentSwarm:
             remarks.append(f"no services were found; to add them: {SAVE_COMMANDS['service']}")
         elif any(service.desired for service in self.services.values()):
             remarks.append(f"no tasks were found; to add them: {SAVE_COMMANDS['task']}")
+            if all(service.forgets_last_task for service in self.services.values() if service.desired):
+                remarks.append(f"there may be none; {_NO_HISTORY}")
         return remarks
 
 
@@ -294,6 +301,9 @@ class PresentService:
     def _is_young(self, running: RealTask, earlier: list[RealTask]) -> bool:
         age, longest = self.age_of(running), max(task.lifetime or 0 for task in earlier)
         return age is not None and age <= 2 * (longest + running.record.settings.restart_delay)
+
+    def is_on_windows(self, task: RealTask) -> bool:
+        return self._swarm.is_windows(task.record.node)
 
     def policy_of(self, task: RealTask) -> RestartPolicy:
         return self.specs[task.spec].task.restart or RestartPolicy()
@@ -507,6 +517,13 @@ class PresentService:
         has_ending = any(slot[-1].has_ended_by_itself for slot in self.slots.values())
         return self.now.unknown_slots > 0 and not self.is_job and (self.now.is_mid_update or has_ending)
 
+    @property
+    def forgets_last_task(self) -> bool:
+        """Whether a task can end without a successor, and then be deleted. `max_attempts` overrides the limit."""
+        policy = self.spec.task.restart or RestartPolicy()
+        is_deleted = self._swarm.history_limit == 0 and not policy.max_attempts and not self.is_job
+        return is_deleted and not is_restarted(policy, True, 0)
+
     def _state(self) -> ServiceNow:
         tasks = tuple(task for task, _ in self.holders)
         unknown_slots = max(0, self.desired - len({task.place for task in tasks}))
@@ -514,7 +531,9 @@ class PresentService:
         if self.is_job:  # it gets its tasks by and by, and none on a node that has joined since
             is_over = all(task.activity is Activity.FINISHED for task in tasks)
             unknown_slots = max(0, (completions or self.desired) - len(tasks)) if is_over else 0
-        if unknown_slots:
+        if unknown_slots and self.forgets_last_task:
+            self.remarks.append(f"{self.name} has no task for {count_of(unknown_slots, 'replica')}; {_NO_HISTORY}")
+        elif unknown_slots:
             self.remarks.append(
                 f"the dump shows no present task for {count_of(unknown_slots, 'replica')} of {self.name}, "
                 "probably because the swarm changed meanwhile; take it again"

@@ -372,3 +372,50 @@ def test_a_task_that_meets_the_new_constraints_has_no_old_spec(ask: Ask) -> None
     save_dump({"web": on("node.role == worker")}, {"web": {}})
 
     assert ask("why dump.json --json").data["services"] == []
+
+
+@pytest.mark.parametrize(
+    ("limit", "policy", "others", "is_named"),
+    [
+        (0, {"condition": "none"}, {"web": {}}, True),
+        (0, {"condition": "on-failure"}, {}, True),
+        (0, {"condition": "on-failure", "max_attempts": 1}, {"web": {}}, False),
+        (0, {"condition": "any"}, {"web": {}}, False),
+        (5, {"condition": "none"}, {"web": {}}, False),
+    ],
+)
+def test_a_history_limit_of_0_explains_a_missing_task(
+    ask: Ask, limit: int, policy: Any, others: Any, is_named: bool
+) -> None:
+    cluster = {"managers": 1, "swarm": {"task_history_limit": limit}}
+    objects = save_dump({"app": {"deploy": {"restart_policy": policy}}, **others}, cluster=cluster)
+    rewrite(objects | {"tasks": [task for task in objects["tasks"] if "web" in task["Spec"]["ContainerSpec"]["Image"]]})
+
+    text = ask("why dump.json app").text
+
+    assert ("the task history limit is 0" in text) is is_named
+    assert ("take it again" in text) is not is_named
+
+
+NO_PATH = 'invalid mount config for type "bind": bind source path does not exist: '
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "status", "step"),
+    [
+        ({"fail": "pull"}, {"Err": NO_PATH + r"D:\Al's"}, r"Test-Path -LiteralPath 'D:\Al''s'"),
+        ({"fail": "pull"}, {"Err": NO_PATH + r"d:\al's"}, r"Test-Path -LiteralPath 'D:\Al''s'"),
+        ({"fail": "start"}, {"Err": "Bind for 0.0.0.0:80 failed: port is already allocated"}, "netstat"),
+        ({"pull": "5h"}, {}, "Get-EventLog"),
+        ({"pull": "5h"}, {"State": "new"}, "Get-EventLog"),
+    ],
+)
+def test_a_windows_node_gets_a_windows_command(ask: Ask, behaviour: Any, status: Any, step: str) -> None:
+    site = {"volumes": [{"type": "bind", "source": r"D:\Al's", "target": "/p"}], "x-sim": behaviour}
+    objects = save_dump({"site": site}, cluster={"managers": 1}, after="40s" if status else "20m")
+    objects["nodes"][0]["Description"]["Platform"]["OS"] = "windows"
+    for task in objects["tasks"]:
+        task["Status"].update(status)
+    rewrite(objects)
+
+    assert any(step in (command or "") for command in ask("why dump.json site --json").commands)
