@@ -277,7 +277,7 @@ def _excerpts(report: Report, symptom: Symptom, with_name: bool) -> Iterator[Exc
         return
     stack = report.survey.scenario.stack.part_defining(service)
     path = ("services", stack.short_name(service))
-    names = KEYS_BY_SUBJECT.get((cause, symptom.problem.subject), WORDINGS[cause].keys)
+    names = symptom.problem.keys or KEYS_BY_SUBJECT.get((cause, symptom.problem.subject), WORDINGS[cause].keys)
     keys = [(*path, *key.split(".")) for key in names.split()]
     blamed = [excerpt(stack, _item(report, service, key)) for key in keys if written(stack, key) is not None][:1]
     name = excerpt(stack, path)

@@ -110,7 +110,8 @@ def _from_writers(
 ) -> ServiceProblem:
     cause = Cause.STALE_WRITER if risk.cause is WriterCause.STALE else Cause.TWO_WRITERS
     doubt = risk.doubt if risk.is_severe else ""
-    return ServiceProblem(cause, service, effect, weight, risk.is_severe, detail=detail, subject=subject, doubt=doubt)
+    keys = "deploy.replicas volumes" if risk.cause is WriterCause.REPLICAS else ""
+    return ServiceProblem(cause, service, effect, weight, risk.is_severe, detail, subject, doubt=doubt, keys=keys)
 
 
 class _Diagnosis:
@@ -436,6 +437,9 @@ class _Diagnosis:
             if name not in self.scenario.services or not minds_two_writers(self.roles[name]):
                 continue
             are_replicas = len(set(overlap.names)) > 1
+            if are_replicas and self._is_from_the_start(overlap):
+                yield self._constant_writers(overlap)
+                continue
             cause = cause_of_overlap(
                 starts_first=(self.is_update or self.is_release) and ServiceFacts(self.scenario, name).starts_first,
                 are_replicas=are_replicas,
@@ -453,6 +457,20 @@ class _Diagnosis:
                 continue
             effect = f"has two writers for {format_seconds(overlap.length)}"
             yield _from_writers(risk, name, effect, (self.is_update, overlap.length), detail=detail, subject=subject)
+
+    def _is_from_the_start(self, overlap: TwoWriters) -> bool:
+        """Return whether both containers ran when the stack had come up, before any failure or update."""
+        steady = self.history.entries.steady_at
+        return steady is not None and overlap.since <= steady <= overlap.until
+
+    def _constant_writers(self, overlap: TwoWriters) -> ServiceProblem:
+        """Report replicas that always share a volume. That outweighs any overlap that a failure or an update causes."""
+        effect = Predicate("has", "have", "two writers all the time")
+        writers = f"{join_and(sorted(overlap.names))} on {overlap.nodes[0]}"
+        detail = f"the replicas {writers}, which always share {overlap.source}"
+        risk, weight = WriterRisk(WriterCause.REPLICAS, self.roles[overlap.service]), (2, self.is_update)
+        problem = _from_writers(risk, overlap.service, effect.form(), weight, detail=detail, subject="replicas")
+        return problem._replace(predicate=effect)
 
     def _outlasted_the_wait(self, overlap: TwoWriters) -> bool:
         """Return whether the new container was started because the old one took too long to stop."""

@@ -56,6 +56,7 @@ class ServiceProblem(NamedTuple):
     risk: DataRisk | None = None  # for a problem with data
     advice: str = ""  # for a flaw of the file, which no run has to show: what to do
     predicate: Predicate | None = None  # the `effect` as the sentence of a finding, if that needs no failure or time
+    keys: str = ""  # the keys to blame, if they are not those of the cause's `Wording`
 
     @classmethod
     def stating(cls, cause: Cause, service: str, predicate: Predicate, **fields: Any) -> ServiceProblem:

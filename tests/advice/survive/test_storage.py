@@ -127,3 +127,18 @@ def test_the_outage_of_an_update_is_not_blamed_on_pinning(survive: Survive) -> N
     out = survive({"db": {"volumes": ["store:/data"], **on("node.hostname == w1")}}, f"{SMALL} --failure update")
 
     assert list(out.findings) == [("one-writer", "db")]
+
+
+@pytest.mark.parametrize(
+    ("order", "failure"), [("start-first", "update"), ("stop-first", "update"), ("start-first", "power")]
+)
+def test_replicas_that_always_share_a_volume_are_not_blamed_on_a_failure(
+    order: str, failure: str, survive: Survive
+) -> None:
+    api = {"volumes": ["store:/app/uploads"], "deploy": {"replicas": 2, "update_config": {"order": order}}}
+
+    out = survive({"api": api}, f"--managers 1 --workers 0 --failure {failure}")
+
+    block = out.text.partition("api has two writers all the time")[2].partition("again:")[0]
+    assert "replicas: 2" in block
+    assert "always share volume" in block
