@@ -96,15 +96,30 @@ def faults_behind(history: History, periods: Iterable[Period]) -> list[TimelineA
         assert leaderless is not None, f"there is a leader at {since}"
         period = Period(leaderless.since, min(until, history.end + 1))
         members = set(history.reachability.membership.at(period.since).members)
+        faults = [action for action in history.entries.actions if _stops_a_manager(action, members, period, history)]
         partitions = history.reachability.partitions
         states = [partitions.at(period.since), *(s for at, s in partitions.changes if period.since < at < period.until)]
         for fault in (fault for state in states for fault in state.faults if fault.covers(CONTROL)):
             if any(fault.affects(*pair) for pair in permutations(members, 2)):
-                entries.update((entry.seq, entry) for entry in filter(None, [history.entry_behind(fault.seq)]))
-        for action in history.entries.actions:
-            if _stops_a_manager(action, members, period, history):
-                entries[action.seq] = action
+                faults += filter(None, [history.entry_behind(fault.seq)])
+        for action in faults:
+            entries.update((entry.seq, entry) for entry in _first_causes(action, members, period, history))
     return [entries[seq] for seq in sorted(entries)]
+
+
+def _first_causes(action: TimelineAction, members: set[str], period: Period, history: History) -> list[TimelineAction]:
+    """Return the entry, or the earlier ones that had already taken its managers, such as a `leave` before a `crash`."""
+    if not isinstance(action.event, FaultStarted):
+        return [action]
+    causes: list[TimelineAction] = []
+    before = Period(action.at - 1, action.at)
+    for name in sorted(members.intersection(action.event.nodes, history.nodes.by_name)):
+        node, earlier = history.nodes.by_name[name], []
+        roles = (role for _, _, role in node.role.spans(before.since, period.until))
+        if node.on.at(before.since) and all(role is RaftRole.NONE for role in roles):
+            earlier = [other for other in history.entries.actions if _stops_a_manager(other, {name}, before, history)]
+        causes += earlier or [action]
+    return causes or [action]
 
 
 def _stops_a_manager(action: TimelineAction, members: set[str], period: Period, history: History) -> bool:

@@ -116,6 +116,8 @@ def _states_over_time(
     availability_set: dict[str, Recorded] = {}  # by ID; a drained node is still drained after a reboot
     for write in history.trace.of(NodeChanged):
         e: NodeChanged = write.event
+        if e.id != e.node and e.id in is_stored:
+            is_stored[e.id].put(write.at, False)  # it was known by its ID, such as `w1~2`, until it reported its name
         if not e.hostname or (ids.get(e.node, e.id) != e.id and e.state is not NodeState.READY):
             continue  # it is still joining, or is the old node of a host that has joined again
         ids[e.node] = e.id

@@ -130,8 +130,10 @@ def _old_tasks(group: NoteGroup[NodeReady], history: History) -> list[_OldTask]:
 def format_removed(group: NoteGroup[NodeRemoved], history: History) -> list[str]:
     """Report removed nodes. Say so if each has already been replaced by a node with the same name."""
     for fact in group.facts:
-        current = history.nodes.by_name[fact.node].event
-        if current is None or current.id == fact.event.id:
+        writes = (r.event for r in history.trace.of(ev.NodeChanged) if r.event.node == fact.node)
+        earlier = {write.id: write for write in writes if write.index <= fact.event.index}  # the oldest node first
+        newest = next(reversed(earlier.values()), fact.event)
+        if newest.id == fact.event.id or newest.action == "REMOVE":
             return [f"{_node_names(group)} removed from the swarm"]
     names = join_and([fact.node for fact in group.facts], 4)
     return [f"the old {names} removed from the swarm; the node that rejoined under that name stays"]
