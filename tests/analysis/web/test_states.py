@@ -151,3 +151,14 @@ def test_browser_state_equals_python_state_at_each_sampled_time(name: str, compa
     for at, expected, there in compared[name]:
         for key, value in expected.items():
             assert there[key] == value, f"{name} at {at / 1e6} s"
+
+
+@pytest.mark.slow
+def test_the_page_shows_a_frozen_manager_as_unreachable(tmp_path: Path) -> None:
+    timeline = [{"at": "1s", "freeze": ["m3", "w1"], "for": "5s"}]
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, timeline=timeline, duration="1m"))
+    data = [{"run": run_data(result.history), "moments": [2e6, 4e6, 59e6]}]
+
+    [states] = json.loads(evaluated(CODE, ("model.js", "docker.js"), tmp_path, data))
+
+    assert ["Unreachable" in each["docker"][0] for each in states] == [False, True, False]

@@ -48,12 +48,8 @@ export function managerStatus(model, name, time) {
 
 /** Return whether the node's engine is frozen. A freeze also ends when the frozen process dies. */
 function isFrozen(model, node, time) {
-  return model.ofKind("FaultStarted", time).some((seq) => {
-    const { kind, nodes, entry } = model.fields(seq);
-    if (kind !== "freeze" || !nodes.split(/[ ,]+/).includes(node.name)) return false;
-    const follows = (name, key, value) => model.ofKind(name, time).some((s) => s > seq && model.field(s, key) === value);
-    return !follows("FaultEnded", "entry", entry) && !follows("HostCrashed", "node", node.name);
-  });
+  const freezes = model.faults(time).filter(({ kind, nodes }) => kind === "freeze" && nodes.includes(node.name));
+  return freezes.some(({ at }) => !node.on.times.some((change) => at < change && change <= time));
 }
 
 /** Return whether the leader's connection to a member is backing off, or has been blocked long enough to break. */
