@@ -1,4 +1,4 @@
-"""A later fault does not change the verdict on an outage that has ended."""
+"""A later fault does not change the verdict on an outage that has ended, or excuse what an earlier entry did."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 import swarmsim
-from swarmsim.analysis.checks import related
+from swarmsim.analysis.checks import Verdict, related
 from swarmsim.analysis.history import History, View
 from swarmsim.trace import events
 from tests.support import nightly
@@ -72,3 +72,89 @@ def test_a_later_fault_does_not_change_the_verdict_on_an_outage_that_has_ended(s
             assert after.state == before.state, f"{later}: {before}; {after}"
         if runbooks.passes_if_strict(before):
             assert runbooks.passes_if_strict(after), f"{later}: {before}; {after}"
+
+
+EARLIER: list[Data] = [
+    {"drain": "w1"},
+    {"update": "api", "image": "api:2"},
+    {"update": "api", "image": "api:2", "deploy": {"update_config": {"order": "start-first"}}},
+    {"scale": "api", "replicas": 1},
+    {"scale": "api", "replicas": 3},
+    {"stop_engine": "w1", "for": "1m"},
+    {"partition": "w1", "for": "1m"},
+    {"freeze": "w1", "for": "1m"},
+    {"crash": "w1"},
+]
+LATER: list[Data] = [
+    {"crash": "w1"},
+    {"kill": "api.2"},
+    {"kill": "api.1"},
+    {"crash": "w2"},
+    {"crash": "m1"},
+    {"stop_engine": "w1"},
+    {"partition": "w1"},
+]
+CONDITIONS: list[Data] = [
+    {"service": "api", "running": 2},
+    {"service": "api", "serving": 2},
+    {"service": "api", "tasks": 2, "state": "running"},
+    {"service": "api", "running": 1, "nodes": "workers", "per": "node"},
+    {"node": "w1", "running": 1},
+    {"node": "w1", "state": "ready"},
+]
+
+
+def slow_verdicts(earlier: Data, later: list[Data], expect: list[Data]) -> list[Verdict]:
+    """Run a service whose containers stop and start slowly, so that an entry takes effect with a delay."""
+    deploy = {"replicas": 2, "placement": {"constraints": ["node.role == worker"]}}
+    data = {
+        "cluster": {"managers": 1, "workers": 2},
+        "services": {"api": {"image": "api:1", "deploy": deploy, "x-sim": {"stop": "8s", "start": "20s"}}},
+        "timeline": [{"at": "steady + 5s", "name": "first", **earlier}, *later],
+        "expect": [each | {"after": "first"} for each in expect],
+    }
+    return list(runbooks.run(data, duration="3m").verdicts[: len(expect)])
+
+
+@pytest.mark.parametrize("earlier", EARLIER, ids=str)
+@pytest.mark.parametrize("later", nightly.first(2, LATER), ids=str)
+@pytest.mark.parametrize("wait", nightly.first(1, ["6s", "10ms", "500ms", "9s", "25s"]))
+def test_a_later_fault_does_not_excuse_what_an_earlier_entry_did(earlier: Data, later: Data, wait: str) -> None:
+    if (later, wait) == ({"crash": "m1"}, "10ms"):
+        wait = "200ms"  # a command has no effect if the only manager dies before any agent hears of it
+    expect = [condition | {"within": limit} for condition in CONDITIONS for limit in ("1s", "15s")]
+    expect += [{"service": "api", key: "4s"} for key in ("restored_within", "reachable_within")]
+    alone = slow_verdicts(earlier, [], expect)
+
+    followed = slow_verdicts(earlier, [{"at": f"first + {wait}", **later}], expect)
+
+    for before, after in zip(alone, followed, strict=True):
+        is_cured = after.seen.startswith("after ")  # the condition was false, and became true in time
+        assert before.state != "FAIL" or not after.passed or is_cured, after
+
+
+@pytest.mark.parametrize(
+    ("earlier", "condition", "state"),
+    [
+        ({"drain": "w1"}, {"service": "api", "running": 2}, "UNKNOWN"),
+        ({"drain": "m1"}, {"service": "api", "running": 2}, "PASS"),
+        ({"drain": "w1"}, {"node": "w2", "running": "1.."}, "PASS"),
+        ({"scale": "api", "replicas": 1}, {"service": "api", "serving": "1.."}, "PASS"),
+        (EARLIER[2], {"service": "api", "running": "2.."}, "PASS"),
+        ({"partition": "w1", "for": "1m"}, {"node": "w1", "state": "ready"}, "UNKNOWN"),
+        ({"partition": "w1", "for": "7s"}, {"node": "w1", "state": "ready"}, "PASS"),
+    ],
+)
+def test_only_work_that_would_break_the_condition_is_hidden(earlier: Data, condition: Data, state: str) -> None:
+    expect = [condition | {"within": "4s", "nothing_happens": True}]
+
+    [verdict] = slow_verdicts(earlier, [{"at": "first + 6s", "crash": "workers"}], expect)
+
+    assert verdict.state == state, verdict
+
+
+def test_a_kill_that_cures_a_hung_container_passes() -> None:
+    hang, expect = {"unhealthy": "api.1"}, [{"service": "api", "serving": 2, "within": "1m"}]
+
+    assert slow_verdicts(hang, [], expect)[0].state == "FAIL"
+    assert slow_verdicts(hang, [{"at": "first + 6s", "kill": "api.1"}], expect)[0].passed

@@ -116,6 +116,8 @@ def _verdict_answers(expect: Keys, verdict: Any, seen: Observed, has_requests: b
     if judge.depends_on_recorded_causes(expect, seen) or (has_requests and "reachable_within" in expect):
         return [Answer(verdict.name, None, None, form="not compared")]
     naive = judge.verdict(expect, seen)
+    if naive == PASS and "hides the answer" in verdict.seen and judge.may_be_hidden(expect, seen):
+        naive = UNKNOWN  # one run cannot confirm that; tests/laws/test_later_faults.py compares two
     results = [Answer(verdict.name, str(verdict.state), naive, verdict.seen, _form(expect))]
     may_have_caveat = "restored_within" in expect and "leader" not in expect and naive == verdict.state == PASS
     if may_have_caveat and not has_requests and not judge.depends_on_recorded_causes(judge.routed(expect), seen):

@@ -21,7 +21,7 @@ related to:
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -91,6 +91,12 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
         if related(history, disturbance, change) and _had_effect(history, disturbance):
             return disturbance
     return None
+
+
+def beginnings(history: History, first: Micros, last: Micros) -> Iterator[Disturbance]:
+    """Yield the entries that begin from `first` to `last` inclusive, and can disturb something."""
+    begun = (each for each in history.derived(_disturbances) if first <= each.at <= last and not each.is_end)
+    return (each for each in begun if _had_effect(history, each))
 
 
 def _disturbances(history: History) -> list[Disturbance]:

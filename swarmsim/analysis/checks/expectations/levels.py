@@ -12,7 +12,8 @@ A *related entry* is a fault or step that can explain a change of the value (see
 The condition of a `within` may end early only if a related entry began, or a related fault ended, after it was reached.
 No entry explains the loss of a replica whose recorded causes lead to an earlier one. If the condition held both at
 `after` and just before, and then becomes false until the deadline, it fails unless a later entry caused that (see
-`later_entries`). If it is never false, it is UNKNOWN if it has missed an outage (see `_missed_outage`).
+`later_entries`). If it is never false, it is UNKNOWN if it has missed an outage (see `_missed_outage`). It is also
+UNKNOWN if a later entry began while an earlier one was about to end the condition (see `hidden_effects`).
 
 If the run ends before the deadline, a `within` is decided only if the condition was reached anew, and then ended after
 a related entry. If the run ends before `until`, the expectation is decided only if it has already failed. A `within` on
@@ -35,6 +36,7 @@ from swarmsim.text import join_and
 from .. import related
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds
 from .answer import Answer, Property, empty_period
+from .hidden_effects import why_span_is_hidden
 from .later_entries import LaterEntries
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans
 
@@ -100,7 +102,7 @@ class LevelProperty(Property):
         low, high = e.within
         window = Window(e.after, earliest=e.after + low, deadline=e.after + high)
         if e.must_last:
-            answer = _judge_within(window, q, history, end)
+            answer = _judge_within(e, window, q, history, end)
         else:
             answer = _judge_reached(window, q, end, e.nothing_happens)
         if answer.state is PASS:
@@ -108,7 +110,9 @@ class LevelProperty(Property):
             return self._judge_never_false(answer, e, q, history) if is_never_false else answer
         if e.must_last and not low and (entry := _held_until_later_entry(e, q, history)):
             held = self._judge_never_false(Answer(PASS, f"held throughout, until {entry}"), e, q, history)
-            return held if held.state is PASS else answer
+            if held.state is PASS:
+                hidden = why_span_is_hidden(e, q, condition_spans(q, max(0, e.after - 1), end)[0], history)
+                return Answer(UNKNOWN, hidden) if hidden else held
         return answer
 
     def _judge_never_false(self, answer: Answer, e: BoundExpectation, q: Quantity, history: History) -> Answer:
@@ -182,10 +186,11 @@ def _missed_outage(outages: Sequence[Period], after: Micros, q: Quantity) -> Per
     return next((outage for outage in outages if outage.until > after and _held(q, outage.since - 1, after)), None)
 
 
-def _judge_within(window: Window, q: Quantity, history: History, end: Micros) -> Answer:
+def _judge_within(e: BoundExpectation, window: Window, q: Quantity, history: History, end: Micros) -> Answer:
     """Judge `within`: the condition is met by the deadline, and lasts until a related entry or the end of the run."""
     after, earliest, deadline = window
     spans = condition_spans(q, after, end)
+    hidden = ""
     for span in spans:
         if not span.is_met:
             continue
@@ -203,9 +208,13 @@ def _judge_within(window: Window, q: Quantity, history: History, end: Micros) ->
             return Answer(FAIL, failed_at=min(end, deadline), too_soon_at=span.since)
         if span.until is None and _is_about_to_break(q, history):
             return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
+        if hidden := why_span_is_hidden(e, q, span, history):
+            continue  # the condition may still be met anew in time
         if held_already:
             return Answer(PASS, f"held throughout, {ending}")
         return Answer(PASS, f"after {format_seconds(span.since - after)}, {ending}")
+    if hidden:
+        return Answer(UNKNOWN, hidden)
     if end < deadline:
         return _ended_early(q, after, end)
     return Answer(FAIL, failed_at=deadline, deadline=deadline)

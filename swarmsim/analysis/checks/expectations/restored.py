@@ -43,6 +43,7 @@ from .caveats import (
     loses_requests,
     removed_ports,
 )
+from .hidden_effects import why_outage_is_hidden
 from .later_entries import LaterEntries, last_related_entry, recorded_cause
 from .recoveries import (
     REACHABLE_WITHIN,
@@ -201,7 +202,7 @@ def _why_undecided(
     e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros, has_outage: bool
 ) -> str:
     """Return the reason why the run does not prove the expectation although no recovery was late, or else ""."""
-    if reason := _describe_unproven_recovery(e, overlapping, history, end):
+    if reason := _describe_unproven_recovery(e, overlapping, history, end) or why_outage_is_hidden(e, history):
         return reason
     if reason := _describe_early_end(e, history, end, has_outage):
         return reason
