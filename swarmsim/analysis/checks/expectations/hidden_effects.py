@@ -126,7 +126,8 @@ def _coming_counts(e: BoundExpectation, nodes: Collection[str] | None, history: 
     )
     # The replacement for a task on a failing node may go to any node that its service has used.
     welcome = {stored.service for stored in (tasks if nodes is None else healthy).values()}
-    moving = (stored for stored in tasks.values() if stored.node in failing and stored.desired is TaskState.RUNNING)
+    newest = {stored.name: stored for stored in tasks.values() if stored.desired <= TaskState.RUNNING}
+    moving = (stored for stored in newest.values() if stored.node in failing)
     counts = [len(staying), len(staying) + starting + sum(t.slot > 0 and t.service in welcome for t in moving)]
     replicas = len({stored.name for stored in here.values() if stored.desired <= TaskState.RUNNING})
     for name, kept in group_by(staying, lambda stored: stored.service).items():
