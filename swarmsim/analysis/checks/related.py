@@ -95,8 +95,8 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
 
 def beginnings(history: History, first: Micros, last: Micros) -> Iterator[Disturbance]:
     """Yield the entries that begin from `first` to `last` inclusive, and can disturb something."""
-    begun = (each for each in history.derived(_disturbances) if first <= each.at <= last and not each.is_end)
-    return (each for each in begun if _had_effect(history, each))
+    started = (each for each in history.derived(_disturbances) if first <= each.at <= last and not each.is_end)
+    return (each for each in started if _had_effect(history, each))
 
 
 def _disturbances(history: History) -> list[Disturbance]:
