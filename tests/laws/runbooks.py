@@ -37,7 +37,7 @@ def scenario(rng: Random) -> Data:
 
 
 def with_noise(data: Data, rng: Random) -> Data:
-    """Sometimes add a fault that loses or delays messages, and a service in a crash loop."""
+    """Sometimes add a fault that loses or delays messages, a service in a crash loop, and a runbook."""
     if rng.random() < 0.3:
         node = rng.choice(["w1", "w2", "m1", "managers"])
         faults = [
@@ -47,6 +47,13 @@ def with_noise(data: Data, rng: Random) -> Data:
         data["timeline"].append({"at": f"steady + {rng.randint(1, 40)}s", "for": "1m", **rng.choice(faults)})
     if rng.random() < 0.15:
         data["services"]["loop"] = {"image": "loop:1", "x-sim": {"run": "2s", "exit": 1}}
+    if rng.random() < 0.2:
+        steps = [
+            {"drain": "each", "retry": "2m"},
+            {"wait": "10s", "stop_engine": "each", "for": rng.choice(["5s", "40s"])},
+            {"when": {"node": "each", "reachability": "reachable"}, "activate": "each", "retry": "2m"},
+        ]
+        data["timeline"].append({"at": f"steady + {rng.randint(10, 90)}s", "for_each": "managers", "do": steps})
     return data
 
 
