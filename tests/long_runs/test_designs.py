@@ -148,6 +148,11 @@ def test_the_ranking_changes_no_finding_and_advises_no_change_that_loses_data() 
     assert first["saves"]["port 80"]["down_per_year"]["value"] == pytest.approx(half, rel=0.02)
 
 
+def test_a_change_with_too_many_failures_leaves_the_exit_code_alone(capsys: Capture) -> None:
+    assert "ranking" not in main(f"{SURVIVE} power --workers 0 --mtbf 30m --mttr 1m")
+    assert "warning: the changes were not ranked" in capsys.readouterr().out
+
+
 def test_ctrl_c_reports_the_price_of_keeping_data_so_far(monkeypatch: pytest.MonkeyPatch, capsys: Capture) -> None:
     def add_seed(grid: SweepGrid, runs: Any, add: Any = SweepGrid.add_seed) -> None:
         add(grid, runs)

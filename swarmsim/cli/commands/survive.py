@@ -154,7 +154,7 @@ def survive(
     if junit is not None:
         outputs.write_junit(report.trials)
     if json_ is not None:
-        ranked = {"ranking": ranking.as_json()} if ranking and report.ranking else {}
+        ranked = {"ranking": ranking.as_json()} if ranking and ranking.grid.seeds else {}
         outputs.write_json("survive json", report_as_json(report) | ranked)
     if sarif is not None:
         outputs.write_json("sarif", as_sarif(report))

@@ -19,6 +19,7 @@ from swarmsim.advice.survive.report import Report
 from swarmsim.analysis.checks.uptime_summary import SCOPE
 from swarmsim.api.values import UNITS, Micros, format_duration, parse_duration
 from swarmsim.blocks import paragraph
+from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
@@ -105,6 +106,9 @@ class Ranking:
             )
         except KeyboardInterrupt:
             self.is_interrupted = True
+        except SwarmsimError as error:  # the findings are valid all the same
+            self.grid.seeds.clear()
+            return paragraph(report.hide_variables(f"warning: the changes were not ranked: {error}"))
         return list(self._lines()) if self.grid.seeds else []
 
     def _measure(
