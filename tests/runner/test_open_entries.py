@@ -55,7 +55,7 @@ def timelines(draw: st.DrawFn) -> dict[str, Entry]:
 @given(timelines(), st.data())
 def test_counts_match_a_scan_of_all_entries(entries: dict[str, Entry], data: st.DataObject) -> None:
     listed = data.draw(st.permutations(list(entries.values())))
-    counted = OpenEntries(listed, lambda at: str(at.anchor))  # type: ignore[arg-type]
+    counted = OpenEntries(listed, lambda at: [str(at.anchor)])  # type: ignore[arg-type]
     steady = False
     for _ in range(12):
         unfinished = [entry for entry in entries.values() if not entry.over]

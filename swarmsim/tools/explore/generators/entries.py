@@ -150,4 +150,5 @@ def _settings(verb: Verb) -> Mapping[str, Mapping[str, Any]]:
     fields = dict(verb.model_fields)
     for name in ("crash_point", "after_write", "away_until"):  # they are about judging, and not about the fault
         fields.pop(name, None)
+    fields.pop("retry", None)  # drawing it would change the scenario of every seed
     return {info.alias or name: TypeAdapter(info.rebuild_annotation()).json_schema() for name, info in fields.items()}
