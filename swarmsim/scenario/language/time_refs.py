@@ -207,13 +207,9 @@ class AnchorResolver:
 
     def repetitions(self, name: str) -> list[str]:
         """Return the labels of all batches or repetitions if this is the bare name of a repeated entry, or else []."""
-        rounds = (
-            [key for key, (first, *_) in self.runbooks.items() if first.step and first.step.runbook == name]
-            if name in self.runbooks
-            else []
-        )
-        if len(rounds) > 1:
-            return rounds
+        if name in self.runbooks:
+            rounds = [key for key, (first, *_) in self.runbooks.items() if first.step and first.step.runbook == name]
+            return rounds if len(rounds) > 1 else []
         later = self._later_repetitions.get(name)
         return [name, *(entry.label for entry in later)] if later else []
 

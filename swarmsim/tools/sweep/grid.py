@@ -189,7 +189,7 @@ class SweepPlan:
         grid, sources = self.grid, [Source(spec, spec.load) for spec in self._specs]
         loop = SeedLoop(grid, sources, self.measures, self.service, jobs, progress, log, pool, raises)
         looks = grid.target.looks if grid.target else [len(self.seeds)]
-        loop.run(self.seeds, looks, lambda variant: grid.verdict(variant).needs_seeds)
+        loop.run(self.seeds, looks, lambda variant: grid.judge(variant).needs_seeds)
         return grid
 
 

@@ -243,7 +243,13 @@ class SweepGrid:
             (name for name, rows in uptimes if any(row.outages or row.not_measured for row in rows)), key=rank
         )
 
-    def verdict(self, variant: Variant) -> TargetVerdict:
+    @cached_property
+    def verdicts(self) -> dict[Variant, TargetVerdict]:
+        """The final verdicts on the target."""
+        return {variant: self.judge(variant) for variant in self.variants}
+
+    def judge(self, variant: Variant) -> TargetVerdict:
+        """Judge a variant by the seeds that it has so far."""
         assert self.target is not None
         return self.target.judge(self.samples(variant), self.main_subjects, variant.duration < variant.mtbf)
 
@@ -391,7 +397,7 @@ class SweepGrid:
                 }
                 data.update(seeds=len(self.variants[n].states), too_short=self.variants[n].is_too_short)
                 if self.target:
-                    data["target"] = {"percent": self.target.percent, **self.verdict(self.variants[n])._asdict()}
+                    data["target"] = {"percent": self.target.percent, **self.verdicts[self.variants[n]]._asdict()}
         return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": to_json_data(variants)}
 
     def uptime_data(self, name: str, n: int) -> dict[str, Any]:
@@ -421,7 +427,7 @@ class SweepGrid:
         from swarmsim.analysis.plots.yearly_downtime import Bar, downtime_figure
 
         names = [name for name in self.failing_subjects if not self.target or name in self.main_subjects]
-        verdicts = [f"{self.verdict(variant).verdict}: " if self.target else "" for variant in self.variants]
+        verdicts = [f"{self.verdicts[variant].verdict}: " if self.target else "" for variant in self.variants]
         panels = {
             subject_name(name): [
                 Bar(row.down_per_year.value, row.causes, verdict + row.observed)

@@ -31,16 +31,13 @@ def uptime_report(grid: SweepGrid, everything: bool) -> Iterator[str]:
     yield from paragraph(_target_answer(grid) if grid.target else _comparison(grid, names))
     yield ""
     tables = list(_target_table(grid)) if grid.target else []
-    in_tables = {grid.verdict(variant).subject for variant in grid.variants} if grid.target else {names[0]}
+    in_tables = {grid.verdicts[variant].subject for variant in grid.variants} if grid.target else {names[0]}
     omitted: list[str] = []
     for name in names:
         own = list(_uptime_table(grid, name, everything)) if everything or not grid.target else []
-        own += _difference_table(grid, name, everything or (name == names[0] and name in in_tables))
-        if (
-            everything
-            or (name == names[0] and name in in_tables)
-            or (own and not omitted and len(tables) + len(own) <= MAX_TABLE_LINES)
-        ):
+        is_required = everything or (name == names[0] and name in in_tables)
+        own += _difference_table(grid, name, is_required)
+        if is_required or (own and not omitted and len(tables) + len(own) <= MAX_TABLE_LINES):
             tables += own
         elif any(row.outages for row in grid.all_uptimes[name]):
             omitted.append(name)
@@ -84,7 +81,7 @@ def _range_of(rows: Sequence[MeanUptime]) -> str:
 def _target_answer(grid: SweepGrid) -> str:
     assert grid.target is not None
     target = f"{grid.target.text} ({format_time(grid.target.allowed)} down a year)"
-    by_verdict = group_by(grid.variants, lambda variant: grid.verdict(variant).verdict)
+    by_verdict = group_by(grid.variants, lambda variant: grid.verdicts[variant].verdict)
     if meeting := by_verdict.get("meets"):
         more = f", and by {count_of(len(meeting) - 1, 'later variant')}" if len(meeting) > 1 else ""
         answer = f"{target} is met" + (f" with {grid.name_of(meeting[0])}{more}" if grid.axes else "")
@@ -103,7 +100,7 @@ def _left_out(grid: SweepGrid) -> str:
     """Name the services that are down for too long in the first variant that meets the target."""
     assert grid.target is not None
     for n, variant in enumerate(grid.variants):
-        if grid.verdict(variant).verdict == "meets":
+        if grid.verdicts[variant].verdict == "meets":
             down = {name: rows[n].down_per_year.value for name, rows in grid.uptimes.items() if name}
             return join_and([name for name in down if down[name] > grid.target.allowed], MAX_NAMED)
     return ""
@@ -112,7 +109,7 @@ def _left_out(grid: SweepGrid) -> str:
 def target_summary(grid: SweepGrid) -> tuple[str, bool]:
     """Return the start of the command's last line, and whether some variant meets the target."""
     assert grid.target is not None
-    verdicts = [grid.verdict(variant).verdict for variant in grid.variants]
+    verdicts = [grid.verdicts[variant].verdict for variant in grid.variants]
     meeting, undecided = verdicts.count("meets"), verdicts.count("undecided")
     word = "PASS" if meeting else "UNKNOWN" if undecided else "FAIL"
     text = f"{word}: {grid.target.text} met by {meeting} of {count_of(len(verdicts), 'variant')}"
@@ -125,7 +122,7 @@ def target_summary(grid: SweepGrid) -> tuple[str, bool]:
 
 
 def _target_table(grid: SweepGrid) -> Iterator[str]:
-    verdicts = [grid.verdict(variant) for variant in grid.variants]
+    verdicts = list(grid.verdicts.values())
     subjects = {subject_name(verdict.subject) for verdict in verdicts}
     cells = []
     for n, (variant, verdict) in enumerate(zip(grid.variants, verdicts, strict=True)):
@@ -230,7 +227,7 @@ def _incomplete_runs(grid: SweepGrid) -> Iterator[str]:
 def basis(grid: SweepGrid, variants: Sequence[Variant]) -> Iterator[str]:
     """Yield the lines on these variants' worst rare outage, on runs that are too short, and on assumptions."""
     # The outages of a variant that misses the target no longer matter, if there are others.
-    candidates = [each for each in variants if not grid.target or grid.verdict(each).verdict != "misses"] or variants
+    candidates = [each for each in variants if not grid.target or grid.verdicts[each].verdict != "misses"] or variants
     yield from _rare_outage(grid, candidates)
     if short := next((variant for variant in variants if variant.is_too_short), None):
         longer = format_duration(min(TEN_YEARS, 2 * MIN_MTBFS * short.mtbf))
