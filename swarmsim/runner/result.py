@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
@@ -46,6 +46,8 @@ if TYPE_CHECKING:
 #: Recording messages and timers means repeating the run. With more SimPy events or trace events than these, that takes
 #: seconds, so the HTML report omits the recording.
 MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
+#: A run is repeated at most this often to see whether later entries hide a failure, so that the cost stays linear.
+MAX_REPETITIONS = 10
 #: The name of the verdict on a user's command.
 COMMAND_VERDICT = "command"
 
@@ -120,7 +122,15 @@ class Result:
         from swarmsim.analysis.history import History
 
         with infrequent_gc():
-            return History(self.trace, self.desired_only)
+            history = History(self.trace, self.desired_only)
+        history.without_entries_from = partial(self._without_entries_from, {})
+        return history
+
+    def _without_entries_from(self, known: dict[Micros, History], at: Micros) -> History | None:
+        if at not in known and self.runner is not None and len(known) < MAX_REPETITIONS:
+            alone = self.runner(self.scenario, self.seed, gossip=self.cluster.spec.gossip, no_entries_from=at)
+            known[at] = replace(alone, desired_only=self.desired_only).history
+        return known.get(at)
 
     @property
     def container_specs(self) -> dict[str, ContainerSpec]:

@@ -148,6 +148,7 @@ class TimelineRunner:
         self.triggers: ConditionWatcher | None = None
         self.start_rate: Callable[[TimelineEntry], None] | None = None  # see `rates.py`
         self.repairs_due: Micros = 0  # when the last drawn failure would end, if `duration` did not end it
+        self.no_entries_from: Micros = FOREVER  # set in a run that shows what the earlier entries do alone
         self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
         self._pause: Pause | None = None
         if scenario.crash_point_settings is not None:
@@ -388,6 +389,8 @@ class TimelineRunner:
     # -- resolving targets and firing --
     def _prepare(self, entry: TimelineEntry, draws: _Draws) -> Callable[[EntryState], ProcessBody]:
         """Resolve the entry's targets, and return a function that starts it. Raise `NoMatch` if it cannot fire."""
+        if self.env.now >= self.no_entries_from:
+            raise NoMatch("later entries are left out")
         if isinstance(entry.action, Fault):
             injection = self._prepare_injection(entry, entry.action, draws)
             reason = entry.action.why_not_applicable(self.cluster, injection)

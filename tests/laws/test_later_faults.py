@@ -120,8 +120,6 @@ def slow_verdicts(earlier: Data, later: list[Data], expect: list[Data]) -> list[
 @pytest.mark.parametrize("later", nightly.first(2, LATER), ids=str)
 @pytest.mark.parametrize("wait", nightly.first(1, ["6s", "10ms", "500ms", "9s", "25s"]))
 def test_a_later_fault_does_not_excuse_what_an_earlier_entry_did(earlier: Data, later: Data, wait: str) -> None:
-    if (later, wait) == ({"crash": "m1"}, "10ms"):
-        wait = "200ms"  # a command has no effect if the only manager dies before any agent hears of it
     expect = [condition | {"within": limit} for condition in CONDITIONS for limit in ("1s", "15s")]
     expect += [{"service": "api", key: "4s"} for key in ("restored_within", "reachable_within")]
     alone = slow_verdicts(earlier, [], expect)
@@ -158,3 +156,36 @@ def test_a_kill_that_cures_a_hung_container_passes() -> None:
 
     assert slow_verdicts(hang, [], expect)[0].state == "FAIL"
     assert slow_verdicts(hang, [{"at": "first + 6s", "kill": "api.1"}], expect)[0].passed
+
+
+BROKEN_RELEASE = {"update": "api", "image": "api:2", "x-sim": {"fail": "start"}}
+CRASHING_RELEASE = {"update": "api", "image": "api:2", "x-sim": {"run": "70s", "exit": 1}}
+
+
+@pytest.mark.parametrize(
+    ("earlier", "later", "condition"),
+    [
+        (BROKEN_RELEASE, {"at": "first + 4s", "rollback": "api"}, {"update": "updating", "within": "2s"}),
+        (EARLIER[1], {"at": "first + 4s", "crash": "m1"}, {"update": "updating", "within": "2s"}),
+        (CRASHING_RELEASE, {"at": "first + 70s", "crash": "workers"}, {"running": 2, "within": "65s"}),
+        (EARLIER[4], {"at": "first + 9s", "crash": "m1"}, {"tasks": 1, "state": "starting", "within": "8s"}),
+    ],
+)
+def test_a_later_entry_hides_the_answer_for_any_property(earlier: Data, later: Data, condition: Data) -> None:
+    expect = [{"service": "api", **condition}]
+
+    assert slow_verdicts(earlier, [], expect)[0].state == "FAIL"
+    assert slow_verdicts(earlier, [later], expect)[0].state == "UNKNOWN"
+
+
+@pytest.mark.parametrize(("wait", "is_left_open"), [("6s", True), ("1m", False)])
+def test_a_run_is_repeated_only_if_work_was_under_way(
+    wait: str, is_left_open: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("swarmsim.runner.result.MAX_REPETITIONS", 0)
+    expect = [{"service": "api", "running": "1..", "within": "4s", "nothing_happens": True}]
+
+    [verdict] = slow_verdicts({"drain": "w1"}, [{"at": f"first + {wait}", "crash": "workers"}], expect)
+
+    assert verdict.passed
+    assert ("not checked" in verdict.seen) == is_left_open

@@ -12,10 +12,12 @@ from collections import Counter, defaultdict
 from collections.abc import Callable
 from math import isnan
 from typing import Any, NamedTuple
+from unittest.mock import patch
 
 import swarmsim
 from swarmsim.analysis.checks.expectations.caveats import UNREACHABLE
 from swarmsim.analysis.history.metrics import METRICS
+from swarmsim.runner.timeline import TimelineRunner
 from swarmsim.trace.events import RouteAssumed
 from . import counting, judge, outages, promises, triggers
 from .expectations import (
@@ -85,7 +87,7 @@ def answers_about(spec: Keys, result: swarmsim.Result, seen: Observed) -> list[A
         if has_assumed_a_route and verdict.state == UNKNOWN:
             results.append(Answer(verdict.name, None, None, form="not compared"))
         elif not expect.keys() & {"lost", "convergence"}:
-            results += _verdict_answers(expect, verdict, seen, has_requests)
+            results += _verdict_answers(expect, verdict, spec, seen, has_requests)
     for name, entry in seen.entries.items():
         if "when" in entry.data:
             question = f"when `{name}` has its condition"
@@ -111,13 +113,25 @@ def _broken_promises(expect: Keys, verdict: Any, seen: Observed) -> list[Answer]
     return results
 
 
-def _verdict_answers(expect: Keys, verdict: Any, seen: Observed, has_requests: bool) -> list[Answer]:
+def _fails_alone(expect: Keys, spec: Keys, later: int) -> bool:
+    """Return whether the witness sees a failure in a run in which no entry begins from the time `later` on."""
+
+    def start(timeline: TimelineRunner, method: Any = TimelineRunner.start) -> None:
+        timeline.no_entries_from = later
+        method(timeline)
+
+    with patch.object(TimelineRunner, "start", start):
+        alone = observe(spec)[1]
+    return judge.verdict(expect, alone) == FAIL or judge.depends_on_recorded_causes(expect, alone)
+
+
+def _verdict_answers(expect: Keys, verdict: Any, spec: Keys, seen: Observed, has_requests: bool) -> list[Answer]:
     # Lost requests can add to the time unreachable, and the witness does not follow them.
     if judge.depends_on_recorded_causes(expect, seen) or (has_requests and "reachable_within" in expect):
         return [Answer(verdict.name, None, None, form="not compared")]
     naive = judge.verdict(expect, seen)
-    if naive == PASS and "hides the answer" in verdict.seen and judge.may_be_hidden(expect, seen):
-        naive = UNKNOWN  # one run cannot confirm that; tests/laws/test_later_faults.py compares two
+    if naive == PASS and verdict.hidden_from is not None and _fails_alone(expect, spec, verdict.hidden_from):
+        naive = UNKNOWN
     results = [Answer(verdict.name, str(verdict.state), naive, verdict.seen, _form(expect))]
     may_have_caveat = "restored_within" in expect and "leader" not in expect and naive == verdict.state == PASS
     if may_have_caveat and not has_requests and not judge.depends_on_recorded_causes(judge.routed(expect), seen):

@@ -36,19 +36,6 @@ def depends_on_recorded_causes(expect: Keys, seen: Observed) -> bool:
     return bool(has_deadline) and verdict(expect, seen) != verdict(expect | {"suspect_earlier_entries": True}, seen)
 
 
-def may_be_hidden(expect: Keys, seen: Observed) -> bool:
-    """Return whether a later entry began during a fault, or while the swarm was still working."""
-    afters = ((part, time_of(part["after"], seen)) for part in _repetitions(expect, seen))
-    starts = [start for part, after in afters if after is not None for start in _later_entries(part, seen, after)[1]]
-    lasting = [entry for entry in seen.actions() if _is(entry, *FAULTS) and entry.ended is None]
-    return any(
-        not _is_at_rest(seen, start - 1)
-        or any(entry.began < start for entry in lasting)
-        or any(since < start <= until for since, until, _ in leaderless.periods(seen.committers, seen.end))
-        for start in starts
-    )
-
-
 def routed(expect: Keys) -> Keys:
     return {key.replace("restored_", "reachable_"): value for key, value in expect.items()}
 

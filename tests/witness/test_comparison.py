@@ -132,7 +132,7 @@ def test_both_judges_agree_on_a_rare_case(seed: int) -> None:
 
 
 def always_disturbed(history: History, _relation: Any, _since: int, change: int) -> SimpleNamespace:
-    return SimpleNamespace(at=change, ended_at=change, is_end=False, action=history.entries.actions[0])
+    return SimpleNamespace(at=change, ended_at=change, is_end=False, action=next(iter(history.entries.actions), None))
 
 
 @pytest.mark.slow

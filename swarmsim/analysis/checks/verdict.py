@@ -103,6 +103,8 @@ class Verdict:
     caveat_kind: str = field(default="", repr=False)  # see `caveats`
     #: Set for a failed expectation, and for a check that has a better headline than `seen`.
     explanation: Explanation | None = field(default=None, repr=False)
+    #: For UNKNOWN: the expectation fails if no entry begins from this time on.
+    hidden_from: Micros | None = field(default=None, repr=False)
 
     @property
     def text(self) -> str:

@@ -104,6 +104,8 @@ class History:
         self.services = ServiceHistories(desired_only)
         self.tasks = TaskHistories(self.services)
         self.entries = EntryHistory()
+        #: Repeats the run, and lets no entry begin from the given time on. Returns None if that cannot be done.
+        self.without_entries_from: Callable[[Micros], History | None] = lambda at: None
         self.places: dict[PlaceQuery, Places] = {}  # filled by `places.places_of`
         self._handlers: dict[type, list[Callable[[Recorded], None]]] = {
             events.SwarmReady: [self._on_ready],

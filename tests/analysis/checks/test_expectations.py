@@ -214,7 +214,9 @@ def test_condition_need_not_last_beyond_the_next_disturbance() -> None:
     """The effects of a later entry's start or end do not count against the expectation."""
     story = restored(at=12).at(14).fault("crash", "w2", entry="second").exits("t2", "w2", why="crash")
 
-    assert summary(running(story, after=10, within=5)) == ("PASS", "after 2.0 s, until `second` began")
+    # A story cannot be repeated without its second entry.
+    seen = "after 2.0 s, until `second` began; not checked: whether it passes only because `second` began"
+    assert summary(running(story, after=10, within=5)) == ("PASS", seen)
 
 
 def test_the_end_of_an_entry_is_a_disturbance_too() -> None:

@@ -9,6 +9,7 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES
+from ..related import Disturbance
 from ..verdict import (
     UNKNOWN,
     BoundExpectation,
@@ -39,6 +40,8 @@ class Answer(NamedTuple):
     other_culprits: tuple[str, ...] = ()  # for FAIL: the further nodes that failed
     late: tuple[RecoveryPeriod, ...] = ()  # for FAIL: the recoveries that missed their deadlines, in order
     too_soon_at: Micros | None = None  # for FAIL: when the condition became true, if that was before its range
+    later_entries: tuple[Disturbance, ...] = ()  # for PASS: those that may hide a failure; see `hidden_effects`
+    hidden_from: Micros | None = None  # for UNKNOWN: it fails if no entry begins from this time on
 
     def with_caveat(self, kind: str, text: str) -> Answer:
         return self._replace(seen=f"{self.seen}, but {text}", caveat=text, caveat_kind=kind)

@@ -26,6 +26,7 @@ from ..violation import violation
 from .answer import Answer
 from .cause_texts import MAX_TARGETS
 from .caveats import UNREACHABLE
+from .hidden_effects import confirmed
 from .levels import LevelProperty
 from .properties import judge_of
 from .recoveries import deadline_of, recoveries
@@ -48,7 +49,9 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
         answer = Answer(UNKNOWN, f"not judged: {e.not_measured}")
     if answer.state is PASS and (assumed := _assumed_route(e, history)):
         answer = Answer(UNKNOWN, describe_assumed_route(assumed))
-    verdict = Verdict(e.text, answer.state, answer.seen, e.line, deadline=answer.deadline)
+    verdict = Verdict(
+        e.text, answer.state, answer.seen, e.line, deadline=answer.deadline, hidden_from=answer.hidden_from
+    )
     return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
 
 
@@ -103,7 +106,8 @@ def holds_now(e: BoundExpectation, history: History) -> bool:
 def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     if e.missing:
         return Answer(UNKNOWN, e.missing)
-    answer = judge_of(e).judge(e, history, end)
+    judge = judge_of(e)
+    answer = confirmed(judge.judge(e, history, end), judge, e, history)
     if answer.state is PASS and _relies_on_early_repair(e, history):
         return Answer(UNKNOWN, "`duration` shortened a repair, and the full one could have missed the deadline")
     if answer.state is FAIL:

@@ -36,7 +36,7 @@ from swarmsim.text import join_and
 from .. import related
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds
 from .answer import Answer, Property, empty_period
-from .hidden_effects import why_span_is_hidden
+from .hidden_effects import entries_hiding_span
 from .later_entries import LaterEntries
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans
 
@@ -111,8 +111,8 @@ class LevelProperty(Property):
         if e.must_last and not low and (entry := _held_until_later_entry(e, q, history)):
             held = self._judge_never_false(Answer(PASS, f"held throughout, until {entry}"), e, q, history)
             if held.state is PASS:
-                hidden = why_span_is_hidden(e, q, condition_spans(q, max(0, e.after - 1), end)[0], history)
-                return Answer(UNKNOWN, hidden) if hidden else held
+                span = condition_spans(q, max(0, e.after - 1), end)[0]
+                return held._replace(later_entries=entries_hiding_span(e, q, span, history))
         return answer
 
     def _judge_never_false(self, answer: Answer, e: BoundExpectation, q: Quantity, history: History) -> Answer:
@@ -147,7 +147,8 @@ def _combine_answers(quantities: Sequence[Quantity], answers: Sequence[Answer]) 
         first, *others = (answer.culprit for answer in worst)
         return Answer(state, seen, failed_at, deadline=worst[0].deadline, culprit=first, other_culprits=tuple(others))
     undisturbed = all(answer.undisturbed for answer in answers)
-    return Answer(PASS, f"each of {len(answers)}; {named[-1].seen}", undisturbed=undisturbed)
+    later = tuple(entry for answer in answers for entry in answer.later_entries)
+    return Answer(PASS, f"each of {len(answers)}; {named[-1].seen}", undisturbed=undisturbed, later_entries=later)
 
 
 def _judge_at_end(q: Quantity, end: Micros) -> Answer:
@@ -190,7 +191,6 @@ def _judge_within(e: BoundExpectation, window: Window, q: Quantity, history: His
     """Judge `within`: the condition is met by the deadline, and lasts until a related entry or the end of the run."""
     after, earliest, deadline = window
     spans = condition_spans(q, after, end)
-    hidden = ""
     for span in spans:
         if not span.is_met:
             continue
@@ -208,13 +208,8 @@ def _judge_within(e: BoundExpectation, window: Window, q: Quantity, history: His
             return Answer(FAIL, failed_at=min(end, deadline), too_soon_at=span.since)
         if span.until is None and _is_about_to_break(q, history):
             return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
-        if hidden := why_span_is_hidden(e, q, span, history):
-            continue  # the condition may still be met anew in time
-        if held_already:
-            return Answer(PASS, f"held throughout, {ending}")
-        return Answer(PASS, f"after {format_seconds(span.since - after)}, {ending}")
-    if hidden:
-        return Answer(UNKNOWN, hidden)
+        when = "held throughout" if held_already else f"after {format_seconds(span.since - after)}"
+        return Answer(PASS, f"{when}, {ending}", later_entries=entries_hiding_span(e, q, span, history))
     if end < deadline:
         return _ended_early(q, after, end)
     return Answer(FAIL, failed_at=deadline, deadline=deadline)

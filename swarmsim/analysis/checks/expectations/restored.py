@@ -43,7 +43,7 @@ from .caveats import (
     loses_requests,
     removed_ports,
 )
-from .hidden_effects import why_outage_is_hidden
+from .hidden_effects import entries_hiding_outages
 from .later_entries import LaterEntries, last_related_entry, recorded_cause
 from .recoveries import (
     REACHABLE_WITHIN,
@@ -78,7 +78,7 @@ class RestoredWithin(Property):
             reachable = _judge(as_reachable, history, end)
             if reachable.state is FAIL:
                 caveat = _describe_unreachable(reachable.late, as_reachable, history, end)
-                return Answer(PASS, answer.seen, deadline=reachable.deadline).with_caveat(UNREACHABLE, caveat)
+                return answer._replace(deadline=reachable.deadline, undisturbed=False).with_caveat(UNREACHABLE, caveat)
             if reachable.state is UNKNOWN:
                 why_reachability_unknown = reachable.seen
         if caveat := _describe_excused_replicas(e, history, end):
@@ -189,20 +189,20 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     if reason := _why_undecided(e, overlapping, history, end, has_outage=bool(whole)):
         return Answer(UNKNOWN, reason)
     if covered:
-        return _success(covered, e, history, end)
-    if whole and not overlapping:
-        return Answer(PASS, "only the replicas of nodes that were away were missing")
-    undisturbed = not overlapping and not e.nothing_happens
-    if e.at_end or e.after is not None:
-        return Answer(PASS, "no outage", undisturbed=undisturbed)
-    return Answer(PASS, "no outage began in that period", undisturbed=undisturbed)
+        answer = _success(covered, e, history, end)
+    elif whole and not overlapping:
+        answer = Answer(PASS, "only the replicas of nodes that were away were missing")
+    else:
+        seen = "no outage" if e.at_end or e.after is not None else "no outage began in that period"
+        answer = Answer(PASS, seen, undisturbed=not overlapping and not e.nothing_happens)
+    return answer._replace(later_entries=entries_hiding_outages(e, covered, history))
 
 
 def _why_undecided(
     e: BoundExpectation, overlapping: list[RecoveryPeriod], history: History, end: Micros, has_outage: bool
 ) -> str:
     """Return the reason why the run does not prove the expectation although no recovery was late, or else ""."""
-    if reason := _describe_unproven_recovery(e, overlapping, history, end) or why_outage_is_hidden(e, history):
+    if reason := _describe_unproven_recovery(e, overlapping, history, end):
         return reason
     if reason := _describe_early_end(e, history, end, has_outage):
         return reason
