@@ -261,3 +261,19 @@ def test_trying_the_syntax_of_bsds_date_is_not_taken_for_setting_the_clock() -> 
     done = sh("date -j -f %s 86400 +%Y 2>/dev/null || date -u -d @86400 +%Y")
 
     assert (done.output, done.notes) == ("1970\n", [])
+
+
+def test_libraries_get_pythons_own_datetime_type() -> None:
+    script = """if True:
+        import _datetime, pickle, pydantic, yaml
+        from datetime import UTC, date, datetime
+        class Moment(datetime): pass
+        parsed = pydantic.TypeAdapter(datetime).validate_python("2025-01-01T00:00:00Z")
+        times = [datetime.min, parsed, datetime.now(tz=UTC), datetime.utcnow(), datetime.today()]
+        assert {type(value) for value in times} == {datetime} == {_datetime.datetime}
+        assert pickle.loads(pickle.dumps(times)) == yaml.safe_load(yaml.safe_dump(times)) == times
+        assert type(Moment.now()) is Moment
+        assert date.today() == datetime.today().date() == datetime.now().date()
+        print(datetime.now(UTC).date(), datetime.utcnow().date())"""
+
+    assert sh(script, shell="python").output == "2025-01-01 2025-01-01\n"

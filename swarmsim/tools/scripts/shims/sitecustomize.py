@@ -52,26 +52,25 @@ def _patch_time(clock: Any) -> None:
 
 
 def _patch_datetime() -> None:
-    import datetime as module
+    """Replace the methods inside Python's own types, because pickle, PyYAML and C extensions refuse a subclass."""
+    import gc
+    from datetime import date, datetime, timezone
 
-    real = module.datetime
+    def now(cls: Any, tz: Any = None) -> Any:
+        return cls.fromtimestamp(time.time(), tz)
 
-    class DatetimeMeta(type):
-        def __instancecheck__(cls, value: object) -> bool:
-            return isinstance(value, real) if cls is datetime else super().__instancecheck__(value)
+    def utcnow(cls: Any) -> Any:
+        return now(cls, timezone.utc).replace(tzinfo=None)  # noqa: UP017
 
-    class datetime(real, metaclass=DatetimeMeta):  # type: ignore[misc,valid-type]  # noqa: N801
-        __module__, __qualname__, __slots__ = "datetime", "datetime", ()
+    def today(cls: Any) -> Any:
+        return cls.fromtimestamp(time.time())
 
-        @classmethod
-        def now(cls, tz: Any = None) -> Any:
-            return cls.fromtimestamp(time.time(), tz)
-
-        @classmethod
-        def utcnow(cls) -> Any:
-            return cls.now(module.timezone.utc).replace(tzinfo=None)  # noqa: UP017
-
-    module.datetime = datetime  # type: ignore[misc]
+    for owner, method in ((datetime, now), (datetime, utcnow), (date, today)):
+        # A built-in type refuses `setattr`, so we change the dictionary behind its read-only view.
+        attributes = gc.get_referents(vars(owner))[0]
+        vars(method)["original"] = attributes[method.__name__]  # keeps it alive, as optimized code may point to it
+        attributes[method.__name__] = classmethod(method)
+    getattr(sys, "_clear_internal_caches" if sys.version_info >= (3, 13) else "_clear_type_cache")()
 
 
 def _has_just_sent(descriptor: int) -> bool:
