@@ -19,6 +19,8 @@ from tests.tools.serve.clients import needs_cli, send, service
 
 pytestmark = pytest.mark.skipif(not processes.AVAILABLE, reason="needs /proc")
 
+RUNNING = [{"service": "web", "running": 2}]
+
 
 def test_sleep_timeout_and_date_follow_simulated_time() -> None:
     script = """a=$(date +%s); sleep 10m 1; timeout 20 sleep 1d; echo $? $(($(date +%s) - a))
@@ -277,3 +279,36 @@ def test_libraries_get_pythons_own_datetime_type() -> None:
         print(datetime.now(UTC).date(), datetime.utcnow().date())"""
 
     assert sh(script, shell="python").output == "2025-01-01 2025-01-01\n"
+
+
+def test_all_clocks_of_python_agree() -> None:
+    script = """if True:
+        import os
+        from time import *
+        sleep(10)
+        assert asctime() == ctime() != asctime(gmtime(0))
+        assert (clock_gettime(CLOCK_REALTIME), clock_gettime_ns(CLOCK_REALTIME)) == (time(), time_ns())
+        assert monotonic() == perf_counter() == clock_gettime(CLOCK_MONOTONIC) == os.times().elapsed
+        assert monotonic_ns() == perf_counter_ns() == clock_gettime_ns(CLOCK_BOOTTIME)
+        assert clock_gettime(CLOCK_PROCESS_CPUTIME_ID) < 10
+        print("agree")"""
+
+    assert sh(script, shell="python").output == "agree\n"
+
+
+def test_the_monotonic_clock_starts_long_ago_and_continues_after_a_restart() -> None:
+    script = "import time; print(time.monotonic()); time.sleep(10)"
+
+    done = sh(script, keys(duration="30s", command={"controller": True}, expect=RUNNING), shell="python")
+
+    first, second = map(float, done.output.split())
+    assert first > 365 * 86_400
+    assert second - first == 15
+
+
+def test_the_timers_of_asyncio_end_exactly_on_time() -> None:
+    script = "import asyncio\nfor seconds in (1, 0.1, 0.2, 0.3, 0.4): asyncio.run(asyncio.sleep(seconds))"
+
+    done = sh(script, shell="python")
+
+    assert done.ended_at - done.started_at == 2_000_000

@@ -17,9 +17,18 @@ TYPE_CHECKING = False  # avoids importing `typing` at every startup
 if TYPE_CHECKING:
     from typing import Any
 
+#: The zero of the monotonic clocks in every process: 2024-01-01, as on a host that has been up for a year.
+_BOOT_NANOS = 1_704_067_200 * 10**9
+#: The zero of each simulated clock of `clock_gettime`, in nanoseconds since 1970. Clocks of CPU time stay real.
+_CLOCK_ZEROS = {
+    number: 0 if name in ("CLOCK_REALTIME", "CLOCK_TAI") else _BOOT_NANOS
+    for name, number in vars(time).items()
+    if name.startswith("CLOCK_") and "CPUTIME" not in name
+}
+
 
 def _patch_time(clock: Any) -> None:
-    real = {name: getattr(time, name) for name in ("sleep", "gmtime", "localtime", "ctime", "strftime")}
+    real, real_times = dict(vars(time)), os.times
 
     class Function:
         """A callable that does not become a method when a class stores it. `logging` expects that of built-ins."""
@@ -41,14 +50,28 @@ def _patch_time(clock: Any) -> None:
     def defaulting_to_now(name: str) -> Any:
         return lambda at=None: real[name](time.time() if at is None else at)
 
+    def clock_gettime_ns(number: int) -> Any:
+        return clock.now() - _CLOCK_ZEROS[number] if number in _CLOCK_ZEROS else real["clock_gettime_ns"](number)
+
+    def monotonic_ns() -> Any:
+        return clock.now() - _BOOT_NANOS
+
+    def get_clock_info(name: str) -> Any:
+        info = real["get_clock_info"](name)
+        # asyncio adds this to the time to find the timers that are due. So large a float would lose a nanosecond.
+        info.resolution = 1e-7
+        return info
+
     patched = {name: defaulting_to_now(name) for name in ("gmtime", "localtime", "ctime")}
     patched.update(sleep=sleep, strftime=lambda form, at=None: real["strftime"](form, at or time.localtime()))
     patched.update(time=lambda: clock.now() / 1e9, time_ns=clock.now)
-    start = clock.now() - 10**9  # keep values small: asyncio needs floats with nanosecond precision
+    patched.update(asctime=lambda at=None: real["asctime"](at or time.localtime()), get_clock_info=get_clock_info)
+    patched.update(clock_gettime=lambda number: clock_gettime_ns(number) / 1e9, clock_gettime_ns=clock_gettime_ns)
     for name in ("monotonic", "perf_counter"):
-        patched.update({name: lambda: (clock.now() - start) / 1e9, f"{name}_ns": lambda: clock.now() - start})
+        patched.update({name: lambda: monotonic_ns() / 1e9, f"{name}_ns": monotonic_ns})
     for name, function in patched.items():
         setattr(time, name, Function(name, function))
+    os.times = lambda: os.times_result((*real_times()[:4], time.monotonic()))
 
 
 def _patch_datetime() -> None:

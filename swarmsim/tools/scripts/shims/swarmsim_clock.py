@@ -21,7 +21,8 @@ def ask(kind: str, seconds: float = 0, text: str = "") -> tuple[_socket.socket, 
     try:
         connection.settimeout(None)
         connection.connect(SOCKET)
-        micros = max(int(min(seconds, MAX_SECONDS) * 1e6 + 0.999), int(seconds > 0))
+        # Round up, but ignore the few nanoseconds of error in a difference of two monotonic times.
+        micros = max(int(min(seconds, MAX_SECONDS) * 1e6 + 0.99), int(seconds > 0))
         connection.sendall(f"{kind} {micros} {text}\n".encode(errors="replace"))
         # The server would take a `recv` for a wait for some other server's answer.
         return connection, int(os.read(connection.fileno(), 64))
