@@ -4,7 +4,8 @@ Bash's `SECONDS`, `EPOCHSECONDS`, `EPOCHREALTIME` and `printf '%(%s)T'` are set 
 exported. Before bash 5.1, only the first two are simulated, and only if the main script names one. `time` is real.
 
 Bash's `read -t` is simulated if the main script uses it. These stay real: `/bin/sleep`, file times, alarms, socket
-timeouts, and the clocks of other shells and of languages other than Python.
+timeouts, and the clocks of other shells and of languages other than Python. The stand-ins for `stat` and `find` only
+report that a file's time was read.
 """
 
 from __future__ import annotations
@@ -16,7 +17,8 @@ import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-_MODULES = {"date": "swarmsim_date", **dict.fromkeys(["sleep", "timeout", "swarmsim_no_input"], "swarmsim_wait")}
+_MODULES = dict.fromkeys(["date", "stat", "find"], "swarmsim_date")
+_MODULES |= dict.fromkeys(["sleep", "timeout", "swarmsim_no_input"], "swarmsim_wait")
 #: No shell comes between the command and Python, because dash would drop exported functions from the environment.
 _LAUNCHER = """#!{python} -IS
 import sys

@@ -3,7 +3,8 @@
 A deadline in such a process does not pass when it should, so a failure of the command may not be its own fault.
 
 Such a failure is UNKNOWN. This applies to the clock of zsh, ksh, an old bash or one that ignores BASH_ENV, and to a
-command that hangs in a Go, Node, Perl or similar program that starts other programs.
+command that hangs in a Go, Node, Perl or similar program that starts other programs. It also applies to a shell script
+that names one of the real times in `_REAL_TIMES`, whether or not that line runs.
 """
 
 from __future__ import annotations
@@ -35,6 +36,13 @@ _SHELL_CLOCKS = {
     "mksh": r"\bSECONDS\b|\bEPOCHREALTIME\b",
     "busybox": r"\bEPOCH(?:SECONDS|REALTIME)\b",
 }
+#: The real times that a script for any shell can read without a stand-in noticing.
+_REAL_TIMES = {
+    "/proc/uptime": r"/proc/uptime",
+    "awk's `systime()`": r"\bsystime\(",
+    "A file's time in `-nt` or `-ot`": r"(\[|\btest) [^]\n;]* -[no]t ",
+    "A file's time in the output of `ls` or `stat`": r"--full-time|--time-style|\bstat .*\|.*\b(Modify|Change)\b",
+}
 #: Go, Node and Java are recognized by their threads. These interpreters have only one.
 INTERPRETERS = ("perl", "ruby", "php", "lua", "tclsh", "expect")
 #: These have threads, but their clock is simulated, or they set no deadline for their children.
@@ -43,19 +51,22 @@ _MAX_SCRIPT_BYTES = 1 << 20
 
 
 def shell_problem(pid: int) -> str | None:
-    """Return a sentence if the process is a shell whose script uses a built-in clock that is not simulated."""
+    """Return a sentence if the process is a shell whose script uses a clock that is not simulated."""
     with suppress(OSError, IndexError):  # the process has ended
         process, program = Path(f"/proc/{pid}"), program_of(pid)
-        shell = next((name for name in _SHELL_CLOCKS if program.startswith(name)), None)
+        shell = next((name for name in (*_SHELL_CLOCKS, "dash") if program.startswith(name)), None)
         if shell is None:
             return None
         arguments = _read(process / "cmdline").split("\0")
-        is_prepared = shell == "bash" and _has_read_startup_file(arguments, _read(process / "environ").split("\0"))
-        if is_prepared and not _is_old_bash(os.readlink(process / "exe")):
-            return None
         # A shell keeps its script open, on a descriptor above those that scripts use.
         scripts = [link.resolve() for link in (process / "fd").iterdir() if int(link.name) >= 10]
         text = _with_sourced_files("\n".join(arguments), scripts, process / "cwd")
+        for name, pattern in _REAL_TIMES.items():
+            if re.search(pattern, text):
+                return f"{name} follows the real clock. Use `date +%s` instead."
+        is_prepared = shell == "bash" and _has_read_startup_file(arguments, _read(process / "environ").split("\0"))
+        if shell not in _SHELL_CLOCKS or (is_prepared and not _is_old_bash(os.readlink(process / "exe"))):
+            return None
         if is_prepared:
             # An old bash gets a DEBUG trap for SECONDS, if its main script has that word.
             main = "".join([*arguments, *(_read(script) for script in scripts if script.is_file())])

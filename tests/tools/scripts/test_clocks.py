@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -124,6 +125,13 @@ def needing(program: str, *values: str) -> object:
     [
         ("bash --posix -c '. ./wait.bash; pause'", "SECONDS follows the real clock in bash"),
         ("touch new; date -r new", "`date -r new` read the real time"),
+        ("date -r wait.bash +%s", "`date -r wait.bash` read the real time"),
+        ("stat -c %Y wait.bash", "`stat %Y` read the real time"),
+        ("stat wait.bash | grep Modify", "in the output of `ls` or `stat`"),
+        ("find . -mmin +1", "`find -mmin` read the real time"),
+        ("find . -printf %T@", "`find %T@` read the real time"),
+        ("touch -d '1 minute ago' limit; [ wait.bash -ot limit ]", "A file's time in `-nt` or `-ot`"),
+        ("read up idle </proc/uptime", "/proc/uptime follows the real clock"),
         ("date -d 'Jan 5 +1 day'", "used the real date"),
         needing("zsh", """echo 'source "${0:h}/wait.bash"; pause' >main; zsh main""", "real clock in zsh"),
         needing("perl", "perl -e 'my $end = time + 60; system qw(sleep 50) while time < $end'", "perl reads the real"),
@@ -312,3 +320,49 @@ def test_the_timers_of_asyncio_end_exactly_on_time() -> None:
     done = sh(script, shell="python")
 
     assert done.ended_at - done.started_at == 2_000_000
+
+
+@pytest.mark.parametrize(
+    "stamp",
+    [
+        "os.path.getmtime('bin/new')",
+        "os.path.getmtime('wait.bash')",
+        "asyncio.run(asyncio.to_thread(os.path.getmtime, 'bin/new'))",
+        "os.stat('bin/new')[stat.ST_MTIME]",
+        "Path('bin/new').stat().st_mtime_ns / 1e9",
+        "next(os.scandir('bin')).stat().st_ctime",
+        "time.time() + float(Path('/proc/uptime').read_text().split()[0])",
+    ],
+)
+def test_a_controller_that_waits_for_a_file_to_get_old_is_unknown(folder: Path, stamp: str) -> None:
+    script = f"""if True:
+        import asyncio, docker, os, stat, time
+        from pathlib import Path
+        web = docker.from_env().services.get("web")
+        Path("bin/new").touch()
+        while time.time() - ({stamp}) < 10:
+            time.sleep(10)
+        web.scale(3)"""
+    scenario = keys(duration="30s", command={"controller": True}, expect=[{"service": "web", "running": 3}])
+
+    done = sh(script, scenario, shell="python")
+
+    assert done.result.state == "UNKNOWN"
+    assert "follows the real clock" in done.verdict.seen
+
+
+def test_a_failure_is_not_excused_by_files_whose_times_are_not_used(folder: Path) -> None:
+    (folder / "site-packages").mkdir()
+    (folder / "site-packages/cache.py").write_text("import os; key = os.path.getmtime('wait.bash')")
+    (folder / "main.py").write_text("""if True:
+        import fcntl, filecmp, inspect, os, shutil, sys, tarfile
+        sys.path.append("site-packages")
+        import cache, new
+        fcntl.flock(os.open("lock", os.O_CREAT), fcntl.LOCK_EX)
+        filecmp.cmp("lock", shutil.copy2("lock", "copy")), inspect.getsource(new)
+        tarfile.open("all.tar", "w").add("lock")
+        print(os.stat("new.py").st_size, os.stat("new.py")[6])""")
+
+    done = failing(f"echo pass >new.py; {sys.executable} main.py; stat -c %s new.py; find . -name lock | sort -nt ,")
+
+    assert (done.output.split(), done.verdict.state, done.notes) == (["5", "5", "5", "./lock"], "FAIL", [])

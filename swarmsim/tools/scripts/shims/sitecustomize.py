@@ -257,6 +257,7 @@ def _start() -> None:
         _patch_select(clock)
         _patch_locks(clock)
         _patch_join(threading.Thread)
+        __import__("swarmsim_file_times").watch(clock)
     _run_shadowed_module()
 
 

@@ -1,4 +1,4 @@
-"""Implements `date` on simulated time.
+"""Implements `date` on simulated time, and reports a `stat` or `find` that reads a file's real time.
 
 The original does all parsing and formatting. It takes whatever its `-d` leaves open from the real clock, so the
 stand-in completes that text: `tomorrow 02:00` becomes `tomorrow 02:00 2025-01-01`.
@@ -35,7 +35,7 @@ def date(original: Original, args: list[str]) -> int:
         clock.report("The command tried to set the clock with `date`, which swarmsim refuses. Skip that step in tests.")
         sys.exit("date: cannot set date: Operation not permitted")
     if "r" in options:
-        _check_file_time(options["r"])
+        _check_file_time(options["r"], as_number="%s" in "".join(parsed.operands))
     if "r" in options or "N" in options:
         original.run(*args)
     if "u" in options:
@@ -142,13 +142,35 @@ def _complete_for_busybox(options: dict[str, str], seconds: int) -> list[str]:
     return ["-d", missing + text]
 
 
-def _check_file_time(path: str) -> None:
+def _check_file_time(path: str, as_number: bool) -> None:
+    """Report the time of a new file. That of an older file counts only as a number, from which an age may follow."""
     try:
         is_new = os.stat(path).st_mtime_ns >= os.stat(clock.SOCKET).st_mtime_ns
     except OSError:
         return
-    if is_new:
-        clock.report(
-            f"`date -r {path}` read the real time at which the command wrote that file. "
-            "Write the output of `date +%s` into the file instead."
-        )
+    if is_new or as_number:
+        _report_file_time(f"date -r {path}")
+
+
+def stat(original: Original, args: list[str]) -> int:
+    if "-f" in args:  # this asks about a file system, or is BSD's syntax, in which %z is the size
+        original.run(*args)
+    return _run_and_report(original, args, r"%[-#.\d]*[WXYZwxyz]")
+
+
+def find(original: Original, args: list[str]) -> int:
+    return _run_and_report(original, args, r"^-([aBcm](min|time)|[ac]?newer\w*|used)$|%[-.\d]*[ABCT][@+a-zA-Z]")
+
+
+def _run_and_report(original: Original, args: list[str], time_pattern: str) -> int:
+    """Run the original, and report each argument that asks for a time."""
+    import re
+
+    for arg in args:
+        if match := re.search(time_pattern, arg):
+            _report_file_time(f"{original.name} {match[0]}")
+    original.run(*args)
+
+
+def _report_file_time(command: str) -> None:
+    clock.report(f"`{command}` read the real time of a file. Write the output of `date +%s` into the file instead.")
