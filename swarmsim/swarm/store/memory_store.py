@@ -156,6 +156,8 @@ class MemoryStore:
             removed = [obj for id, obj in table.items() if id not in saved_table]
             changes += [self._apply_one(REMOVE, obj, 0) for obj in removed]
         self.index = index
+        if self.observer is not None:
+            self.observer(changes)
         return changes
 
     def objects(self) -> Iterator[Any]:

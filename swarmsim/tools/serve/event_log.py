@@ -40,10 +40,23 @@ class EventLog:
         if node.store is not None:
             node.store.observer = self._on_commit
 
+    def _is_replaying(self) -> bool:
+        """Return whether a starting manager is applying what its own disk has as committed, which causes no events.
+
+        The changes that it missed while it was down come from the leader, and do cause events.
+        """
+        raft = self.node.raft
+        assert raft is not None, "a store changed without a Raft member"
+        recovered = raft.storage.recovered
+        snapshot_index = recovered.snapshot.index if recovered.snapshot else 0
+        return raft.store.index <= max(recovered.hard_state.commit_index, snapshot_index)
+
     def _on_commit(self, changes: list[Change]) -> None:
+        if self._is_replaying():
+            return
         for change in changes:
             new, kind = change.new, OBJECT_TYPES.get(type(change.new))
-            if kind is None or not self.node.registered:  # a starting manager is only replaying its log
+            if kind is None:
                 continue
             if kind == "node":
                 id, name = dj.docker_id(new.id), new.description.hostname if new.description else ""
