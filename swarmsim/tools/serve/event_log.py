@@ -8,12 +8,14 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Callable
+from itertools import takewhile
 from typing import Any
 
 from swarmsim.api import docker_json as dj
 from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.objects import Config, Network, Node, Secret, Service
 from swarmsim.api.specs import Replicated
+from swarmsim.api.values import Micros
 from swarmsim.swarm.store.actions import Change
 from swarmsim.world.node import SwarmNode
 
@@ -26,11 +28,11 @@ OBJECT_TYPES = {Node: "node", Service: "service", Network: "network", Secret: "s
 
 
 class EventLog:
-    """The recent events of one daemon, and their subscribers. `now` returns the current timestamp."""
+    """The recent events of one daemon, and their subscribers. `clock` converts a simulated time to a timestamp."""
 
-    def __init__(self, node: SwarmNode, now: Callable[[], int]) -> None:
+    def __init__(self, node: SwarmNode, clock: Callable[[Micros], int]) -> None:
         self.node = node
-        self.now = now
+        self.clock = clock
         self.past: deque[DaemonEvent] = deque(maxlen=MAX_PAST_EVENTS)
         self.subscribers: list[Subscriber] = []
         self.published_count = 0
@@ -39,6 +41,9 @@ class EventLog:
         node.manager.on_commit = self._on_commit
         if node.store is not None:
             node.store.observer = self._on_commit
+
+    def now(self) -> int:
+        return self.clock(self.node.host.env.now)
 
     def _is_replaying(self) -> bool:
         """Return whether a starting manager is applying what its own disk has as committed, which causes no events.
@@ -59,7 +64,8 @@ class EventLog:
             if kind is None:
                 continue
             if kind == "node":
-                id, name = dj.docker_id(new.id), new.description.hostname if new.description else ""
+                hostname = new.description.hostname if new.description else ""
+                id, name = dj.docker_id(new.id), dj.node_spec_to_json(new.spec).get("Name") or hostname
             else:
                 id, name = new.id, new.name
             attributes = {"name": name}
@@ -68,7 +74,17 @@ class EventLog:
                 for key, value in after.items():
                     if value and value != before[key]:
                         attributes |= omit_empty(**{f"{key}.old": before[key], f"{key}.new": value})
-            self.publish(kind, change.kind.name.lower(), id, attributes, "swarm")
+            # The leader set these times, perhaps long ago. Only a removal has the local time (`eventTimestamp`).
+            at = {"CREATE": new.created_at, "UPDATE": new.updated_at}.get(change.kind.name)
+            self.publish(kind, change.kind.name.lower(), id, attributes, "swarm", at)
+
+    def past_since(self, since: int) -> list[DaemonEvent]:
+        """Return the past events that follow the last one from before the timestamp `since`.
+
+        A swarm event that arrived late therefore hides the newer events before it (events.go `loadBufferedEvents`).
+        """
+        newest_first = list(takewhile(lambda event: event["timeNano"] >= since, reversed(self.past)))
+        return newest_first[::-1]
 
     def end_stats_stream(self) -> None:
         """End the event stream of `docker stats`. An empty event wakes up its handler."""
@@ -77,8 +93,16 @@ class EventLog:
             self.subscribers.remove(queue)
             queue.put_nowait({})
 
-    def publish(self, kind: str, action: str, id: str, attributes: dict[str, str], scope: str = "local") -> None:
-        timestamp = self.now()
+    def publish(
+        self,
+        kind: str,
+        action: str,
+        id: str,
+        attributes: dict[str, str],
+        scope: str = "local",
+        at: Micros | None = None,
+    ) -> None:
+        timestamp = self.now() if at is None else self.clock(at)
         actor = {"ID": id, "Attributes": dict(sorted(attributes.items()))}
         event: DaemonEvent = {"Type": kind, "Action": action, "Actor": actor, "scope": scope}
         event |= {"time": timestamp // 10**9, "timeNano": timestamp}

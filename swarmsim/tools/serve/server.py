@@ -185,7 +185,7 @@ class Server(ServerState):
             if self._port is not None:
                 address = self._port + len(self.listeners) if self._port else 0  # 0 picks any free port
             self.listeners[name] = self._listen(SocketListener(address, self._config, host=name))
-            log = EventLog(cluster.nodes[name], lambda: self.pacer.timestamp(self.simulation.now))
+            log = EventLog(cluster.nodes[name], self.pacer.timestamp)
             self.hosts[name] = LocalState(cluster, name, log)
             if not cluster.hosts[name].up:
                 self._crashed_hosts[name] = False

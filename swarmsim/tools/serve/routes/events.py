@@ -55,8 +55,7 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
         return _RECORD_PREFIXES.get(media_type, b"") + encode_json(event)
 
     def is_selected(event: DaemonEvent) -> bool:
-        in_range = (since is None or since <= event["timeNano"]) and (until is None or event["timeNano"] <= until)
-        return in_range and _matches(filters, event)
+        return (until is None or event["timeNano"] <= until) and _matches(filters, event)
 
     async def end_at_until(queue: asyncio.Queue[DaemonEvent]) -> None:
         if until is not None:
@@ -65,7 +64,7 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
 
     async def lines() -> AsyncGenerator[bytes, None]:
         queue: asyncio.Queue[DaemonEvent] = asyncio.Queue(MAX_BACKLOG)
-        past = [] if since is None and until is None else list(log.past)
+        past = [] if since is None and until is None else log.past_since(since or 0)
         log.subscribers.append(queue)
         if may_be_stats:
             log.stats_candidates.append(queue)
