@@ -35,7 +35,7 @@ class EventLog:
         self.clock = clock
         self.past: deque[DaemonEvent] = deque(maxlen=MAX_PAST_EVENTS)
         self.subscribers: list[Subscriber] = []
-        self.published_count = 0
+        self.published_count = 0  # includes the empty events of `end_streams`, which also wake a client
         self.stats_candidates: list[Subscriber] = []  # subscribers with the same filter as `docker stats`
         self.stats_subscriber: Subscriber | None = None  # the latest candidate confirmed as `docker stats`
         node.manager.on_commit = self._on_commit
@@ -85,6 +85,14 @@ class EventLog:
         """
         newest_first = list(takewhile(lambda event: event["timeNano"] >= since, reversed(self.past)))
         return newest_first[::-1]
+
+    def end_streams(self) -> None:
+        """End all streams without an error, after the events that they still have to send."""
+        while self.subscribers:
+            queue = self.subscribers.pop()
+            self.published_count += 1
+            if not queue.full():
+                queue.put_nowait({})
 
     def end_stats_stream(self) -> None:
         """End the event stream of `docker stats`. An empty event wakes up its handler."""

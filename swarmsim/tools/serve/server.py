@@ -20,7 +20,7 @@ from swarmsim.runner.live import Simulation
 from swarmsim.runner.replay import adjust_session
 from swarmsim.scenario.loader import Scenario
 from swarmsim.signals import TERMINATION_SIGNALS, postponing
-from swarmsim.trace.events import HostCrashed
+from swarmsim.trace.events import EngineStarting, HostCrashed, HostStarted
 from swarmsim.trace.recorder import Recorded
 from .control import Control
 from .discovery import CONTROL_SOCKET, is_listening, runtime_folder
@@ -92,6 +92,7 @@ class Server(ServerState):
         self._config = uvicorn_config(self.middleware)
         self._cleanup = ExitStack()
         self._crashed_hosts: dict[str, bool] = {}  # the value is True once the host's socket has been closed
+        self._stopped_gracefully: dict[str, bool] = {}  # by host, for the latest end of its daemon
 
     async def run(self, main: Callable[[], Awaitable[T]]) -> T:
         """Serve until `main` returns, and return its result. The sockets are removed even if it fails.
@@ -173,11 +174,20 @@ class Server(ServerState):
 
     # -- a host accepts connections only while its daemon is running --
     def _on_event(self, recorded: Recorded) -> None:
-        if type(recorded.event) is HostCrashed:
-            self._crashed_hosts[recorded.event.node] = False
+        event = recorded.event
+        if type(event) is HostCrashed:
+            self._crashed_hosts[event.node] = False
+            self._stopped_gracefully[event.node] = event.how == "stopped"
+        elif type(event) in (EngineStarting, HostStarted) and event.node in self.hosts:
+            # A new daemon has neither the subscribers nor the events of the previous one.
+            self.hosts[event.node].events.end_streams()
+            self.hosts[event.node].events.past.clear()
 
     def _sync_hosts(self) -> None:
-        """Open sockets for new and restarted hosts, and close those of crashed hosts."""
+        """Open sockets for new and restarted hosts, and close those of crashed hosts.
+
+        A daemon that stops gracefully ends its event streams last, after its containers (moby daemon.go `Shutdown`).
+        """
         assert self.folder is not None, "the server is not open"
         cluster = self.simulation.cluster
         for name in cluster.names[len(self.listeners) :]:
@@ -190,10 +200,12 @@ class Server(ServerState):
             if not cluster.hosts[name].up:
                 self._crashed_hosts[name] = False
         for name, closed in list(self._crashed_hosts.items()):
+            is_graceful = self._stopped_gracefully.get(name, False)
             if not closed:
-                self.listeners[name].refuse_connections()
-                self.hosts[name].events.past.clear()
+                self.listeners[name].refuse_connections(keep_event_streams=is_graceful)
                 self._crashed_hosts[name] = True
+            if is_graceful and not cluster.engines[name].containers:
+                self.hosts[name].events.end_streams()
             if cluster.hosts[name].up:
                 self.listeners[name].open()
                 del self._crashed_hosts[name]

@@ -30,6 +30,8 @@ BACKLOG = 512
 SPARE_FILES = 256
 #: The maximum length of a Unix socket's path in bytes: the lower of the limits of Linux and macOS.
 MAX_PATH = 103
+#: A request for events stores its asyncio task under this key of its state, so that it can outlive the listener.
+EVENT_STREAM_TASK = "event_stream_task"
 
 
 class HijackableHttp(H11Protocol):
@@ -152,9 +154,9 @@ class SocketListener:
         self._starting.add(task)
         task.add_done_callback(self._starting.discard)
 
-    def refuse_connections(self) -> None:
-        """Drop all connections and refuse new ones, as when the daemon is not running. The address stays reserved."""
-        self._close_sockets()
+    def refuse_connections(self, keep_event_streams: bool = False) -> None:
+        """Drop the connections and refuse new ones, as when the daemon is not running. The address stays reserved."""
+        self._close_sockets(keep_event_streams)
         if isinstance(self.address, int):
             with suppress(OSError):
                 self._socket = self._bind()
@@ -164,14 +166,21 @@ class SocketListener:
         if self._created_file and isinstance(self.address, Path):
             self.address.unlink(missing_ok=True)
 
-    def _close_sockets(self) -> None:
+    def _close_sockets(self, keep_event_streams: bool = False) -> None:
         if self._socket is not None:
             asyncio.get_running_loop().remove_reader(self._socket)
             self._socket.close()
         self._socket, self._listening = None, False
+        tasks = self._starting | self._uvicorn_state.tasks
         for connection in list(self._uvicorn_state.connections):
-            connection.transport.abort()
-        for task in (*self._starting, *self._uvicorn_state.tasks):
+            assert isinstance(connection, HijackableHttp), f"unexpected protocol {connection}"
+            state = connection.scope["state"] if connection.scope else {}
+            if keep_event_streams and state.get(EVENT_STREAM_TASK) in tasks:
+                tasks.remove(state[EVENT_STREAM_TASK])
+                connection.shutdown()  # closes the connection after the response
+            else:
+                connection.transport.abort()
+        for task in tasks:
             task.cancel()
 
 

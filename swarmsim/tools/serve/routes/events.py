@@ -11,6 +11,7 @@ from swarmsim.scenario.steps.daemon.api_filters import Filters, invalid
 from swarmsim.world.sim.registry import repository
 from ..event_log import OBJECT_TYPES, DaemonEvent
 from ..protocol import DaemonRequest, Routes, StreamResponse, encode_json, parse_unix_time
+from ..sockets import EVENT_STREAM_TASK
 
 #: A client that falls this many events behind is disconnected.
 MAX_BACKLOG = 10_000
@@ -50,6 +51,7 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
     # `connection.py` explains why `docker stats` has to be recognized.
     may_be_stats = call.from_cli and call.query == {"filters": '{"type":{"container":true}}'}
     log, media_type = call.local.events, _media_type(call)
+    call.request.scope["state"][EVENT_STREAM_TASK] = asyncio.current_task()
 
     def encode(event: DaemonEvent) -> bytes:
         return _RECORD_PREFIXES.get(media_type, b"") + encode_json(event)
