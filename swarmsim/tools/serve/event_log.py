@@ -48,11 +48,14 @@ class EventLog:
     def _is_replaying(self) -> bool:
         """Return whether a starting manager is applying what its own disk has as committed, which causes no events.
 
-        The changes that it missed while it was down come from the leader, and do cause events.
+        The changes that it missed while it was down come from the leader, and do cause events. A new manager is silent
+        until it has caught up with its own joining.
         """
         raft = self.node.raft
         assert raft is not None, "a store changed without a Raft member"
         recovered = raft.storage.recovered
+        if recovered.is_empty:
+            return not (self.node.registered and raft.is_member)
         snapshot_index = recovered.snapshot.index if recovered.snapshot else 0
         return raft.store.index <= max(recovered.hard_state.commit_index, snapshot_index)
 

@@ -36,7 +36,7 @@ class ApplyingLayer(RoleEventsLayer):
         """Replace the store and the membership with the snapshot's contents, and return the changes to the store."""
         content, group = snapshot.data
         self.group.restore(group)
-        self._is_member = self.id in self.group.members
+        self.is_member = self.id in self.group.members
         self._snapshot_index = snapshot.index
         return self.store.restore(content)
 
@@ -160,8 +160,8 @@ class ApplyingLayer(RoleEventsLayer):
             return
         removed_ids = self.group.apply(change)
         if self._adds_this_member(change):
-            self._is_member = True
-        if self._is_member:
+            self.is_member = True
+        if self.is_member:
             out.emit(MembershipChanged(self.node, entry.index, *self._configuration()))
         self.group.on_change_applied(change, out)
         if self._skipping_since is not None:

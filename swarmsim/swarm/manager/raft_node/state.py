@@ -89,7 +89,7 @@ class RaftNodeState(Machine):
         self._last_observed: tuple[Any, int, int] = (None, 0, 0)  # (role, term, leader) as last traced
         self._snapshot_index = 0
         self._campaign_when_able = formed is None  # raft.go: a lone member need not wait for a timeout
-        self._is_member = formed is not None  # false while a new member replays the entries from before it joined
+        self.is_member = formed is not None  # false while a new member replays the entries from before it joined
         self._removed = False
         self._ticks_compared = False  # whether the tick settings were compared with the cluster object's
         self._unlock_key = ""  # the last value seen in the store
