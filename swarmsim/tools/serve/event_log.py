@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Callable
 from itertools import takewhile
 from typing import Any
 
@@ -18,6 +17,7 @@ from swarmsim.api.specs import Replicated
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store.actions import Change
 from swarmsim.world.node import SwarmNode
+from .pacer import Pacer
 
 DaemonEvent = dict[str, Any]
 Subscriber = asyncio.Queue[DaemonEvent]
@@ -28,11 +28,11 @@ OBJECT_TYPES = {Node: "node", Service: "service", Network: "network", Secret: "s
 
 
 class EventLog:
-    """The recent events of one daemon, and their subscribers. `clock` converts a simulated time to a timestamp."""
+    """The recent events of one daemon, and their subscribers."""
 
-    def __init__(self, node: SwarmNode, clock: Callable[[Micros], int]) -> None:
+    def __init__(self, node: SwarmNode, pacer: Pacer) -> None:
         self.node = node
-        self.clock = clock
+        self.pacer = pacer
         self.past: deque[DaemonEvent] = deque(maxlen=MAX_PAST_EVENTS)
         self.subscribers: list[Subscriber] = []
         self.published_count = 0  # includes the empty events of `end_streams`, which also wake a client
@@ -43,7 +43,7 @@ class EventLog:
             node.store.observer = self._on_commit
 
     def now(self) -> int:
-        return self.clock(self.node.host.env.now)
+        return self.pacer.timestamp(self.pacer.simulation.now)
 
     def _is_replaying(self) -> bool:
         """Return whether a starting manager is applying what its own disk has as committed, which causes no events.
@@ -78,8 +78,12 @@ class EventLog:
                     if value and value != before[key]:
                         attributes |= omit_empty(**{f"{key}.old": before[key], f"{key}.new": value})
             # The leader set these times, perhaps long ago. Only a removal has the local time (`eventTimestamp`).
-            at = {"CREATE": new.created_at, "UPDATE": new.updated_at}.get(change.kind.name)
-            self.publish(kind, change.kind.name.lower(), id, attributes, "swarm", at)
+            at = {"CREATE": new.created_at, "UPDATE": new.updated_at}.get(change.kind.name, self.pacer.simulation.now)
+            # A paused clock gives a write the simulated time at which the pause began. Take the next microsecond, or
+            # the event would be older on the wall clock than its request, and `since` would miss it.
+            if self.pacer.epoch is None and at < self.pacer.simulation.now:
+                at += 1
+            self.publish(kind, change.kind.name.lower(), id, attributes, at)
 
     def past_since(self, since: int) -> list[DaemonEvent]:
         """Return the past events that follow the last one from before the timestamp `since`.
@@ -104,16 +108,9 @@ class EventLog:
             self.subscribers.remove(queue)
             queue.put_nowait({})
 
-    def publish(
-        self,
-        kind: str,
-        action: str,
-        id: str,
-        attributes: dict[str, str],
-        scope: str = "local",
-        at: Micros | None = None,
-    ) -> None:
-        timestamp = self.now() if at is None else self.clock(at)
+    def publish(self, kind: str, action: str, id: str, attributes: dict[str, str], at: Micros | None = None) -> None:
+        """Publish a local event that happens now, or a swarm event that happened at the time `at`."""
+        scope, timestamp = ("local", self.now()) if at is None else ("swarm", self.pacer.timestamp(at))
         actor = {"ID": id, "Attributes": dict(sorted(attributes.items()))}
         event: DaemonEvent = {"Type": kind, "Action": action, "Actor": actor, "scope": scope}
         event |= {"time": timestamp // 10**9, "timeNano": timestamp}

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from starlette.routing import Router
 
-from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.loopback import HOST
 from swarmsim.runner.live import Simulation
@@ -173,13 +172,6 @@ class Server(ServerState):
         listener.open()
         return listener
 
-    def _event_timestamp(self, at: Micros) -> int:
-        # A paused clock gives a write the simulated time at which the pause began. Take the next microsecond, or the
-        # event would be older on the wall clock than its request, and `since` would miss it.
-        if self.pacer.epoch is None and at < self.simulation.now:
-            at += 1
-        return self.pacer.timestamp(at)
-
     # -- a host accepts connections only while its daemon is running --
     def _on_event(self, recorded: Recorded) -> None:
         event = recorded.event
@@ -203,7 +195,7 @@ class Server(ServerState):
             if self._port is not None:
                 address = self._port + len(self.listeners) if self._port else 0  # 0 picks any free port
             self.listeners[name] = self._listen(SocketListener(address, self._config, host=name))
-            log = EventLog(cluster.nodes[name], self._event_timestamp)
+            log = EventLog(cluster.nodes[name], self.pacer)
             self.hosts[name] = LocalState(cluster, name, log)
             if not cluster.hosts[name].up:
                 self._crashed_hosts[name] = False
