@@ -309,11 +309,16 @@ class UpdateNode(NamedTuple):
     spec: NodeSpec | None
 
 
+#: The label that a `Touch` can add.
+OTHER_CLIENT_LABEL = "swarmsim.other-client"
+
+
 class Touch(NamedTuple):
-    """Give an object a new version and change nothing else. It stands for another client, and is not in SwarmKit."""
+    """Give an object a new version, and perhaps a label. It stands for another client, and is not in SwarmKit."""
 
     kind: str
     reference: str
+    adds_label: bool = False
 
 
 class RemoveNode(NamedTuple):

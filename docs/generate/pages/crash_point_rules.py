@@ -22,9 +22,23 @@ your orchestrator classes.
 `crash` the leader for 10 s; `freeze` it for 30 s |
 | a script or a controller | its writes | `kill`; `lose_answer`; for an update, `conflict` |
 | a controller | from `steady` on, other changes of any object but a task | `kill`, so that it misses the event |
+| a script or a controller | its reads around each of those points | see the next table |
 
 A killed program starts again after 5 s, with its files. A script that exits with an error is run again up to
-{SCRIPT_RERUNS} times, and gets a warning if it still fails. A `conflict` changes only the object's version.
+{SCRIPT_RERUNS} times, and gets a warning if it still fails.
+
+A `conflict` changes the object's version, and adds a label to a service or node. That label must survive, unless the
+program also removes labels that it has read, as `docker stack deploy` does.
+
+| Interruption | What the program gets | When |
+|---|---|---|
+| `fail_read` | the error of a swarm without a leader | at the last read before the point, and the first after it |
+| `kill_task` | a task that has just died, and which Swarm will replace | at those reads, if they show tasks |
+| `early_read` | the tasks before the orchestrator or the scheduler has reacted | at a read right after its write |
+| `end_events` | the end of its event stream | just before a change that it did not make |
+
+Each kind of read, such as `GET /tasks?service=web`, is tried separately. Of the writes that leave an object unchanged,
+only the first is a point. Polling more often therefore adds no points.
 
 With `away`, your logic does not return until the next entry of the timeline has happened, so it misses a state. This is
 not tried before `steady`, or if that entry has `when` or `mtbf`. At a change that it did not make itself, a
@@ -41,13 +55,22 @@ After an interruption of the leader, the timeline stands still until the swarm h
 commands wait and faults last longer. For a program, the timeline goes on. If that run fails, it is repeated with a
 timeline that waits for the program, and the point fails only if both runs do.
 
+A controller that still fails is given more time: three times its longest sleep, and at least 15 minutes for a cooldown.
+If it keeps polling, that time ends after about 2,000 requests or 50 restarts, so set a `duration` that covers a long
+cooldown. If it sleeps for more than three days, the point is UNKNOWN.
+
 ## The verdict
 
 Each run must:
 
 - pass the [checks](../checks.md) and your invariants, and converge;
 - meet the expectations about the end state, except those that have a time, count events or name the leader;
-- have the [same end](checks.md#verdicts) as the undisturbed run, unless your logic was `away`.
+- have the [same end](checks.md#verdicts) as the undisturbed run, unless your logic was `away` or the
+  interruption was `kill_task`.
+
+With the same two exceptions, a program must also keep each condition with `from` or `until` that already held when it
+was interrupted. If the condition breaks before the program has written anything, that is only a warning. So is an end
+state that a periodic program meets only in a part of its cycle.
 
 Some failures are only warnings, unless you pass `--strict`: a known limitation, a
 [difference by SwarmKit's design](limitations.md#differences-at-crash-points), and the effects of a timeline entry that
@@ -57,9 +80,9 @@ skipped a write of the undisturbed run, or made an extra one.
 A PASS does not cover:
 
 - two interruptions in one run, or one just before a write that a timer triggers;
-- damage that a later command repairs, or a needless restart that only repeats an earlier one;
-- a read that fails or an event stream that breaks; try those with `stop_engine` on the first manager;
-- a retry that overwrites the other client's change;
+- damage that is repaired later, unless it breaks a condition with `from`;
+- a needless restart that only repeats an earlier one;
+- a rollout that fails or never ends; [try one](../controllers.md#test-a-rollout-that-fails) with `--missing`;
 - a program's own files, and what it sends to other servers;
 - interruptions at `docker run`, `exec`, `kill` and other requests that change only one node.
 

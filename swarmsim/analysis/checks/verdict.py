@@ -105,6 +105,7 @@ class Verdict:
     explanation: Explanation | None = field(default=None, repr=False)
     #: For UNKNOWN: the expectation fails if no entry begins from this time on.
     hidden_from: Micros | None = field(default=None, repr=False)
+    note: str = field(default="", repr=False)  # a part of `seen` for which `test` shows even a PASS of a controller
 
     @property
     def text(self) -> str:

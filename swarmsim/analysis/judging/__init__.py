@@ -10,7 +10,7 @@ Every run takes the same three steps. Read the files in this order:
 and the wording of `decisions.py`.
 For a run with a crash point, `same_end.py` compares its `end_state.py` and `effects.py` with those of the undisturbed
 run, apart from `generated_text.py`. `commits.py` names the points, and `crash_point.py` explains the differences that
-are not the user's.
+are not the user's. `program_expectations.py` chooses the expectations that judge an interrupted program.
 `catalog.py` lists the kinds of verdict and the invariants.
 
 `runner.result.Result.verdicts` is the finished list, and every command gets its `Result` from `tools/judged_run.py`.

@@ -24,6 +24,7 @@ class Commit(NamedTuple):
     name: str  # such as `own update of service web (labels.step=done) #2`
     target: str  # the name of the object
     seq: int  # of its first event
+    changes_nothing: bool = False
 
 
 def commits_of(run: FinishedRun) -> list[Commit]:
@@ -49,7 +50,8 @@ def commits_of(run: FinishedRun) -> list[Commit]:
         if details := _details(first.event, writes.get(at, []), state):
             name += f" ({', '.join(details)})"
         counts[name] += 1
-        commits.append(Commit(at, writer, rank, numbered(name, counts[name]), target, first.seq))
+        is_empty = at not in writes and (kind == "service" or (kind, rank) == ("node", OWN)) and rank != TASK
+        commits.append(Commit(at, writer, rank, numbered(name, counts[name]), target, first.seq, is_empty))
     return commits
 
 

@@ -195,18 +195,20 @@ def with_caveats(verdicts: list[Verdict], run: FinishedRun) -> list[Verdict]:
         reasons = [f for f in own if f is not None and (f.outcome is Outcome.LIMITATION or f.name == OTHER_TIMELINE)]
         if not verdict.passed and reasons and len(reasons) == len(own):
             kind = "SwarmKit limitation" if reasons[0].outcome is Outcome.LIMITATION else "not judged"
-            verdict = _passed(
+            verdict = passed_with_caveat(
                 verdict, reasons[0].name, f"{verdict.seen} ({kind} `{reasons[0].name}`: {reasons[0].reason})"
             )
         elif not verdict.passed and (verdict.name == TimelineCheck.name or verdict.violates):
-            verdict = _passed(verdict, OTHER_TIMELINE, f"the run went differently: {verdict.seen}")
+            verdict = passed_with_caveat(verdict, OTHER_TIMELINE, f"the run went differently: {verdict.seen}")
         elif verdict.state is UNKNOWN and verdict.name == Convergence.name and run.undisturbed.unsettled:
-            verdict = _passed(verdict, UNSETTLED, "convergence is undecided, because the run never comes to rest")
+            verdict = passed_with_caveat(
+                verdict, UNSETTLED, "convergence is undecided, because the run never comes to rest"
+            )
         results.append(verdict)
     return results
 
 
-def _passed(verdict: Verdict, kind: str, caveat: str) -> Verdict:
+def passed_with_caveat(verdict: Verdict, kind: str, caveat: str) -> Verdict:
     return replace(
         verdict, state=PASS, seen=caveat, caveat=caveat, caveat_kind=kind, details=(), broken=(), explanation=None
     )

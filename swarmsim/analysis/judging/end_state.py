@@ -14,6 +14,7 @@ from dataclasses import fields, is_dataclass
 from enum import Enum
 from typing import Any, NamedTuple
 
+from swarmsim.api.messages import OTHER_CLIENT_LABEL
 from swarmsim.api.states import Availability, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import NodeChanged, ObjectChanged, ServiceChanged
@@ -64,6 +65,7 @@ class Fact(NamedTuple):
             FORCED: "the number of forced updates",
             AVAILABILITY: "the availability",
             ROLE: "the role",
+            REPLICAS: "the replicas",
             RUNS: "the number of runs",
         }
         return f"{known.get(self.path) or '`' + '.'.join(self.path) + '`'} of {self.name}"
@@ -85,6 +87,7 @@ class Program(NamedTuple):
     patterns: Patterns = {}  # noqa: RUF012
     secrets: Mapping[bytes, bytes] = {}  # the contents for which the simulation has placeholders
     interrupted_after: Micros | None = None  # the time of the crash point's commit in the undisturbed run
+    disturbed_read: str = ""  # for a point at a read: what the program got, and what it then did
 
 
 class EndState:
@@ -227,7 +230,8 @@ def _leaves(value: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str,
         value = {field.name: getattr(value, field.name) for field in fields(value) if field.compare}
     if isinstance(value, Mapping):
         for key, item in value.items():
-            yield from _leaves(item, (*path, str(key)))
+            if key != OTHER_CLIENT_LABEL:  # it is part of an interruption
+                yield from _leaves(item, (*path, str(key)))
     else:
         yield path, value
 

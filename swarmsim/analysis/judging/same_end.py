@@ -22,13 +22,15 @@ from ..invariants.scope import Scope
 from .commits import CHANGES, OWN, TASK, Commit, commits_of
 from .decisions import describe_decision
 from .effects import REMOVED, STOPPED_TASK, SideEffect, differing_effects, effects_of
-from .end_state import UPDATE, EndState, Fact, Program, Write, object_of
+from .end_state import PROGRAM, UPDATE, EndState, Fact, Program, Write, object_of
 
 #: The kind of violation. Its variant is the `Fact.kind`.
 DIFFERENT_END = "different-end"
 UNSETTLED = "still-changing"
 FOLLOWS_NO_WRITE = "follows-no-write"
 MAX_DIFFERENCES = 3
+#: A program has given up its periodic work if it has left out this many writes of one fact.
+MIN_LOST_ROUNDS = 3
 MAX_SETTLING: Micros = 12 * 3_600_000_000
 ANY_NODE = ""
 _WRITERS = {"controlapi": "the operator's command", "ca": "the CA", "": "the leader"}
@@ -114,6 +116,8 @@ def same_end_verdict(run: FinishedRun) -> Verdict:
         return Verdict(SAME_END, UNKNOWN, seen)
     if point.away_until:
         return Verdict(SAME_END, PASS, f"not compared, because the logic was away until `{point.away_until}`")
+    if getattr(point, "effect", "") == "kill_task":
+        return Verdict(SAME_END, PASS, "not compared, because a container was killed")
     texts = _differences(run)
     if not texts:
         return _passed(run)
@@ -140,7 +144,17 @@ def _differences(run: FinishedRun) -> dict[Fact, str]:
     if facts := list(filter(counts, ours.differences(undisturbed.state))):
         return {fact: ours.describe_difference(fact, undisturbed.state) for fact in facts}
     effects = differing_effects(Counter(effect for _, effect in effects_of(run)), undisturbed.effects)
-    return {effect.fact: text for effect, text in effects if counts(effect.fact)}
+    return {effect.fact: text for effect, text in effects if counts(effect.fact)} or _abandoned_work(run)
+
+
+def _abandoned_work(run: FinishedRun) -> dict[Fact, str]:
+    """Describe what the undisturbed program keeps changing, if the interrupted one has stopped writing."""
+    last = max((write.at for write in run.end_state.writes if write.writer == PROGRAM), default=0)
+    if not run.program or last > run.ended_at // 2:
+        return {}
+    lost = Counter(write.fact for write in by_components(run.undisturbed.state.own_writes(run.end_state), run))
+    abandoned = (fact for fact, count in lost.items() if fact in run.undisturbed.unsettled and count >= MIN_LOST_ROUNDS)
+    return {fact: f"the program no longer changes {fact.noun}" for fact in abandoned}
 
 
 def _passed(run: FinishedRun) -> Verdict:
@@ -188,6 +202,8 @@ def describe_interruption(run: FinishedRun) -> str:
     time = f"{(at + 1) / 1e6:.3f} s"
     away = f" The logic was away until `{point.away_until}` had happened." if point.away_until else ""
     if run.scenario.crash_point is None:
+        if run.program.disturbed_read:
+            return str(run.program.disturbed_read)
         commit = run.undisturbed.descriptions[point.after_write]
         if point.effect == "kill" and run.undisturbed.commits[point.after_write].rank != OWN:
             return f"The program was killed at {time}, and did not see that {commit}.{away}"
@@ -243,7 +259,7 @@ def _describe_writes(run: FinishedRun, ours: EndState, theirs: EndState, differi
     at = interrupted_after(run)
     if at is not None and (lost := most_telling(theirs, ours)):
         times = sorted({write.at for write in theirs.writes if write.writer == lost.writer})
-        if lost.at == at:
+        if lost.at == at and not (run.program and run.program.disturbed_read):
             yield "It did not repeat that request successfully."
         else:
             subject = "its next write" if (at, lost.at) in pairwise(times) else f"a later write of {lost.writer}"

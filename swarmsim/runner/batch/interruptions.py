@@ -31,6 +31,7 @@ class Interruption(NamedTuple):
     entry: Keys  # for the timeline; or for `command.crash_point`, if it has an `effect`
     seed: int
     after_write: str = ""  # only a saved entry needs this, because the search knows the write's time
+    expect: tuple[Keys, ...] = ()  # further expectations, for a program
 
     @property
     def verb(self) -> str:
@@ -42,7 +43,8 @@ class Interruption(NamedTuple):
         """Return the keys of the ordinary scenario that repeats the run."""
         entry = {**self.entry, "after_write": self.after_write} if self.after_write else self.entry
         if "effect" in entry:
-            return {**keys, "command": {**keys["command"], "crash_point": entry}, "seed": self.seed}
+            command, expect = {**keys["command"], "crash_point": entry}, [*keys["expect"], *self.expect]
+            return {**keys, "command": command, "expect": expect, "seed": self.seed}
         return {**keys, "timeline": [*(keys.get("timeline") or ()), entry], "seed": self.seed}
 
 
@@ -59,7 +61,8 @@ def _run_one(base: RunSpec, judge: Callable[[Scenario, int], T], interruption: I
     if not _loaded or (_loaded[0].file, _loaded[0].data) != (base.file, base.keys):
         _loaded[:] = [base.load()]
     if "effect" in interruption.entry:
-        return judge(_loaded[0].but(command=interruption.added_to(_loaded[0].data)["command"]), interruption.seed)
+        keys = interruption.added_to(_loaded[0].data)
+        return judge(_loaded[0].but(command=keys["command"], expect=keys["expect"]), interruption.seed)
     return judge(_loaded[0].then([interruption.entry]), interruption.seed)
 
 

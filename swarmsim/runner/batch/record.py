@@ -84,6 +84,7 @@ class RunRecord:
         if result.restarts is not None and (own := result.command_verdict) is not None:
             output = [line.removeprefix("| ") for line in own.details]
             fields["controller"] = {"summary": own.seen, "restarts": result.restarts, "last_output": output}
+            fields["controller"] |= {"note": own.note} if own.note else {}
         return cls(spec, result.seed, result.state, reasons, strict=result.strict, **(fields | extra))
 
     @classmethod

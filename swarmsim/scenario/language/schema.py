@@ -365,12 +365,24 @@ class ProgramCrashPoint(ScenarioModel):
     """An interruption of a user's command. The run must end as it does without it (docs/crash-points.md)."""
 
     after_write: AfterWrite
-    effect: Literal["kill", "lose_answer", "conflict", "freeze"] = Field(
-        description="What happens there, as in `fault`. `freeze` suspends the command, which keeps its memory."
+    effect: Literal[
+        "kill", "lose_answer", "conflict", "freeze", "fail_read", "end_events", "early_read", "kill_task"
+    ] = Field(description="What happens there. The rules of crash points explain each value.")
+    adds_label: StrictBool = Field(default=False, description="For `conflict`: the other client adds a label.")
+    read: StrictStr = Field(default="", description="The kind of read that is disturbed, such as `GET /tasks`.")
+    before: StrictBool = Field(
+        default=False,
+        description="The last such read before the write is disturbed, instead of the first one after it. For "
+        "`early_read`: the read comes before the orchestrator's first write, instead of just after it.",
     )
     away_until: AwayUntil = ""
     at: DurationField | None = Field(default=None, description="Set by swarmsim: when the command stops.")
     timeline_waits: Times | None = Field(default=None, description="Set by swarmsim: when the timeline stands still.")
+    number: StrictInt = Field(default=0, description="Set by swarmsim: which of the reads is disturbed.")
+    task: StrictStr = Field(default="", description="Set by swarmsim: the task whose container dies.")
+    label_on: Annotated[StrictStr, Field(pattern=r"^$|^(service|node) \S+$")] = Field(
+        default="", description="Set by swarmsim: the object that has the other client's label at every read."
+    )
 
 
 class CommandConfig(ScenarioModel):

@@ -51,6 +51,7 @@ class ApiRequest(Step):
     conflicts_on: Annotated[StrictStr, Field(pattern=r"^$|^(service|node|secret|config|cluster) \S+$")] = Field(
         "", description="An object, such as `service web`, that gets a new version just before the request."
     )
+    adds_label: StrictBool = Field(False, description="That service or node also gets another client's label.")
 
     @model_validator(mode="after")
     def _is_well_formed(self) -> Self:
@@ -96,5 +97,6 @@ class ApiRequest(Step):
             raise ClientError(NO_DAEMON)
         daemon = Daemon(cluster, via, context.cause)
         if self.conflicts_on:
-            yield from daemon.send(Touch(*self.conflicts_on.split()))
+            kind, name = self.conflicts_on.split()
+            yield from daemon.send(Touch(kind, name, self.adds_label and kind in ("service", "node")))
         return (yield from self.write().run(daemon))

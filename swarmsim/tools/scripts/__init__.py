@@ -9,4 +9,5 @@ on simulated time (`stand_ins.py`, `shims/`). `records.py` keeps what the run di
 a pytest fixture.
 
 `controller.py` has the rules for a program that runs until the scenario ends, and `watchdog.py` stops one that spins.
+`crash_points.py` and `read_points.py` interrupt a program for `test --crash-points`.
 """

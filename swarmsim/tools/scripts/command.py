@@ -51,6 +51,7 @@ class CommandSession:
         self.simulation = server.simulation
         self._kill: Callable[[], None] | None = None  # set while the command has a process
         self.script_reruns = 0  # how often a script that fails is run again
+        self.logs_reads = False
         self._killed_how = ""
         self._away_until: EntryState | None = None  # the command does not start again before this entry
         self._is_over = False  # the command must not start again
@@ -118,6 +119,7 @@ class CommandSession:
         self.clock.start_epoch()
         self._is_over = False
         self.server.middleware.before_request, self.server.write_log = finished.before_request, finished.log
+        self.server.read_log = finished.read_log if self.logs_reads else None
         finished.log.kill_command = self._interrupt
         ending = asyncio.create_task(self._stop_at_end(finished))
         interrupting = asyncio.create_task(self._interrupt_on_time())
@@ -135,6 +137,7 @@ class CommandSession:
             interrupting.cancel()
             self.clock.is_stopped = False
             self.server.middleware.before_request, self.server.write_log = lambda: None, None
+        finished.longest_wait = self.clock.longest_wait
         finished.has_waited = self.clock.slept_at > finished.written_at
         if not finished.is_controller:
             await finished.finish(code)
@@ -179,9 +182,13 @@ class CommandSession:
 
     async def _interrupt_on_time(self) -> None:
         point = (self.simulation.scenario.command or CommandConfig()).crash_point
-        if point is None or point.at is None:
+        if point is None or point.at is None or point.effect == "early_read":
             return
         await self.server.pacer.sleep(point.at - self.simulation.now, drives=False)
+        if point.effect == "end_events":
+            for host in self.server.hosts.values():
+                host.events.end_streams()
+            return
         if point.effect != "freeze":
             return self._interrupt()
         pids = self.clock.scan_processes()
@@ -261,7 +268,8 @@ class CommandSession:
         code = exited.result()
         code = code if code >= 0 else 128 - code  # as in a shell, signal N gives 128 + N
         if not (self._is_over or finished.given_up):
-            finished.exits.append(Exit(self.simulation.now, self._killed_how or f"exited with code {code}"))
+            how = self._killed_how or f"exited with code {code}"
+            finished.exits.append(Exit(self.simulation.now, how, is_error=code != 0 and not self._killed_how))
         # The output before an exit says more than that of a later start which was only stopped.
         if captured is not None and not (self._is_over and finished.last_output):
             finished.last_output = read_output(captured)

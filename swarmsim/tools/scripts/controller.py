@@ -21,6 +21,8 @@ from .records import FinishedCommand, last_lines
 
 #: Without `duration`, a controller has this long to react after the last entry and the last deadline.
 REACTION_TIME: Micros = 120_000_000
+#: For this long after a fault, requests may still fail because of it.
+AFTERMATH: Micros = 60_000_000
 #: The steps in which the swarm runs on after the controller, while a check is undecided.
 SETTLING_STEPS = [5_000_000 * 2**doublings for doublings in range(7)]
 
@@ -72,20 +74,39 @@ async def settle(done: FinishedCommand) -> None:
 
 
 def with_controller(result: Result, done: FinishedCommand) -> Result:
-    """Add the verdict on the controller itself, which says what it did. Its exit codes are not judged."""
+    """Add the verdict on the controller itself, which says what it did. Its exit codes do not fail it."""
     doubt, requests = _doubt(done), count_of(len(done.requests), "request")
     text = doubt or f"the controller sent {requests}, with {count_of(len(done.log.writes), 'write')}"
     if done.exits:
         text += f"; it {done.exits[-1].how} at {format_seconds(done.exits[-1].at)}"
     if done.restarts:
         text += f", and was restarted {count_of(done.restarts, 'time')} in all"
+    unchanged = sum(write.changes_nothing for write in done.log.writes)
+    note = f"{count_of(unchanged, 'write')} changed nothing" if unchanged else ""
+    text += f"; {note}" if note else ""
     output = tuple(last_lines(done.last_output))
-    verdict = Verdict(COMMAND_VERDICT, UNKNOWN if doubt else PASS, text, details=output)
+    verdict = Verdict(COMMAND_VERDICT, UNKNOWN if doubt else PASS, text, details=output, note=note)
+    if not doubt and (crashes := _crashes_without_fault(done)) > 1:
+        caveat = f"it exited with an error {count_of(crashes, 'time')} without any fault"
+        verdict = replace(verdict, seen=f"{text}; {caveat}", caveat=caveat, caveat_kind="controller-keeps-crashing")
     if done.escapes:
         problems = tuple(violation("left-simulation", "{text}", text=text, at=done.ended_at) for text in done.escapes)
         verdict = replace(verdict, state=FAIL, seen=done.escapes[0], violations=problems)
     result = replace(result, command=done.command, command_verdict=verdict, restarts=done.restarts)
     return replace(result, verdicts_at_stop=tuple(done.verdicts_at_stop), is_in_doubt=bool(doubt))
+
+
+def _crashes_without_fault(done: FinishedCommand) -> int:
+    """Count the exits with an error, except those during a fault or soon after it."""
+    simulation = done.server.simulation
+    if simulation.scenario.crash_point_settings is not None:
+        return 0  # the undisturbed run has reported them
+    states = (state for state in simulation.timeline.states.values() if state.entry.is_fault)
+    faults = [(state.fired_at, state.ended_at or simulation.now) for state in states if state.fired_at is not None]
+    if done.log.hit is not None:
+        faults.append((done.log.hit.at, done.log.hit.at))
+    crashes = (exit.at for exit in done.exits if exit.is_error)
+    return sum(not any(since <= at <= until + AFTERMATH for since, until in faults) for at in crashes)
 
 
 def _doubt(done: FinishedCommand) -> str:

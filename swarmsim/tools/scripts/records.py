@@ -11,6 +11,7 @@ from swarmsim.analysis.checks.verdict import Verdict
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.trace.events import HostCrashed, StepAnswered
+from ..serve.read_log import ReadLog
 from ..serve.server import Server
 from ..serve.write_log import SentWrite, WriteLog
 from .deployments import DeploymentTracker
@@ -25,6 +26,7 @@ MAX_FAULT_WAIT: Micros = 3_600_000_000
 class Exit(NamedTuple):
     at: Micros
     how: str  # such as "exited with code 1"
+    is_error: bool = False  # it exited by itself, and not with 0
 
 
 class FinishedCommand:
@@ -34,6 +36,8 @@ class FinishedCommand:
         self.server, self.command, simulation = server, command, server.simulation
         config = simulation.scenario.command
         self.log = WriteLog(simulation, config.fault if config else None)
+        self.read_log = ReadLog(self.log, server.pacer, config.crash_point if config else None)
+        self.longest_wait: Micros = 0
         self.deployments = DeploymentTracker(self.log)
         self.is_controller = is_controller
         self.exit_code = 0  # stays 0 for a controller

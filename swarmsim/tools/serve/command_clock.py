@@ -82,6 +82,7 @@ class CommandClock:
         self.timed_out = asyncio.Event()  # set when `limit` is reached or the simulation stops
         self.is_stopped = False
         self.slept_at: Micros = -1  # when the command's last sleep ended
+        self.longest_wait: Micros = 0  # of the timers that can end
         self.real_time: dict[str, Micros] = {}  # time that followed the wall clock, by the waiting program's name
         self._problems: list[str] = []
         self._last_blocked: dict[int, ProcessSnapshot] = {}  # the processes when they last all waited
@@ -181,6 +182,8 @@ class CommandClock:
         due = asyncio.ensure_future(self.pacer.sleep(timer.until - self.simulation.now, drives=False))
         disconnected = asyncio.ensure_future(reader.read(1))
         self._timers.append(timer)
+        if self.longest_wait < timer.until - self.simulation.now < ENDLESS_SLEEP:
+            self.longest_wait = timer.until - self.simulation.now
         self.known_pids.add(timer.pid)
         self._wake()
         try:

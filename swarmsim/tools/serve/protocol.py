@@ -147,6 +147,8 @@ class EngineApi:
                 call = DaemonRequest(self.server, request)
                 # A frozen daemon does not answer until it is running again.
                 await call.pacer.wait_until(lambda: not call.daemon.frozen, drives=False)
+                if self.server.read_log is not None and request.method == "GET":
+                    await self.server.read_log.add(call.daemon, request.scope["path"], call.query)
                 result = await handler(call)
                 return result if isinstance(result, Response) else json_response(result)
             except ApiError as error:

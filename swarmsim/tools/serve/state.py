@@ -12,6 +12,7 @@ from swarmsim.bugs import describe_bug
 from swarmsim.runner.live import Simulation
 from .local_state import LocalState
 from .pacer import Pacer
+from .read_log import ReadLog
 from .sockets import SocketListener
 from .write_log import WriteLog
 
@@ -49,6 +50,7 @@ class ServerState:
     listeners: dict[str, SocketListener] = field(default_factory=dict)
     hosts: dict[str, LocalState] = field(default_factory=dict)
     write_log: WriteLog | None = None  # set while a user's command runs
+    read_log: ReadLog | None = None  # set while it runs for a crash point
     control_requests = 0  # the open requests on the control socket
     #: Set by a command's clock: replaces `Pacer.step`, and lets the command's programs run too.
     step_with_programs: Callable[..., Awaitable[None]] | None = None

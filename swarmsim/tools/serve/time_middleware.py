@@ -54,7 +54,10 @@ class TimeMiddleware:
         clock.open_requests += 1
         try:
             with suppress(SwarmsimError):  # raised if the simulation has stopped, which the route will report
-                delay = clock.next_request_delay(writes=scope["method"] not in ("GET", "HEAD"))
+                writes, reads = scope["method"] not in ("GET", "HEAD"), self.server.read_log
+                delay = clock.next_request_delay(writes)
+                if reads is not None and reads.early_reads_left and not writes:
+                    delay = 0
                 is_part_of_poll = path in ("/tasks", "/nodes") and any(waits.values())
                 if wait is not None:
                     await run_until_disconnect(wait.await_next_poll(), receive)

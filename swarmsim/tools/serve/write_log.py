@@ -16,7 +16,7 @@ from typing import Any
 
 from swarmsim.api.ids import docker_id
 from swarmsim.api.objects import Service
-from swarmsim.api.specs import Global, Replicated
+from swarmsim.api.specs import Global, NodeSpec, Replicated, ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.runner.live import Simulation
 from swarmsim.scenario.language.schema import WriteFault
@@ -44,6 +44,8 @@ class SentWrite:
     number: int = 1  # for that request only: its position among those with the same description
     error: str = ""  # why it was not applied
     starts_tasks: bool = False
+    changes_nothing: bool = False
+    drops_label: bool = False  # it removed the label of a `conflict`
 
     def __str__(self) -> str:
         return f"{self.action} {self.kind} {self.name}".rstrip()
@@ -83,7 +85,7 @@ class WriteLog:
         """Record a request for a route such as `POST /services/{id}/update`, and decide whether the fault hits it."""
         _, collection, *_, last = route.split("/")
         action = "rollback" if is_rollback else "remove" if route.startswith("DELETE") else last
-        name = self._name_of(collection, id) if id else get_field(body, "Name") if action == "create" else ""
+        name = self.name_of(collection, id) if id else get_field(body, "Name") if action == "create" else ""
         write = SentWrite(action, collection.removesuffix("s"), str(name or ""), self.simulation.now)
         self.writes.append(write)
         if self.fault is not None and fnmatchcase(str(write), self.fault.write):
@@ -93,7 +95,7 @@ class WriteLog:
                 write.number = sum(str(other) == str(write) for other in self.writes)
         return write
 
-    def _name_of(self, collection: str, id: str) -> str:
+    def name_of(self, collection: str, id: str) -> str:
         """Return the name of the object that a client refers to by its name, its ID or a prefix of that."""
         store = self.simulation.cluster.store()
         if collection == "nodes":
@@ -104,6 +106,14 @@ class WriteLog:
 
     def service(self, write: SentWrite) -> Service | None:
         return self.simulation.cluster.store().by_name(Service, write.name) if write.kind == "service" else None
+
+    def spec_of(self, kind: str, name: str) -> ServiceSpec | NodeSpec | None:
+        """Return the stored spec of a service or node, or None for any other object."""
+        if kind == "node":
+            nodes = self.simulation.cluster.store().nodes.values()
+            return next((node.spec for node in nodes if node.hostname == name), None)
+        service = self.simulation.cluster.store().by_name(Service, name) if kind == "service" else None
+        return service.spec if service else None
 
     def images_for(self, write: SentWrite, images: dict[str, dict[str, Any]]) -> dict[str, dict[str, Any]]:
         """Return the `x-sim` settings by image for a write. A failed rollout lasts until the service's next update."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any, Protocol
 
@@ -23,6 +24,9 @@ class Target(Protocol):
     def interruptions(self, commit: Commit) -> list[dict[str, Any]]:
         """Return each `Interruption.entry` for a commit of that run. The first one takes the logic away."""
 
+    def read_cases(self, commits: list[Commit]) -> Iterable[tuple[Commit, dict[str, Any], Micros]]:
+        """Return each `Interruption.entry` that disturbs a read, with its commit and its time."""
+
     def run_point(self, scenario: Scenario, seed: int, undisturbed: Undisturbed) -> tuple[Result, list[str]]:
         """Return an interrupted run, and more sentences for the case that it fails."""
 
@@ -40,6 +44,9 @@ class Leader:
 
     def interruptions(self, commit: Commit) -> list[dict[str, Any]]:
         return [{"at": format_duration(commit.at + 1), **how, "crash_point": True} for how in INTERRUPTIONS]
+
+    def read_cases(self, commits: list[Commit]) -> Iterable[tuple[Commit, dict[str, Any], Micros]]:
+        return ()
 
     def run_point(self, scenario: Scenario, seed: int, undisturbed: Undisturbed) -> tuple[Result, list[str]]:
         return replace(run(scenario, seed, gossip=False), known_undisturbed=undisturbed), []

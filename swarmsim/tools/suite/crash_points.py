@@ -16,6 +16,7 @@ from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.checks.verdict import SAME_END, Verdict
 from swarmsim.analysis.judging.commits import OWN, Commit
 from swarmsim.analysis.judging.end_state import PROGRAM
+from swarmsim.analysis.judging.program_expectations import lasting_conditions
 from swarmsim.analysis.judging.same_end import MAX_SETTLING, Undisturbed, describe_interruption
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.bugs import describe_bug
@@ -82,6 +83,8 @@ def try_points(
     reference = _longer_run(report, target, scenario, ended_at)
     undisturbed = Undisturbed.of(reference)
     commits = list(undisturbed.commits.values())
+    if reference.program:
+        commits = list(_without_idle_repetitions(commits))
     points = {c.at: c for c in find_points(commits, reference, ended_at) if target.interruptions(c)}
     if not points:
         report.give_up("UNKNOWN", f"there is no crash point, because {target.why_no_point(reference)}")
@@ -93,13 +96,19 @@ def try_points(
     logic = _names_of_logic(reference)
     report.total, report.untried = len(points), list(_untried_writes(logic, commits, ended_at))
     chosen = [points[at] for at in choose_points({at: point.rank for at, point in points.items()}, max_points)]
-    cases = [(point, how) for point in chosen for how in target.interruptions(point)]
+    cases = [(point, how, point.at) for point in chosen for how in target.interruptions(point)]
+    cases += target.read_cases(chosen)
     if logic:
         for point, label in _entries_to_miss(chosen, reference, undisturbed):
-            cases.append((point, {**target.interruptions(point)[0], "away_until": label}))
+            cases.append((point, {**target.interruptions(point)[0], "away_until": label}, point.at))
             if reference.program and point.rank != OWN:  # a restart would also clear a stale cache
-                cases.append((point, {"effect": "freeze", "away_until": label}))
-    interruptions = [Interruption(how, report.seed, point.name) for point, how in cases]
+                cases.append((point, {"effect": "freeze", "away_until": label}, point.at))
+    interruptions, written = [], {e.text: scenario.data["expect"][e.index] for e in scenario.expect}
+    for point, how, at in cases:
+        disturbs_only_program = reference.program and "away_until" not in how and how["effect"] != "kill_task"
+        lasting = list(lasting_conditions(scenario, reference, at)) if disturbs_only_program else []
+        report.not_judged = [text for text in report.not_judged if text not in lasting]
+        interruptions.append(Interruption(how, report.seed, point.name, tuple(written[text] for text in lasting)))
     base, judge = RunSpec(scenario.file, keys=report.keys), partial(_judge, target, undisturbed)
     for done, effect in enumerate(run_interrupted(base, interruptions, judge, jobs)):
         report.add(cases[done][0].at, interruptions[done], effect)
@@ -109,6 +118,16 @@ def try_points(
         report.give_up("UNKNOWN", f"no write of {join_and(logic)} was tried")
     elif report.passed and report.strict and (report.untried or report.tried < report.total):
         report.give_up("FAIL", "a strict run must try every crash point")
+
+
+def _without_idle_repetitions(commits: list[Commit]) -> Iterator[Commit]:
+    """Keep only the first of the equal commits that change nothing, which a program may make at every poll."""
+    seen = set()
+    for commit in commits:
+        if not commit.changes_nothing or (commit.writer, commit.target) not in seen:
+            yield commit
+        if commit.changes_nothing:
+            seen.add((commit.writer, commit.target))
 
 
 def _names_of_logic(reference: Result) -> list[str]:

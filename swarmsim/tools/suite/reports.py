@@ -14,6 +14,7 @@ With `--crash-points`, a run that passed by itself has `crash_points`, and takes
   `scenario` and the command that runs it (`again`). Its `points` have the commit's `time` and the `interruptions`.
 
 A run with a controller has `controller`: a `summary`, the number of `restarts`, and the lines of its `last_output`.
+If some of its writes changed nothing, a `note` counts them.
 
 A run has `caveats` if a verdict passed but leaves something out, such as a service that clients could not reach.
 

@@ -205,9 +205,9 @@ class FileReport:
         return lines
 
     def _restarts(self) -> list[str]:
-        """Describe the first run whose controller was restarted."""
+        """Describe the first run whose controller was restarted, or has a note."""
         for run in self.runs:
-            if run.controller and run.controller["restarts"]:
+            if run.controller and (run.controller["restarts"] or "note" in run.controller):
                 summary, *output = run.controller_lines()
                 return [f"seed {run.seed}: {summary}", *output]
         return []

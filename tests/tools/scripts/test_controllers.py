@@ -169,3 +169,23 @@ def test_the_fixture_ends_a_child_with_an_empty_environment_and_fails_an_idle_co
         swarm.start_controller([sys.executable, "-c", script])
         swarm.run_for("12s")
     assert is_gone("pids")
+
+
+@pytest.mark.parametrize(
+    ("code", "faults", "has_caveat"), [(1, [], True), (0, [], False), (1, [{"at": "1s", "crash": "w1"}], False)]
+)
+def test_crashes_without_a_fault_are_a_caveat(code: int, faults: Any, has_caveat: bool) -> None:
+    run = control(f"{READ}; sleep 15; exit {code}", *faults, expect=None)
+
+    assert run.verdict.passed
+    assert bool(run.verdict.caveat) == has_caveat
+
+
+def test_writes_that_change_nothing_are_counted(cli: Any) -> None:
+    write_scenario()
+    Path("loop.sh").write_text(f"for _ in 1 2 3; do {SCALE}; sleep 5; done; {IDLE}")
+
+    code, output = cli("test web.yaml --controller --strict -- sh loop.sh")[:2]
+
+    assert code == 0
+    assert "with 3 writes; 2 writes changed nothing" in output

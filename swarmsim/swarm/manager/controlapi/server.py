@@ -64,7 +64,13 @@ class ControlApi(Machine):
     def _touch(self, request: m.Touch, out: Outbox) -> PendingResponse:
         kind: type[Any] = KINDS[request.kind]
         id = find(self.store, kind, request.reference).id
-        yield out.update(lambda tx: tx.update(refetch(tx, kind, id, request.reference)))
+
+        def touched(old: Any) -> Any:
+            if not request.adds_label:
+                return old
+            return old.evolve(spec=old.spec.evolve(labels={**old.spec.labels, m.OTHER_CLIENT_LABEL: "yes"}))
+
+        yield out.update(lambda tx: tx.update(touched(refetch(tx, kind, id, request.reference))))
 
     def on_call(self, call: Call, out: Outbox) -> Handler:
         out.start(self._answer(call, out))

@@ -23,6 +23,7 @@ from urllib.parse import quote, urlencode
 from starlette.responses import Response
 
 from swarmsim.api import docker_json as dj
+from swarmsim.api.messages import OTHER_CLIENT_LABEL
 from swarmsim.api.objects import Secret
 from swarmsim.api.values import Micros
 from swarmsim.errors import ApiError, EngineError
@@ -61,7 +62,8 @@ async def handle_write(route: str, call: DaemonRequest) -> Response:
     else:
         step, result = await _perform_logged_write(log, call, route, query, body)
     call.connection.removed_a_service |= kind is writes.RemoveServiceWrite
-    await call.pacer.sleep(RESPONSE_DELAY)
+    reads = call.server.read_log
+    await (reads.delay_answer(RESPONSE_DELAY) if reads else call.pacer.sleep(RESPONSE_DELAY))
     return _response(call, step, result, warnings or None)
 
 
@@ -70,7 +72,7 @@ async def _perform_logged_write(
 ) -> tuple[writes.Write, Any]:
     """Perform a write of a user's command. A lost request or answer looks the same to it: the connection breaks."""
     write = log.add(route, call.id, body, is_rollback=query.get("rollback") == "previous")
-    before = log.service(write)
+    before, old = log.service(write), log.spec_of(write.kind, write.name)
     try:
         if write.fault == "lose_request":
             raise EngineError("the request was lost")
@@ -86,6 +88,9 @@ async def _perform_logged_write(
             await call.pacer.sleep(RESPONSE_DELAY)
             call.connection.transport.abort()
     write.starts_tasks = write.action != "rollback" and starts_tasks(before, log.service(write))
+    if old is not None and (new := log.spec_of(write.kind, write.name)) is not None:
+        write.changes_nothing = old == new and not write.starts_tasks
+        write.drops_label = write.action == "update" and OTHER_CLIENT_LABEL in old.labels.keys() - new.labels.keys()
     return outcome
 
 
@@ -116,6 +121,8 @@ async def _perform_write(
         entry["names"] = names
     if conflicts_on:
         entry["conflicts_on"] = conflicts_on
+        if getattr(server.simulation.scenario.crash_point_settings, "adds_label", False):
+            entry["adds_label"] = True
     state = server.simulation.act(entry)
     await call.pacer.wait_until(lambda: state.ended_at is not None)
     result, state.answer = state.answer, None  # an error's traceback would keep this request's body alive
