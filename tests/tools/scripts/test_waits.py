@@ -58,7 +58,8 @@ def test_an_event_reaches_a_thread_at_once(wait: str) -> None:
         reader.start()
         {wait}"""
 
-    done = sh(script, SCALED, "python")
+    # Only a removal has the time at which it is sent. An update has the leader's time from before the commit.
+    done = sh(script, keys({"at": "30s", "remove": "web"}), "python")
 
     assert (done.output, done.notes) == ("0\n", [])
 
