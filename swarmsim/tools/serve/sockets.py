@@ -173,8 +173,8 @@ class SocketListener:
         self._socket, self._listening = None, False
         tasks = self._starting | self._uvicorn_state.tasks
         for connection in list(self._uvicorn_state.connections):
-            assert isinstance(connection, HijackableHttp), f"unexpected protocol {connection}"
-            state = connection.scope["state"] if connection.scope else {}
+            scope = getattr(connection, "scope", None)  # None until the first request
+            state = scope["state"] if scope else {}
             if keep_event_streams and state.get(EVENT_STREAM_TASK) in tasks:
                 tasks.remove(state[EVENT_STREAM_TASK])
                 connection.shutdown()  # closes the connection after the response

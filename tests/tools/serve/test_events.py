@@ -1,6 +1,6 @@
 """The events that a real program receives when engines stop, restart or fall behind.
 
-The rules were seen on a swarm of Docker 20.10.24, except for the clean end of a stream. That engine cuts the stream
+The rules were seen on Debian 12's older engine, except for the clean end of a stream. That engine cuts the stream
 after the last event, so the clean end follows the source of 29.7.2. A promotion is assumed to work like a join.
 """
 
@@ -132,8 +132,9 @@ def test_a_stream_does_not_outlive_its_daemon(timeline: list[dict[str, Any]], te
 
 
 def test_a_new_daemon_has_no_events_of_the_previous_one() -> None:
-    notes = listen("at(40); listen(since=-60)", STOP)
-    assert min(note.stamped_at for note in notes if note.text.startswith("container")) >= 30
+    notes = listen("at(9); listen(since=9); at(40); listen(since=-60)", STOP)
+    replayed = [note for note in notes if note.received_at >= 40]
+    assert min(note.stamped_at for note in replayed if note.text.startswith("container")) >= 30
 
 
 def test_a_late_update_has_the_leaders_time_and_a_late_removal_the_local_time() -> None:
