@@ -7,6 +7,7 @@ is neither a tag nor a digest.
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 
 _HUB = "docker.io"
 _LABEL = r"[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?"  # one part of a domain name
@@ -46,6 +47,14 @@ def normalize_reference(text: str) -> str:
         name = name.removeprefix("library/")
     suffix = colon + tag + at_sign + digest
     return name + (suffix or ":latest")
+
+
+def matches_reference(image: str, wanted: str) -> bool:
+    """Return whether an image is the normalized reference `wanted`. A digest or tag that `wanted` lacks is ignored."""
+    with suppress(ValueError):  # an invalid reference matches nothing
+        image = normalize_reference(image)
+    name, _, digest = image.partition("@")
+    return wanted in (image, name, f"{split_tag(name)[0]}@{digest}")
 
 
 def split_tag(name: str) -> tuple[str, str, str]:

@@ -32,6 +32,7 @@ from swarmsim.components.call_counts import call_counts
 from swarmsim.components.loader import attribute_errors_to
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.files.hidden_values import has_hidden_values
+from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.language.selectors import KnownNames
 from swarmsim.scenario.loader import Scenario
@@ -98,6 +99,9 @@ class Simulation:
         with infrequent_gc():
             self.cluster = self._create_cluster(description)
         self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)
+        for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
+            if isinstance(e, Expectation) and (e.subject, e.aspect) == ("service", "labels"):
+                self.cluster.store_recorder.expected_labels.setdefault(e.target, []).extend(e.value.items())
         self.env = self.cluster.env
         if live:
             scenario = scenario.copy_with(duration=TEN_YEARS, stops_early=True)

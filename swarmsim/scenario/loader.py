@@ -235,9 +235,9 @@ class Scenario:
         data, known, stack, deploys = self.data, self.known, self.stack, self.deploys
         can_resolve = bool(self.cluster and stack)
         known.lacks_entries = not all_parsed
+        known.has_own_logic = "command" in data or any(map(top_keys.is_orchestrator, self.components))
         self.timeline = entries.resolve_entries(drafts, known, time_limit, problems, stack, can_resolve, deploys)
-        has_own_logic = "command" in data or any(map(top_keys.is_orchestrator, self.components))
-        creations.check_creations(self.timeline, self.services, has_own_logic, problems)
+        creations.check_creations(self.timeline, self.services, known.has_own_logic, problems)
         known_to_expect = known  # expectations may also name the hosts and services that live entries introduce
         items = data["timeline"] if isinstance(data.get("timeline"), list | tuple) else ()
         if can_resolve and any(map(entries.is_live, items)):
@@ -250,7 +250,7 @@ class Scenario:
         self.anchors = known.entries = known_to_expect.entries = AnchorResolver(self.timeline, time_limit)
         if all_parsed:
             entries.check_anchors(self.timeline, self.anchors, problems)
-        if has_own_logic:
+        if known.has_own_logic:
             known_to_expect = copy(known_to_expect)
             known_to_expect.allows_any_service = True
         names = known_to_expect if can_resolve else None

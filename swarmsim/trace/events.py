@@ -677,6 +677,8 @@ class ServiceChanged(NamedTuple):
     max_per_node: int = 0  # the most replicas on one node; 0 means no limit
     has_host_port: bool = False  # it publishes a port with `mode: host`, which is not in `ports`
     rollback_pace: tuple[int, ...] = ()  # during a rollback: its own parallelism, delay and monitor period
+    #: Only the labels that the scenario names in `expect` or `when`, as others may be secret. None means absent.
+    labels: tuple[tuple[str, str | None], ...] = ()
 
 
 class NodeChanged(NamedTuple):
@@ -1173,7 +1175,7 @@ GOSSIP_EVENTS: frozenset[type] = frozenset(
 ) | {GossipStarted, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
 
 #: Fields that the digest leaves out, so that adding them changed no digest. The scenario and the other fields
-#: determine them, except for `has_gossip`, on which the digest must not depend.
+#: determine them, except for `has_gossip` and `labels`, on which the digest must not depend.
 UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     SwarmReady: ("has_gossip",),
     ClientStarted: ("reuses_connections", "is_route_assumed"),
@@ -1183,7 +1185,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     ManagerStopped: ("disk_problem",),
     FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable"),
     ObjectChanged: ("encrypted",),
-    ServiceChanged: ("has_host_port", "rollback_pace"),
+    ServiceChanged: ("has_host_port", "rollback_pace", "labels"),
     TaskNotPlaced: ("lacks", "declined_by", "declined", "never_suitable"),
 }
 

@@ -16,6 +16,8 @@ related to:
 - a node's `reachability`, if it affects a manager, or promotes or demotes one;
 - a node's `running`, if it is related to a service whose container starts or stops there when the condition ends;
 - a service, in the cases that `to_service` lists.
+
+The fields of a spec, such as `image`, have a rule of their own: see `ToSpecField`.
 """
 
 from __future__ import annotations
@@ -25,7 +27,7 @@ from collections.abc import Callable, Collection, Iterator
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from swarmsim.api.states import TaskState
+from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.disturbs import Disturbs
@@ -83,8 +85,32 @@ class Disturbance(NamedTuple):
 Relation = Callable[[History, Disturbance, Micros], bool]
 
 
+class ToSpecField:
+    """The `Relation` for a field of a spec. Only the entry that caused the write is related, even if it is a `pause`.
+
+    No entry is related to an automatic rollback, which comes after the command has been answered.
+    """
+
+    def __init__(self, writes: StepFunction[int]) -> None:
+        self.writes = writes  # the `seq` of the write that last changed the field, or 0
+
+    def __call__(self, history: History, disturbance: Disturbance, change: Micros) -> bool:
+        return disturbance == self.cause(history, -1, change)
+
+    def cause(self, history: History, after: Micros, change: Micros) -> Disturbance | None:
+        """Return the entry that caused the value which the field has at `change`, if it came later than `after`."""
+        seq = self.writes.at(change)
+        root = root_of(history, seq) if seq else None
+        if root is None or root.at <= after:
+            return None
+        is_rollback = getattr(history.trace[seq].event, "update", None) is UpdateState.ROLLBACK_STARTED
+        return None if is_rollback and history.trace[seq].at > root.ended_at else root
+
+
 def last_related(history: History, related: Relation, after: Micros, change: Micros) -> Disturbance | None:
     """Return the last related disturbance in (after, change], or None. With `after` = -1, the search starts at 0 s."""
+    if isinstance(related, ToSpecField):
+        return related.cause(history, after, change)
     disturbances = history.derived(_disturbances)
     first, last = (bisect_right(disturbances, at, key=attrgetter("at")) for at in (after, change))
     for disturbance in reversed(disturbances[first:last]):

@@ -109,6 +109,7 @@ class NodeHistory:
         self.link_fault_count: StepFunction[int] = StepFunction(0)  # the number of active faults on its links
         self.running: StepFunction[int] = StepFunction(0)  # the number of its containers
         self.event: events.NodeChanged | None = None  # the latest write; None while not in the store
+        self.events: list[Recorded] = []  # the writes of its current node object at each time
         self.has_empty_log: StepFunction[bool] = StepFunction(False)  # its manager runs but knows no members
         self.was_unavailable = False  # whether it was ever off, DOWN or drained
 
@@ -303,6 +304,7 @@ class NodeHistories:
                 self.former[node.event.id] = node.event
         self._ids[e.node] = e.id
         self.former.pop(e.id, None)
+        node.events.append(recorded)
         self._write(node, e, recorded.at)
 
     def _write(self, node: NodeHistory, e: events.NodeChanged, at: Micros) -> None:

@@ -56,3 +56,10 @@ class Expectation:
     def bound(self) -> Micros | None:
         """For `convergence`: the time that replaces the default bound."""
         return self.value if self.subject == "convergence" and not self.waived else None
+
+
+def format_spec_field(value: str | dict[str, str | None] | None) -> str:
+    """Format an image, an availability or labels. None stands for a missing service, node or label."""
+    if isinstance(value, dict):
+        return ", ".join(f"{key} absent" if text is None else f"{key}={text}" for key, text in value.items())
+    return "not in the swarm" if value is None else value

@@ -5,7 +5,7 @@
 """
 
 from enum import Enum, auto
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 
 class PropertyKind(Enum):
@@ -21,6 +21,7 @@ class PropertyKind(Enum):
     TASKS_IN_STATE = auto()
     LOST_REQUESTS = auto()
     UPDATE_STATE = auto()
+    SPEC_FIELD = auto()
     NODE_STATE = auto()
     REACHABILITY = auto()
     NODE_CONTAINERS = auto()
@@ -46,7 +47,7 @@ class PropertyRow(NamedTuple):
     kind: PropertyKind
     description: str = ""  # for the reference and for editors
     noun: str = ""  # what it counts, in the singular; `{state}` stands for the expectation's `state`
-    value_type: Literal["counts", "duration", "percentage", "update state", "node state", "status", "nodes"] = "counts"
+    value_type: str = "counts"  # a key of `_VALUE_FIELDS` in schema.py
 
 
 _SERVICE_PROPERTIES = {
@@ -86,6 +87,8 @@ _SERVICE_PROPERTIES = {
         "The state of its rolling update. A removed service keeps its last state.",
         value_type="update state",
     ),
+    "image": PropertyRow(PropertyKind.SPEC_FIELD, "The image in its spec, not in its tasks.", value_type="image"),
+    "labels": PropertyRow(PropertyKind.SPEC_FIELD, "Some of its `deploy.labels`.", value_type="service labels"),
     "restored_within": PropertyRow(
         PropertyKind.RECOVERY_TIME,
         "Every outage of the service ends within this time of its beginning.",
@@ -107,6 +110,8 @@ _NODE_PROPERTIES = {
         PropertyKind.NODE_STATE, "The node's state, as the managers have stored it.", value_type="node state"
     ),
     "running": PropertyRow(PropertyKind.NODE_CONTAINERS, "The containers that run on the node.", "running container"),
+    "availability": PropertyRow(PropertyKind.SPEC_FIELD, "The availability in its spec.", value_type="availability"),
+    "labels": PropertyRow(PropertyKind.SPEC_FIELD, "Some of its labels; `null` means absent.", value_type="labels"),
     "reachability": PropertyRow(
         PropertyKind.REACHABILITY,
         "A manager's status in `docker node ls`. The leader is `reachable`. Neither value holds for a worker, or while "

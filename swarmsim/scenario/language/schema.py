@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from typing import Annotated, Any, Literal, TypeVar
 
 from pydantic import (
+    AfterValidator,
     BaseModel,
     BeforeValidator,
     ConfigDict,
@@ -28,9 +29,11 @@ from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros, is_integer, parse_duration
 from swarmsim.text import describe_value, format_names, number_word, quoted_number_error, suggest
+from ..compose.units import format_scalar
 from ..faults.base import AfterWrite, AwayUntil, Fault, Times
 from ..faults.loss import parse_percentage
 from ..steps.base import Step, Text
+from ..steps.label import Labels
 from . import time_refs
 from .properties import PROPERTIES
 from .selectors import RelativeCount
@@ -101,6 +104,13 @@ def check_uptime(value: Any) -> str:
         raise ValueError(f"`{value}` is not a percentage; write the lower limit, such as 99.9%")
     parse_percentage(value)
     return "".join(value.split()).replace(",", ".")
+
+
+def _format_floats(labels: Any) -> Any:
+    """Convert floats as in a service's labels, where `1.0` becomes `1`. A node's labels keep the `.0`."""
+    if not isinstance(labels, dict):
+        return labels
+    return {key: format_scalar(value) if isinstance(value, float) else value for key, value in labels.items()}
 
 
 def _parse_time_ref(value: Any) -> TimeRef:
@@ -244,6 +254,10 @@ _VALUE_FIELDS = {
     "node state": Literal["ready", "down", "unknown", "disconnected"] | None,
     "status": Literal["reachable", "unreachable"] | None,
     "nodes": NodesField,
+    "image": Annotated[StrictStr, AfterValidator(normalize_reference)] | None,
+    "availability": Literal["active", "pause", "drain"] | None,
+    "labels": Labels | None,
+    "service labels": Annotated[Labels, BeforeValidator(_format_floats)] | None,
 }
 
 

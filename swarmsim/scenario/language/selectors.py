@@ -154,6 +154,7 @@ class KnownNames:
     later_labels: Sequence[str] = ()  # the keys of the labels that nodes can get during the run
     images: Sequence[str] = ()  # the services' images that are named by tag
     roles_unknown: bool = False  # only the run can show whether a host is in a swarm, and in which role
+    has_own_logic: bool = False  # the scenario has a user's command or orchestrator
     allows_any_service: bool = False  # a user's command or orchestrator may create services with any name
     lacks_entries: bool = False  # an entry was invalid, so a name that is not in `entries` may be right
 
@@ -175,7 +176,7 @@ class KnownNames:
                     aliases[short_name] = "" if short_name in aliases else full
         self.services, self.aliases = list(services), aliases
 
-    def service(self, text: Any) -> str:
+    def service(self, text: Any, may_be_created: bool = False) -> str:
         """Return a service's full name. A short name is accepted if it is unambiguous."""
         if not isinstance(text, str):
             raise ValueError(f"`{text}` is not a service; {self._services_hint()}")
@@ -187,7 +188,7 @@ class KnownNames:
         if full == "":
             matches = [s for s in self.services if s.endswith(f"_{text}")]
             raise ValueError(f"`{text}` could be {' or '.join(matches)}; write the full name")
-        if self.allows_any_service:
+        if self.allows_any_service or (may_be_created and self.has_own_logic):
             return text
         hint = suggest(text, [*self.services, *self.aliases], self._services_hint())
         raise ValueError(f"unknown service `{text}`; {hint}")

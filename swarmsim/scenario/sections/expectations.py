@@ -18,6 +18,7 @@ from swarmsim.trace.events import EVENTS
 from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
 from ..language import selectors
+from ..language.expectation import format_spec_field
 from ..language.problems import ProblemCollector
 from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS, SUBJECTLESS_KEYS
 from ..language.resolved import EventCondition, Expectation
@@ -396,7 +397,8 @@ def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath,
         return tuple(problems.check_key((*path, "services"), known.service, name) for name in model.services)
     path, value = (*path, subject), getattr(model, subject)
     if subject == "service":
-        return problems.check_key(path, known.service, value)
+        # Even `when` may name a service that a program creates, because a misspelt name has no image or labels.
+        return problems.check_key(path, known.service, value, bool(model.image or model.labels))
     if subject == "leader" and value in ("any", "none"):
         return value
     if subject in ("node", "leader"):
@@ -412,6 +414,8 @@ def _format_expectation(model: Any, subject: str, aspect: str) -> str:
     parts = _format_subject(model, subject, aspect)
     if aspect in ("state", "reachability"):
         parts.append(getattr(model, aspect))
+    elif aspect == "labels":
+        parts += [aspect, format_spec_field(model.labels)]
     elif aspect:
         parts += [aspect.replace("_", " "), _format_value(model, subject, aspect)]
     if aspect in RECOVERY_KEYS and model.after:

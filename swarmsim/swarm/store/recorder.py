@@ -69,6 +69,8 @@ class StoreRecorder:
         # If the specs may contain a secret, they are numbered, because a hash would let a reader test guesses.
         self.numbers_specs = False
         self._spec_numbers: dict[str, int] = {}
+        # The labels to record, by service: the key and value of each one that the scenario expects or waits for.
+        self.expected_labels: dict[str, list[tuple[str, str | None]]] = {}
 
     def record(
         self, out: Outbox, index: int, changes: list[Change], component: Component, writer: str = ""
@@ -217,7 +219,17 @@ class StoreRecorder:
             max_per_node=placement.max_replicas if placement else 0,
             has_host_port=PublishMode.HOST in [port.publish_mode for port in spec.ports],
             rollback_pace=_rollback_pace(spec) if update and update.state is UpdateState.ROLLBACK_STARTED else (),
+            labels=self._labels(spec) if spec.name in self.expected_labels else (),
         )
+
+    def _labels(self, spec: ServiceSpec) -> tuple[tuple[str, str | None], ...]:
+        """Return the labels to record. If the specs may contain a secret, only the expected values are shown."""
+        expected = self.expected_labels[spec.name]
+        labels = {key: spec.labels.get(key) for key, _ in expected}
+        for key, value in labels.items():
+            if self.numbers_specs and value and (key, value) not in expected:
+                labels[key] = "(hidden)"
+        return tuple(labels.items())
 
     def _fingerprint(self, spec: Any, endpoint: Any) -> str:
         """Return a hash of the endpoint spec and of the task spec without its placement."""

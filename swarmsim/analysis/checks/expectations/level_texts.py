@@ -9,6 +9,7 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import outage_periods
 from swarmsim.analysis.history.manager_status import why_unreachable
 from swarmsim.analysis.history.step_function import FOREVER, Period
+from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
 from swarmsim.text import capitalize_first, count_of
@@ -182,6 +183,18 @@ def _update_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordi
     return Wording(condition, describe, causes)
 
 
+def _spec_field_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+    def describe(value: object) -> str:
+        return f"it {'had' if isinstance(value, dict) else 'was'} {q.format_value(value)}"
+
+    def causes(_: Micros, at: Micros) -> list[str]:
+        if not q.node and (service_in(e, history).update.at(at) or 0) >= UpdateState.ROLLBACK_STARTED:
+            return [f"The update of {e.names[0]} was rolled back.", *explain_failed_task(history, e.names[0], at)]
+        return last_entries(history, at, q.relation) or last_entries(history, at)
+
+    return Wording(f"{e.names[0]} to have the {e.property} {q.format_value(e.expected)}", describe, causes)
+
+
 def _node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def describe(value: object) -> str:
         return f"it was {q.format_value(value) if value is None else q.format_value(value).capitalize()}"
@@ -218,6 +231,7 @@ def _leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordi
 #: The wording for each kind of property that is not a number.
 _WORDINGS = {
     PropertyKind.UPDATE_STATE: _update_wording,
+    PropertyKind.SPEC_FIELD: _spec_field_wording,
     PropertyKind.NODE_STATE: _node_state_wording,
     PropertyKind.REACHABILITY: _reachability_wording,
     PropertyKind.LEADER: _leader_wording,

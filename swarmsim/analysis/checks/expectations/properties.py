@@ -28,6 +28,7 @@ from .later_entries import LaterEntries
 from .levels import LevelProperty, is_counted
 from .quantity import Quantity
 from .restored import RestoredWithin
+from .spec_fields import SpecField
 from .uptime import UptimeLimit
 
 
@@ -201,6 +202,7 @@ JUDGES: dict[PropertyKind, Property] = {
     PropertyKind.TASKS_IN_STATE: ServiceCount(_tasks_in_state),
     PropertyKind.LOST_REQUESTS: LostRequests(),
     PropertyKind.UPDATE_STATE: UpdateStateProperty(),
+    PropertyKind.SPEC_FIELD: SpecField(),
     PropertyKind.NODE_STATE: NodeStateProperty(),
     PropertyKind.REACHABILITY: ManagerReachability(),
     PropertyKind.NODE_CONTAINERS: NodeContainers(),
