@@ -27,6 +27,7 @@ from .expectations import (
     promised_expectations,
     recovery_expectations,
     route_expectations,
+    spec_field_expectations,
 )
 from .sampler import observe
 from .samples import Observed, Reach
@@ -60,6 +61,7 @@ def _expectations(spec: Keys, seen: Observed) -> list[Keys]:
         route_expectations,
         coincident_expectations,
         placement_expectations,
+        spec_field_expectations,
         promised_expectations,
     )
     return [expect for generate in generators for expect in generate(spec, seen)]

@@ -85,6 +85,32 @@ def placed_condition(rng: Random, spec: Keys, seen: Observed, sample: Sample, ta
     return rng.choice(true if true and rng.random() < 0.85 else conditions)
 
 
+def spec_field_expectations(spec: Keys, seen: Observed) -> list[Keys]:
+    """Generate expectations on `image`, `labels` and `availability`, from a separate stream."""
+    rng = Random(f"spec field expectations {spec['seed']}")
+    results = []
+    for _ in range(6):
+        anchor = rng.choice(["0s", *_anchors(spec)])
+        time = time_of(anchor, seen) or 0
+        short, long = sorted((_span(rng, seen, time), _span(rng, seen, time)))
+        conditions = spec_field_conditions(spec, seen)
+        changing = [c for c in conditions if len({holds(c, s, seen) for _, s in seen.during(time, seen.end)}) > 1]
+        timing = _time(rng, anchor, short, max(long, short + 1), counter=False)
+        results.append(rng.choice(changing or conditions) | timing)
+    return results
+
+
+def spec_field_conditions(spec: Keys, seen: Observed) -> list[Keys]:
+    images = ["web:1", *(entry["image"] for entry in spec["timeline"] if "image" in entry)]
+    node_labels = [{"zone": "a", "rack": None}, *(entry["labels"] for entry in spec["timeline"] if "label" in entry)]
+    return [
+        *({"service": "web", "image": image} for image in images),
+        *({"service": "web", "labels": {"release": release}} for release in (None, *images[1:])),
+        *({"node": node, "availability": value} for node in seen.nodes for value in ("active", "pause", "drain")),
+        *({"node": node, "labels": labels} for node in seen.nodes for labels in node_labels),
+    ]
+
+
 def coincident_expectations(spec: Keys, seen: Observed) -> list[Keys]:
     """Generate expectations whose deadline or period ends in the microsecond in which the last entry begins."""
     rng = Random(f"coincident expectations {spec['seed']}")

@@ -22,6 +22,7 @@ FINISHED = ("complete", "shutdown", "failed", "rejected", "remove", "orphaned")
 OF_TASKS = ("kill", "exit", "unhealthy", "unkillable")
 OF_CONTAINERS = (*OF_TASKS, "oom", "fail_tasks", "registry")
 FAULTS = ("crash", "stop_engine", "freeze", "disk", "partition", "loss", "change_address", "eavesdrop", *OF_CONTAINERS)
+SPEC_FIELDS = ("image", "labels", "availability")
 ROUTED = (Reach.ALL, Reach.SOME)
 NOT_ABOUT_MANAGERS = ("label", "drain", "pause", "activate", "eavesdrop", *OF_CONTAINERS)
 
@@ -216,7 +217,7 @@ def _already_held(expect: Keys, seen: Observed, after: int) -> bool:
 
 
 def _missed_outage(expect: Keys, seen: Observed, after: int, deadline: int) -> bool:
-    if _is_placed(expect):
+    if _is_placed(expect) or expect.keys() & SPEC_FIELDS:
         return False
     if "leader" in expect:
         periods = leaderless.periods(seen.committers, seen.end)
@@ -248,6 +249,8 @@ def _periods(expect: Keys, seen: Observed, after: int) -> Iterator[tuple[int, in
 
 # -- conditions --
 def holds(expect: Keys, sample: Sample, seen: Observed) -> bool:
+    if expect.keys() & SPEC_FIELDS:
+        return all(spec is not None and _has_field(expect, spec) for spec in _specs(expect, sample, seen))
     if "leader" in expect:
         if expect["leader"] in ("any", "none"):
             return (sample.leader is None) == (expect["leader"] == "none")
@@ -274,6 +277,21 @@ def holds(expect: Keys, sample: Sample, seen: Observed) -> bool:
         places = _places(expect, sample, seen) or [set()]
         return all(_fits([c for c in counted[key] if c.node in nodes], expect[key]) for nodes in places)
     return _fits(counted[key], expect[key])
+
+
+def _specs(expect: Keys, sample: Sample, seen: Observed) -> list[Any]:
+    if "node" in expect:
+        return [sample.store.settings[node] for node in _nodes(expect["node"], seen)]
+    service = sample.store.services.get(expect["service"])
+    return [None if service is None or service.is_removed else service.spec]
+
+
+def _has_field(expect: Keys, spec: Any) -> bool:
+    if "image" in expect:
+        return spec.task.container.image.partition("@")[0] == expect["image"]
+    if "labels" in expect:
+        return all(spec.labels.get(key) == value for key, value in expect["labels"].items())
+    return spec.availability.name.lower() == expect["availability"]
 
 
 def _is_placed(expect: Keys) -> bool:
@@ -329,7 +347,16 @@ def _excused(expect: Keys, seen: Observed, start: int, end: int) -> bool:
 
 
 def _counts_as_related(expect: Keys, entry: Entry, seen: Observed, time: int, end: int) -> bool:
+    if expect.keys() & SPEC_FIELDS:
+        return _writes_field(expect, entry, seen) and end <= (entry.ended or seen.end)
     return not entry.refused and not _changed_nothing(entry, seen) and _related(expect, entry, seen, time, end)
+
+
+def _writes_field(expect: Keys, entry: Entry, seen: Observed) -> bool:
+    if "service" in expect:
+        return any(entry.data.get(verb) == expect["service"] for verb in ("update", "rollback", "remove"))
+    verbs = ("label",) if "labels" in expect else ("drain", "pause", "activate")
+    return _is(entry, *verbs) and not set(entry.nodes).isdisjoint(_nodes(expect["node"], seen))
 
 
 def _changed_nothing(entry: Entry, seen: Observed) -> bool:

@@ -269,7 +269,7 @@ class _Sampler:
 
 def _copy(store: Any, before: Store) -> Store:
     nodes = {node.description.hostname: node.status.state.name.lower() for node in store.nodes.values()}
-    services = {name: service._replace(replicas=0) for name, service in before.services.items()}
+    services = {name: service._replace(replicas=0, is_removed=True) for name, service in before.services.items()}
     for service in store.services.values():
         known, placement = before.services.get(service.name), service.spec.task.placement
         services[service.name] = Service(

@@ -69,6 +69,7 @@ class Service(NamedTuple):
     completed: frozenset[str]  # the tasks of this iteration that have been seen COMPLETE
     constrained: bool
     spec: Any
+    is_removed: bool = False
 
 
 class Store(NamedTuple):

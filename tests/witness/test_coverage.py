@@ -46,6 +46,10 @@ LEFT_OUT = {
         ("expectation: node reachability", "when: node reachability"),
         "test_manager_reachability.py compares it with the simulated leader's own view",
     ),
+    **dict.fromkeys(
+        ("when: service image", "when: service labels", "when: node availability", "when: node labels"),
+        "test_spec_field_triggers.py gives them to the witness, so that the seeds of rare cases keep their timelines",
+    ),
     "expectation: violates": "it inverts the verdict of a check, and reads no replica",
     "expectation: convergence services": "it only limits a waiver to some services; saved tests exercise it",
     **dict.fromkeys(
@@ -86,7 +90,8 @@ def used_in(spec: Keys) -> Iterator[str]:
         yield from (f"expectation: {subject} {key}" for key in expect)
         yield f"expectation: {subject}"
     for entry in spec["timeline"]:
-        yield from (f"{'verb' if key in VERBS else 'entry'}: {key}" for key in entry)
+        verbs = ("update",) if "update" in entry else VERBS  # in an update, `deploy` is a key of the service
+        yield from (f"{'verb' if key in verbs else 'entry'}: {key}" for key in entry)
         if "at" in entry:
             yield f"at: {_form_of(entry['at'])}"
         if when := entry.get("when"):

@@ -29,6 +29,7 @@ def whole_scenario(seed: int) -> Keys:
         spec["timeline"].append(_further_entry(rng, spec) | {"name": "further"})
     _add_rollback(Random(f"rollback {seed}"), spec)
     _add_zones(Random(f"zones {seed}"), spec)
+    _label_releases(spec)
     for number in range(rng.choice([1, 1, 2])):
         seen = observe(spec)[1]
         start = rng.choice([_coincidence, _coincidence, _state_trigger, _state_trigger, _event_trigger])
@@ -71,6 +72,13 @@ def _add_rollback(rng: Random, spec: Keys) -> None:
     update = next((entry for entry in spec["timeline"] if entry.get("update") == "web"), None)
     if update is not None and rng.random() < 0.2:
         spec["timeline"].append({"at": f"{update['name']} + {rng.randint(1, 20)}s", "rollback": "web", "name": "undo"})
+
+
+def _label_releases(spec: Keys) -> None:
+    """Let each update of the image change a label of the service too."""
+    for entry in spec["timeline"]:
+        if "update" in entry and "image" in entry:
+            entry.setdefault("deploy", {})["labels"] = {"release": entry["image"]}
 
 
 def _add_zones(rng: Random, spec: Keys) -> None:
