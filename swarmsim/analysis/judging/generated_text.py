@@ -44,7 +44,7 @@ class Normalizer:
     def normalize(self, value: Any, place: Hashable) -> Any:
         """Return the value of a field with all texts in it normalized."""
         if isinstance(value, bytes):
-            value = self.secrets.get(value, value).decode(errors="backslashreplace")
+            value = _as_text(self.secrets.get(value, value))
         if is_dataclass(value) and not isinstance(value, type):
             value = astuple(value)
         if isinstance(value, tuple):
@@ -58,6 +58,14 @@ class Normalizer:
     def _name_id(self, word: re.Match[str]) -> str:
         name = self._names.get(word[0][:SHORT_ID])
         return word[0] if name is None else f"<ID of {_POSSIBLE_ID.sub(self._name_id, name)}>"
+
+
+def _as_text(data: bytes) -> str:
+    """Return binary data as one word, so that two random keys do not seem to begin or end alike."""
+    try:
+        return data.decode()
+    except UnicodeDecodeError:
+        return data.hex()
 
 
 def patterns_between(own: Mapping[Any, set[str]], other: Mapping[Any, set[str]]) -> Patterns:

@@ -51,7 +51,7 @@ class CommandSession:
         self.simulation = server.simulation
         self._kill: Callable[[], None] | None = None  # set while the command has a process
         self.script_reruns = 0  # how often a script that fails is run again
-        self.logs_reads = False
+        self.is_for_crash_point = False
         self._killed_how = ""
         self._away_until: EntryState | None = None  # the command does not start again before this entry
         self._is_over = False  # the command must not start again
@@ -119,7 +119,7 @@ class CommandSession:
         self.clock.start_epoch()
         self._is_over = False
         self.server.middleware.before_request, self.server.write_log = finished.before_request, finished.log
-        self.server.read_log = finished.read_log if self.logs_reads else None
+        self.server.read_log = finished.read_log if self.is_for_crash_point else None
         finished.log.kill_command = self._interrupt
         ending = asyncio.create_task(self._stop_at_end(finished))
         interrupting = asyncio.create_task(self._interrupt_on_time())
@@ -148,6 +148,8 @@ class CommandSession:
 
     def _should_restart(self, finished: FinishedCommand, code: int) -> bool:
         if self._is_over or self.simulation.stopped or finished.escapes or finished.given_up or finished.hung_after:
+            return False
+        if self.is_for_crash_point and controller.is_stuck(finished):
             return False
         return finished.is_controller or (code != 0 and finished.restarts < self.script_reruns)
 

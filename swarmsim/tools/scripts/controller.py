@@ -23,6 +23,8 @@ from .records import FinishedCommand, last_lines
 REACTION_TIME: Micros = 120_000_000
 #: For this long after a fault, requests may still fail because of it.
 AFTERMATH: Micros = 60_000_000
+#: At a crash point, a run ends after this many errors in a row.
+MAX_CRASHES = 60
 #: The steps in which the swarm runs on after the controller, while a check is undecided.
 SETTLING_STEPS = [5_000_000 * 2**doublings for doublings in range(7)]
 
@@ -86,7 +88,8 @@ def with_controller(result: Result, done: FinishedCommand) -> Result:
     text += f"; {note}" if note else ""
     output = tuple(last_lines(done.last_output))
     verdict = Verdict(COMMAND_VERDICT, UNKNOWN if doubt else PASS, text, details=output, note=note)
-    if not doubt and (crashes := _crashes_without_fault(done)) > 1:
+    # At a crash point, the undisturbed run has already reported any crashes.
+    if not (doubt or result.scenario.crash_point_settings) and (crashes := _crashes_without_fault(done)) > 1:
         caveat = f"it exited with an error {count_of(crashes, 'time')} without any fault"
         verdict = replace(verdict, seen=f"{text}; {caveat}", caveat=caveat, caveat_kind="controller-keeps-crashing")
     if done.escapes:
@@ -96,11 +99,17 @@ def with_controller(result: Result, done: FinishedCommand) -> Result:
     return replace(result, verdicts_at_stop=tuple(done.verdicts_at_stop), is_in_doubt=bool(doubt))
 
 
+def is_stuck(done: FinishedCommand) -> bool:
+    """Return whether the timeline is over and the controller only crashes, so that more time would show nothing."""
+    states = done.server.simulation.timeline.states.values()
+    last_change = max((state.ended_at or state.fired_at or 0 for state in states if not state.error), default=0)
+    crashes = [exit for exit in done.exits[-MAX_CRASHES:] if exit.is_error and exit.at > last_change]
+    return len(crashes) == MAX_CRASHES and all(state.is_finished for state in states)
+
+
 def _crashes_without_fault(done: FinishedCommand) -> int:
     """Count the exits with an error, except those during a fault or soon after it."""
     simulation = done.server.simulation
-    if simulation.scenario.crash_point_settings is not None:
-        return 0  # the undisturbed run has reported them
     states = (state for state in simulation.timeline.states.values() if state.entry.is_fault)
     faults = [(state.fired_at, state.ended_at or simulation.now) for state in states if state.fired_at is not None]
     if done.log.hit is not None:

@@ -131,7 +131,7 @@ class CommandRunner:
                 await session.await_services()
                 destination = output if capture else sys.__stderr__
                 session.script_reruns = SCRIPT_RERUNS if for_crash_point else 0
-                session.logs_reads = for_crash_point
+                session.is_for_crash_point = for_crash_point
                 done = await session.run(self.command, destination, in_copy=in_copy)  # type: ignore[arg-type]
                 time_left = (scenario.duration or 0) - server.simulation.now
                 if for_crash_point and time_left > 0 and not done.is_controller:

@@ -41,14 +41,14 @@ def failing_ways(report: dict[str, Any]) -> set[str]:
 @pytest.mark.parametrize(
     ("script", "ways"),
     [
-        ("is_marked && exit 0; until mark; do sleep 1; done; start", {"kill"}),
-        ("mark; exit 0", {"conflict"}),
-        ("mark && start; exit 0", {"lose_answer", "conflict"}),
+        ("is_marked && exit 0; until mark; do sleep 1; done; start", {"kill", "fail_read"}),
+        ("mark; exit 0", {"conflict", "fail_read"}),
+        ("mark && start; exit 0", {"lose_answer", "conflict", "fail_read"}),
         ("set -e; mark; start", set()),
     ],
     ids=["stops halfway", "ignores a refusal", "hides any error", "exits honestly"],
 )
-def test_a_script_is_interrupted_in_three_ways_and_run_again(cli: Any, script: str, ways: set[str]) -> None:
+def test_a_script_is_interrupted_in_each_way_and_run_again(cli: Any, script: str, ways: set[str]) -> None:
     report = try_program(cli, script, "--max-points 1")
 
     assert (failing_ways(report), report["state"]) == (ways, "FAIL" if ways else "PASS")
@@ -96,7 +96,7 @@ def test_a_controller_that_only_reads_events_misses_one_while_it_restarts(cli: A
 
     report = try_program(cli, program, "--controller", timeline=PEAK[:1])
 
-    assert failing_ways(report) == {"kill"}
+    assert failing_ways(report) == {"kill", "end_events"}
     assert "did not see that the operator's command scaled web to 2" in report["groups"][0]["sentences"][0]
 
 

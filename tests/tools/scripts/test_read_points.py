@@ -130,7 +130,7 @@ def test_a_delay_does_not_break_a_condition_that_the_program_has_yet_to_reach(se
 def test_a_change_between_two_event_streams_must_be_noticed(search: Search, looks_again: bool, state: str) -> None:
     program = f"""
 while True:
-    events = client.events(filters={{"service": "web"}})
+    events = client.events(filters={{"type": "service", "service": "web"}})
     if {looks_again}:
         scale("side", count("web"))
     for _ in events:
@@ -148,7 +148,7 @@ def test_a_read_of_tasks_can_overtake_the_orchestrator(search: Search, misread: 
 client.services.create("job:1", name="job")
 if states("job") == {misread}:
     scale("side", 0)
-time.sleep(999)
+time.sleep(10**8)
 """
     assert search(program, {"effect": "early_read", "before": before})["state"] == state
 
@@ -207,7 +207,22 @@ while True:
 def test_more_polls_and_more_idle_writes_add_no_points(search: Search) -> None:
     program = 'while True: get("side").scale(count("web")); time.sleep({})'
 
-    rare, often = (search(program.format(pause), {"effect": "kill"}, timeline=GROW) for pause in (10, 1))
+    rare, often = (search(program.format(pause), {"effect": "kill"}, timeline=GROW) for pause in (12, 4))
 
     assert often["total"] == rare["total"]
     assert often["offered"] <= 2 * rare["offered"]
+
+
+def test_a_run_ends_once_its_program_only_crashes(
+    search: Search, monkeypatch: pytest.MonkeyPatch, tmp_path_factory: Any
+) -> None:
+    monkeypatch.setattr("swarmsim.tools.scripts.controller.MAX_CRASHES", 2)
+    starts = tmp_path_factory.mktemp("outside") / "starts"
+    program = f"""
+print(file=open("{starts}", "a"), flush=True)
+client.services.create("job:1", name="job")
+scale("side", 2)
+time.sleep(999)
+"""
+    assert search(program, {"effect": "kill"})["state"] == "FAIL"
+    assert len(starts.read_text()) < 12
