@@ -24,7 +24,7 @@ import simpy
 from swarmsim.analysis.checks import FailingContainers
 from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.trace.events import NodeChanged, ServiceChanged, SteadyReached
+from swarmsim.trace.events import ALL_DECIDED, NodeChanged, ServiceChanged, SteadyReached
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.clock import call_later
 from .overtime import Overtime
@@ -169,7 +169,7 @@ class RunWatcher:
             success_time, convergence_deadline = self._success_time(), self._convergence_deadline()
             reason = ""
             if success_time is not None and success_time <= now:
-                reason = "all entries are over and all is decided"
+                reason = ALL_DECIDED
             elif convergence_deadline is not None and convergence_deadline <= now:
                 if self._has_waiting_entries() and self._rest.extend(now):
                     continue

@@ -67,6 +67,10 @@ class EndlessLoopFound(NamedTuple):
     within: Micros
 
 
+#: The `why` of a run that has ended by itself. It is part of the digest, so reports have their own words for it.
+ALL_DECIDED = "all entries are over and all is decided"
+
+
 class RunEnded(NamedTuple):
     """The run ended; `why` gives the reason. Emitted by runner/live."""
 

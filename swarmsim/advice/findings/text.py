@@ -24,22 +24,26 @@ def in_full(findings: Sequence[Finding]) -> list[bool]:
     return fits
 
 
-def lines(findings: Sequence[Finding], everything: bool = False) -> list[str]:
-    """Return the blocks in the given order, with a blank line between them. `everything` is the option `--all`."""
+def lines(findings: Sequence[Finding], everything: bool = False, brief: bool = False) -> list[str]:
+    """Return the blocks in the given order, with a blank line between them. `everything` is the option `--all`.
+
+    With `brief`, a warning gets only its headline, unless it is the first finding.
+    """
     blocks: list[list[str]] = []
     headlines: list[str] = []
     omitted = []
     for finding, is_in_full in zip(findings, in_full(findings), strict=True):
-        if everything or is_in_full:
+        is_shortened = brief and is_in_full and finding.level == "warning" and bool(blocks)
+        if everything or (is_in_full and not is_shortened):
             blocks.append(block(finding))
-        elif finding.level == "error":
+        elif finding.level == "error" or is_shortened:
             if not headlines:
                 blocks.append(headlines)  # the later ones are added to this block
             location = "".join(f" ({excerpt.location})" for excerpt in finding.excerpts[:1])
             headlines += paragraph(_headline(finding) + location)
         else:
             omitted.append(finding)
-    additions = ["the details of every error"] if headlines else []
+    additions = ["the details and fixes of these" if brief else "the details of every error"] if headlines else []
     if omitted:
         additions.append(f"{counts(omitted)}: {join_and([finding.code for finding in omitted], 8)}")
     if additions:

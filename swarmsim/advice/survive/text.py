@@ -37,6 +37,9 @@ from .unreachable import HEADING, lost_routes
 #: names in each note.
 MAX_ROWS, MAX_ENTRIES, MAX_WARNINGS, MAX_NAMES = 10, 3, 4, 3
 MAX_ASSUMPTIONS = 3
+#: In a longer report of a PASS, only the first warning is shown in full.
+MAX_LINES = 60
+MEANING_OF_PASS = "A PASS means that no finding counts as an error. Any outages above still happen."
 _EXCUSING_ROLES = {
     WorkloadRole.MEMBER: "a cluster is judged as a whole, so it may lose one member",
     WorkloadRole.JOB: "a job is not judged",
@@ -45,13 +48,20 @@ _EXCUSING_ROLES = {
 
 def lines(report: Report, elapsed: float, *, everything: bool = False, table: bool = False) -> list[str]:
     """Return the report's lines. `table` adds the table of failures; `everything` also turns off all shortening."""
+    whole = _lines(report, elapsed, everything, table, brief=False)
+    if everything or table or len(whole) <= MAX_LINES or report.exit_code:
+        return whole
+    return _lines(report, elapsed, everything, table, brief=True)
+
+
+def _lines(report: Report, elapsed: float, everything: bool, table: bool, brief: bool) -> list[str]:
     shown = findings(report, everything)
     start = report.survey.start
     shapes = report.all_shapes if everything else [report]
     sections = (
         _head(report, everything),
         report.ranking,
-        findings_text.lines(shown, everything),
+        findings_text.lines(shown, everything, brief),
         _folded(report, everything),
         *(section for own in shapes for section in _tables(own, everything, table)),
         paragraph(report.not_checked) if report.not_checked else [],
@@ -60,6 +70,7 @@ def lines(report: Report, elapsed: float, *, everything: bool = False, table: bo
         _override_summary(report),
         [
             *(start.spec.overrides.input_note(start.file) if shown or report.survey.ready_after is None else []),
+            *([] if report.exit_code else [MEANING_OF_PASS]),
             _last_line(report, elapsed),
         ],
     )

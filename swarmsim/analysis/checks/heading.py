@@ -30,7 +30,7 @@ class Heading(NamedTuple):
 def make_heading(result: RunResult) -> Heading:
     """Return a heading with the scenario's question, the facts that identify the run, and its failed checks."""
     name = result.scenario.name
-    checks = count_checks(result.verdicts, result.state)
+    checks = count_checks(result.verdicts, result.state, [e.text for e in result.scenario.expect])
     facts = (name, f"seed {result.seed}", result.state, checks, f"digest {result.digest[:12]}")
     reasons = []
     if result.state != "PASS":

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import field
 from enum import StrEnum
 from typing import Any, NamedTuple
@@ -202,8 +202,11 @@ def verdict_from_violations(name: str, violations: Sequence[Violation]) -> Verdi
 Handlers = dict[type, Callable[[Recorded], None]]
 
 
-def count_checks(verdicts: Sequence[Verdict], state: str) -> str:
-    """Count the verdicts that have the run's state: `7 of 7 checks` or `1 of 5 checks failed`."""
+def count_checks(verdicts: Sequence[Verdict], state: str, expected: Collection[str]) -> str:
+    """Count the verdicts that have the run's state: `1 expectation, 4 built-in checks` or `1 of 5 checks failed`."""
+    expectations = sum(verdict.name in expected for verdict in verdicts)
+    if state == PASS and 0 < expectations < len(verdicts):
+        return f"{count_of(expectations, 'expectation')}, {count_of(len(verdicts) - expectations, 'built-in check')}"
     count = sum(verdict.state == state for verdict in verdicts)
     ending = {"PASS": "", "FAIL": " failed", "UNKNOWN": " undecided"}[state]
     return f"{count} of {count_of(len(verdicts), 'check')}{ending}"

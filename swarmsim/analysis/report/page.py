@@ -377,7 +377,7 @@ def _service_size(description: str) -> str:
 def footer_lines(result: RunResult, figure: str | None, again: Sequence[str] | None = None) -> list[Line]:
     """Return the end of the report. The last line has as many facts as fit, and the others come first."""
     facts = [
-        f"{result.state}: {count_checks(result.verdicts, result.state)}",
+        f"{result.state}: {count_checks(result.verdicts, result.state, [e.text for e in result.scenario.expect])}",
         *([f"with {join_and(reservations, 4)}"] if (reservations := list(find_reservations(result).values())) else []),
         *describe_harm(result.history),
         f"{_run_length(result)} in {result.took:.2f} s",

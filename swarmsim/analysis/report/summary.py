@@ -169,9 +169,10 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     longest = max(outages, key=lambda outage: outage.length)
     worst = min(outages, key=lambda outage: outage.lowest)
     phases = [(phase.name, phase.length) for phase in outage_phases(history, name, longest)]
-    remarks = [", ".join(f"{seconds} {phase}" for phase, seconds in round_phases(phases, longest.length))]
+    remarks = [", ".join(f"{seconds} s {phase}" for phase, seconds in round_phases(phases, longest.length))]
     if longest.length >= UNITS["h"]:
         remarks = [", ".join(f"{format_length(length)} {phase}" for phase, length in phases if length >= 50_000)]
+    remarks = [f"parts of the outage: {text}" for text in remarks if text]
     if len(outages) > 1:
         total = format_seconds(downtime.total_down + downtime.total_degraded)
         remarks.append(f"{len(outages)} outages, {total} in total")

@@ -267,7 +267,8 @@ def _run_seeds(
                 continue
             is_new_cause = len(results.causes[record.cause]) == 1
             if is_new_cause and not record.worker_died and not options.quiet:
-                echo(f"seed {record.seed} fails ({record.cause}); again: {options.again} --seeds {record.seed}")
+                again = f"{options.again} --seeds {record.seed}"
+                echo(f"seed {record.seed} is the first to fail with `{record.cause}`; again: {again}")
                 sys.stdout.flush()
             if options.stops_at_first:
                 break

@@ -40,7 +40,10 @@ expect:                         # what must hold, besides the checks that always
 """
 
 
-def new(file: Annotated[str, typer.Argument(metavar="FILE", help="The file to create.")], force: Force = False) -> int:
+def new(
+    file: Annotated[str, typer.Argument(metavar="FILE", help="The file to create.")] = "scenario.yaml",
+    force: Force = False,
+) -> int:
     """Create a commented scenario, and beside it swarmsim.schema.json, with which editors complete and check keys.
 
     An existing schema is kept. After an upgrade, renew it with `swarmsim schema > swarmsim.schema.json`.

@@ -55,7 +55,6 @@ def shrink(
 
     With `-- COMMAND`, it minimizes the timeline under which a deploy script fails.
     """
-    from swarmsim.analysis.checks.verdict import count_checks
     from swarmsim.scenario.files.writer import as_file, relocate_paths, with_recorded_command
     from swarmsim.scenario.run_spec import RunSpec, script_suffix
     from swarmsim.tools.explore.shrink import describe_reduction, needed_failure
@@ -102,8 +101,7 @@ def shrink(
     if {**minimal.data, "seed": seed} == {**scenario.data, "seed": seed}:
         echo(f"nothing was removed, because {file} is already minimal")
     echo(f"again: {again.command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
-    state = minimal.result.state  # the verdict is the scenario's, whereas the exit code says that it was minimized
-    echo(last_line(f"{state}: {count_checks(minimal.result.verdicts, state)} in {path}", code=0))
+    echo(last_line(f"saved {path}, which repeats the {minimal.result.state} above", code=0))
     return 0
 
 

@@ -25,7 +25,7 @@ def result(*states: str, question: str = "are the replicas restored?") -> Any:
     trace = worker_crash()
     verdicts = [Verdict(f"check {i}", State(state), "so") for i, state in enumerate(states)]
     state = next((s for s in ("FAIL", "UNKNOWN") if s in states), "PASS")
-    scenario = SimpleNamespace(name="worker-crash", question=question, stack=SimpleNamespace(short_name=str))
+    scenario = SimpleNamespace(expect=[], name="worker-crash", question=question, stack=SimpleNamespace(short_name=str))
     return SimpleNamespace(
         scenario=scenario,
         seed=7,

@@ -96,3 +96,13 @@ def test_a_missing_path_of_an_example_gets_a_hint(command: str, hint: str, capsy
     assert app.main(command.split()) == 2
 
     assert hint in capsys.readouterr().err
+
+
+@pytest.mark.slow
+def test_the_report_on_the_voting_app_is_short_and_says_what_pass_means(capsys: pytest.CaptureFixture[str]) -> None:
+    assert app.main(["survive", "voting-app", "--stand-in", "--jobs", "1"]) == 0
+
+    lines = capsys.readouterr().out.splitlines()
+    assert len(lines) <= 60
+    assert sum(line.startswith("warning[") for line in lines) == 3
+    assert lines[-2].startswith("A PASS means")

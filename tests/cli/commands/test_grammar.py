@@ -46,14 +46,13 @@ VERDICTS = {
         "once.yml --failure power --seed 1 -j1 --fail-on all": "FAIL",
     },
     "explore": {"app.yml --seed 1 -j1": "PASS", "app.yml --seed 1 -j1 -- false": "FAIL"},
-    "shrink": {"fails.yaml": "FAIL"},
     "serve": {"tiny.yaml -- false": "FAIL"},
     "learn": {"1 --check": "PASS"},
     "lab check": {"solved/raft.py --stage 1 --seed 1 -j1": "PASS", "class/raft.py --stage 1 --seed 1 -j1": "FAIL"},
     "lab grade": {"raft solved --stage 1 --seed 1 -j1": "PASS", "raft class --stage 1 --seed 1 -j1": "FAIL"},
     "experiment": {f"{next(iter(EXPERIMENTS))} --runs 1 -j1": "FAIL"},
 }
-COMPARISONS = {"sweep": "fails.yaml --seed 1 -j1 --out=", "diff": "tiny.yaml fails.yaml"}
+COMPARISONS = {"sweep": "fails.yaml --seed 1 -j1 --out=", "diff": "tiny.yaml fails.yaml", "shrink": "fails.yaml"}
 #: `inject report` needs a server, and prints the same report as `serve -- COMMAND`.
 WITHOUT_RESULT = (
     *("import", "times", "new", "why", "replay", "env", "inject", "play", "site", "lab start", "lab play"),
@@ -126,9 +125,9 @@ def test_a_verdict_is_the_last_line_and_has_the_exit_code(
 
     *above, last = out.splitlines()
     assert re.fullmatch(rf"{verdict}: \S.* · exit {code}", last), out
-    assert (code == 0) == (verdict == "PASS" or name == "shrink")
+    assert (code == 0) == (verdict == "PASS")
     assert not re.search(r"(?i)repeat( with)?:", out)
-    if verdict != "PASS" and name in ("run", "plan", "survive", "explore", "shrink", "serve", "lab check"):
+    if verdict != "PASS" and name in ("run", "plan", "survive", "explore", "serve", "lab check"):
         assert any(line.lstrip().startswith("again: swarmsim ") for line in above), out
 
 
@@ -137,6 +136,13 @@ def test_a_comparison_ends_with_its_exit_code_and_no_verdict(command: Command, n
     code, out, _ = command(f"{name} {COMPARISONS[name]}")
 
     assert re.fullmatch(rf"(?!PASS|FAIL|UNKNOWN).* · exit {code}", out.splitlines()[-1])
+
+
+def test_shrink_ends_with_what_it_saved_and_how_to_run_it(command: Command) -> None:
+    *_, again, last = command("shrink fails.yaml -o small.yaml").out.splitlines()
+
+    assert again.startswith("again: swarmsim run small.yaml")
+    assert last == "saved small.yaml, which repeats the FAIL above · exit 0"
 
 
 # ---- options

@@ -190,6 +190,13 @@ def test_a_wrong_name_is_blamed_on_its_option(command: Command, option: str, mes
     assert (code, err[: len(message)]) == (2, message)
 
 
+def test_a_new_scenario_needs_no_name_and_overwrites_nothing(command: Command) -> None:
+    assert command("new").code == command("validate scenario.yaml").code == 0
+    Path("scenario.yaml").write_text("edited")
+
+    assert (command("new").code, Path("scenario.yaml").read_text()) == (2, "edited")
+
+
 def test_a_new_scenario_names_a_schema_that_exists(command: Command) -> None:
     command("new mine/first.yaml")
     schema = Path(

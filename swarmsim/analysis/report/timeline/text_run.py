@@ -73,7 +73,7 @@ def format_loop(group: NoteGroup[ev.EndlessLoopFound], history: History) -> list
 
 
 def format_end(group: NoteGroup[ev.RunEnded], history: History) -> list[str]:
-    why = group.first.why
+    why = "nothing is left to wait for" if group.first.why == ev.ALL_DECIDED else group.first.why
     texts = ["end" if why == "duration" else f"end: {why}"]
     if history.entries.steady_at is None:
         texts.append("`steady` was never reached")
