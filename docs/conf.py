@@ -1,4 +1,4 @@
-"""Sphinx settings for `make docs`. The pages are plain Markdown, and the index in README.md gives the navigation."""
+"""Sphinx settings for `make docs`. The pages are plain Markdown, and docs/index.md gives the navigation."""
 
 from __future__ import annotations
 
@@ -32,6 +32,7 @@ html_copy_source = False
 
 def add_navigation(app: Sphinx, name: str, source: list[str]) -> None:
     if name == root_doc:
+        source[0] += "\n```{toctree}\n:hidden:\n\ndocs/index\n```\n"
         for audience, pages in index().items():
             entries = "\n".join(f"{page.title} <{page.path.relative_to(ROOT).with_suffix('')}>" for page in pages)
             source[0] += f"\n```{{toctree}}\n:hidden:\n:caption: {audience}\n\n{entries}\n```\n"

@@ -1,6 +1,6 @@
 """`swarmsim docs`: print the manual in the terminal.
 
-The section "Documentation" of README.md is the manual's only index. The site (docs/conf.py) is built from it, too.
+docs/index.md is the manual's only index. The site (docs/conf.py) is built from it, too.
 """
 
 from __future__ import annotations
@@ -14,7 +14,8 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.files.shipped import FOLDER
 
-#: A Markdown link to a page, such as `[Running](docs/running.md#exit-codes)`. The groups are its title and its file.
+INDEX = FOLDER / "docs" / "index.md"
+#: A Markdown link to a page, such as `[Running](running.md#exit-codes)`. The groups are its title and its file.
 _LINK = re.compile(r"\[([^\]]+)\]\(([^)#]+\.md)(?:#[^)]*)?\)")
 #: The pages of earlier releases that are now sections of other pages.
 MOVED = {"import": ("stacks", "import-a-real-swarm"), "site": ("lessons", "a-static-site")}
@@ -31,13 +32,13 @@ class ManualPage(NamedTuple):
 
 
 def index() -> dict[str, list[ManualPage]]:
-    """Return the pages for each audience. In README.md, an audience is a heading with a list item per kind of page."""
-    section = (FOLDER / "README.md").read_text(encoding="utf-8").partition("\n## Documentation\n")[2]
+    """Return the pages for each audience. In the index, an audience is a heading with a list item per kind of page."""
+    text = INDEX.read_text(encoding="utf-8")
     audiences = {}
-    for part in section.split("\n### ")[1:]:
+    for part in text.split("\n## ")[1:]:
         audience, *items = part.split("\n- ")
         audiences[audience.strip()] = [
-            ManualPage(item.partition(":")[0], " ".join(title.split()), FOLDER / target)
+            ManualPage(item.partition(":")[0], " ".join(title.split()), (INDEX.parent / target).resolve())
             for item in items
             for title, target in _LINK.findall(item)
         ]
@@ -53,7 +54,7 @@ def reference_sections(page: str) -> dict[str, str]:
 def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as running or reference/faults.")] = "") -> int:
     """Print a page of the manual, or list the pages."""
     audiences = index()
-    paths = {entry.name: entry.path for pages in audiences.values() for entry in pages}
+    paths = {entry.name: entry.path for pages in audiences.values() for entry in pages} | {"index": INDEX}
     if page:
         link = Path(page.lower().partition("#")[0].removesuffix(".md"))  # such as docs/running.md#errors
         name = MOVED[link.name][0] if link.name in MOVED else link.name

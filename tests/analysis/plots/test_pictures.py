@@ -45,10 +45,10 @@ def test_a_picture_is_small_and_a_page_shows_it(name: str) -> None:
 
 
 def test_readme_screenshot_shows_the_current_run() -> None:
-    """Screenshots cannot be compared, so the README has the run's digest in the alt text."""
+    """Screenshots cannot be compared, so the README has the run's digest in a comment."""
     digest = swarmsim.run(str(ROOT / "scenarios" / "worker-crash.yaml"), seed=1).digest[:12]
 
-    shown = f"(digest {digest})](docs/images/page.png)" in (ROOT / "README.md").read_text(encoding="utf-8")
+    shown = f"the run with digest {digest}. -->" in (ROOT / "README.md").read_text(encoding="utf-8")
 
     assert shown, "the picture is stale; take it anew with make docs/images/page.png"
 

@@ -242,6 +242,15 @@ def test_the_output_that_a_page_shows_is_real(
         assert list(map(normalized, shown)) == list(map(normalized, real)), "write it again with pytest --rewrite"
 
 
+@pytest.mark.slow
+def test_the_yearly_downtime_in_the_readme_is_real(clone: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (_, command), (_, answer), *_ = FENCED.findall(PAGES["README.md"].partition("## Three uses")[2])
+
+    app.main(shlex.split(command)[1:])
+
+    assert answer in capsys.readouterr().out
+
+
 def shortened(real: list[str], shown: list[str]) -> list[str]:
     """Return the real output with the same lines omitted as in the page."""
     if OMITTED not in shown:

@@ -50,9 +50,7 @@ def main() -> None:
         with tab(browser, f"{file.as_uri()}#t=14") as page:
             page.screenshot(path=ROOT / "docs" / "images" / "page.png")
     readme = ROOT / "README.md"
-    text = re.sub(
-        r"(?<=\(digest )\w+(?=\)\]\(docs/images/page.png)", result.digest[:12], readme.read_text(encoding="utf-8")
-    )
+    text = re.sub(r"(?<=the run with digest )\w+", result.digest[:12], readme.read_text(encoding="utf-8"))
     readme.write_text(text, encoding="utf-8")
 
 

@@ -1,4 +1,4 @@
-"""`swarmsim docs` and the index of the manual, which is in README.md."""
+"""`swarmsim docs` and the index of the manual, which is docs/index.md."""
 
 from __future__ import annotations
 
@@ -25,7 +25,8 @@ RELEASED = (
 def test_every_page_is_in_the_index_once() -> None:
     indexed = [page.path for pages in index().values() for page in pages]
 
-    assert sorted([*indexed, ROOT / "README.md"]) == sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")])
+    start_pages = [ROOT / "README.md", ROOT / "docs/index.md"]
+    assert sorted([*indexed, *start_pages]) == sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")])
 
 
 def test_a_page_has_the_title_of_its_link() -> None:
@@ -38,6 +39,10 @@ def test_the_written_pages_are_short() -> None:
     words = [len(path.read_text(encoding="utf-8").split()) for path in paths]
 
     assert max(words) <= 3_000
+
+
+def test_the_readme_can_be_read_in_five_minutes() -> None:
+    assert len((ROOT / "README.md").read_text(encoding="utf-8").split()) < 800
 
 
 @pytest.mark.slow
@@ -79,7 +84,7 @@ def test_the_list_is_ordered_by_audience(capsys: pytest.CaptureFixture[str]) -> 
     assert "swarmsim docs docker-tutorial Tutorial: Build a swarm with the docker CLI" in lines
 
 
-@pytest.mark.parametrize("name", [*RELEASED.split(), "stacks.md", "docs/stacks.md", "CHANGELOG.md"])
+@pytest.mark.parametrize("name", [*RELEASED.split(), "stacks.md", "docs/stacks.md", "docs/index.md", "CHANGELOG.md"])
 def test_a_name_prints_a_whole_page(name: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["docs", name]) == 0
 
