@@ -18,7 +18,7 @@ These are faults of swarmsim itself, and not of Docker.
   A writable bind mount of configuration files is taken for data.
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
 - **Explanations** can name a fault that only began during the outage, and describe a long wait by one of its moments.
-- **Runbooks.** `each` is not replaced inside a constraint, and `shrink` does not remove a runbook's nodes.
+- **Runbooks.** `shrink` does not remove a runbook's nodes.
 - **Failure rates.** A failure just before `duration` can make a deadline UNKNOWN. Baselines and `diff` ignore uptime.
   A repair that is open at `duration` ends there, so its later effects, such as an expired certificate, are not judged.
   An entry point has the dependencies of the last stack file that defines it, and a port in host mode counts as up
@@ -27,8 +27,7 @@ These are faults of swarmsim itself, and not of Docker.
   With `stop_at`, a script or a controller, an uptime is judged up to the end of the run, even without `duration`.
 - **`--failure`.** `serve`, `play` and `Simulation` do not apply the check `survives`.
 - **Crash points.** Some points of the example `scale-down-keeps-removed-task` leave the service down, and are reported
-  as a violation although only SwarmKit acts. A `conflict` changes no field, so it does not reveal a lost update. No
-  point makes a read fail or breaks a stream of events. A job that runs twice counts as a difference.
+  as a violation although only SwarmKit acts. A job that runs twice counts as a difference.
 - **A program's clock.** An alarm without a handler, and a socket's timeout on a request to the simulator, do not expire
   in simulated time. No warning says so.
 - **Saved tests.** A failure of a test that 0.6.0 saved quotes the line as it is now read, and not as it is written.
