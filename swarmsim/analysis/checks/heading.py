@@ -25,6 +25,8 @@ class Heading(NamedTuple):
     qualifiers: tuple[str, ...] = ()
     #: The violations to mark in the panels, as (seconds, label).
     violations: tuple[tuple[float, str], ...] = ()
+    #: The label of each of the `deadlines`. Without labels, only the times are shown.
+    deadline_labels: tuple[str, ...] = ()
 
 
 def make_heading(result: RunResult) -> Heading:
@@ -40,11 +42,12 @@ def make_heading(result: RunResult) -> Heading:
         reasons = [f"{verdict.state}: {explanation.text}" for verdict, explanation in explained]
     reasons += [f"PASS {verdict.name}: {verdict.seen}" for verdict in result.verdicts if verdict.caveat]
     deadlines = tuple(v.deadline / 1e6 for v in result.verdicts if v.deadline is not None)
+    labels = tuple(v.deadline_label for v in result.verdicts if v.deadline is not None)
     expected = {verdict.violates: verdict.seen for verdict in result.verdicts if verdict.violates and verdict.passed}
     notes = (*(f"VIOLATED: {check}, as expected: {seen}" for check, seen in expected.items()), *qualifiers(result))
     violations = tuple(mark for v in result.verdicts if v.broken or v.name in expected for mark in _marks(v))
     question = capitalize_first(result.scenario.question) or name
-    return Heading(question, facts, result.state, tuple(reasons), deadlines, notes, violations)
+    return Heading(question, facts, result.state, tuple(reasons), deadlines, notes, violations, labels)
 
 
 def _marks(verdict: Verdict) -> list[tuple[float, str]]:

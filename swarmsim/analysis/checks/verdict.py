@@ -120,6 +120,14 @@ class Verdict:
     def passed(self) -> bool:
         return self.state is PASS
 
+    @property
+    def deadline_label(self) -> str:
+        """The text at the deadline in a figure or a page, or "". The name comes last, because it may be cut off."""
+        if self.deadline is None:
+            return ""
+        result = {PASS: "met with a caveat" if self.caveat else "met", FAIL: "missed", UNKNOWN: "undecided"}[self.state]
+        return f"deadline {format_seconds(self.deadline)}, {result}: {self.name}"
+
     def __str__(self) -> str:
         return f"{self.state:<8} {self.name}: {self.seen}"
 

@@ -232,5 +232,5 @@ def _outage_labels(history: History, name: str, outages: Sequence[ServiceOutage]
 
 
 def _draw_text(axes: Axes, x: float, y: float, text: str, align: str) -> None:
-    box = {"facecolor": "white", "edgecolor": "none", "pad": 1.0, "alpha": 0.9}
+    box = {"facecolor": "white", "edgecolor": "none", "pad": 1.0}  # opaque, so that no line crosses the text
     axes.text(x, y, text, size=LABEL_SIZE, ha=align, va="center", color=INK, bbox=box, zorder=4)

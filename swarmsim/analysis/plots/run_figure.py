@@ -57,8 +57,9 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
     history = read(trace)
     heading = heading or Heading(facts=(f"digest {history.trace.digest()[:12]}",))
     until = plot_end(history, end)
-    deadlines = sorted({round(at * 1e6) for at in heading.deadlines if 0 <= round(at * 1e6) <= until})
-    marks = [EntryWindow(at, None, "deadline", f"deadline {format_seconds(at)}") for at in deadlines]
+    labels = heading.deadline_labels or [f"deadline {format_seconds(round(at * 1e6))}" for at in heading.deadlines]
+    deadlines = sorted({(round(at * 1e6), text) for at, text in zip(heading.deadlines, labels, strict=True)})
+    marks = [EntryWindow(at, None, "deadline", text) for at, text in deadlines if 0 <= at <= until]
     marks += [EntryWindow(round(s * 1e6), None, "violation", t) for s, t in heading.violations if s <= until / 1e6]
     is_detailed = not is_long(history) or until < LONG_RUN or len(history.entries.actions) <= MAX_DETAILED_ENTRIES
     strips = _strips(history, until, marks, is_detailed)
@@ -79,7 +80,7 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
         if i >= len(strips):  # in a strip, a line would cross the labels
             for mark in marks:
                 color = MARKERS[mark.kind].color
-                axes.axvline(mark.start / 1e6, color=color, linewidth=1.4, zorder=2.8, clip_on=False)  # below the texts
+                axes.axvline(mark.start / 1e6, color=color, linewidth=1.0, zorder=2.8, clip_on=False)  # below the texts
     if partitioned:
         box = (LEFT / WIDTH, 0, 1 - (LEFT + RIGHT) / WIDTH, TOPOLOGY_HEIGHT / total)
         topology(history, figure.add_axes(box), until / 1e6)

@@ -328,7 +328,7 @@ def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Json]:
             "seen": v.seen,
             "quiet": v.is_quiet,
             "deadline": v.deadline,
-            "caveat": bool(v.caveat),
+            "deadline_label": v.deadline_label,
             "broken": [[violation.at, violation.text] for violation in v.broken[:MAX_VIOLATIONS]],
             "of_violation": bool(v.violates) or any(other.violates == v.name for other in verdicts),
             "link": links.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),

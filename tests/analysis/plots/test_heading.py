@@ -97,7 +97,7 @@ def test_a_missed_deadline_is_labeled_and_marked_in_every_panel() -> None:
 
     _faults, deadlines, *panels = figure.axes
     assert any(t.get_text().startswith("FAIL: web was not restored within 20 s; ") for t in figure.texts)
-    assert [t.get_text() for t in deadlines.texts] == ["deadline 30.0 s", "Deadlines"]
+    assert [t.get_text() for t in deadlines.texts] == ["deadline 30.0 s, missed: web restored within 20s", "Deadlines"]
     assert [axes.lines[-1].get_xdata() for axes in panels] == [[30, 30]] * 3
 
 

@@ -119,7 +119,7 @@ def test_first_screen_has_the_whole_reason(result: Any, started: Browser, tmp_pa
 def test_chart_marks_the_deadline_unless_the_future_is_hidden(result: Any, started: Browser, tmp_path: Path) -> None:
     with tab(started, saved(result.html(), tmp_path)) as page:
         label = page.locator(".deadline")
-        expect(label).to_have_text("deadline 30.000 s")
+        expect(label).to_have_text("deadline 30.0 s, missed: web restored within 20s")
         expect(label).to_be_in_viewport(ratio=1)
         left = "(element) => element.getBoundingClientRect().left"
         assert label.evaluate(left) == pytest.approx(page.locator(".cursor").evaluate(left), abs=2)
@@ -137,9 +137,10 @@ def test_deadline_labels_neither_overlap_nor_leave_the_chart(
     result: Any, started: Browser, tmp_path: Path, viewport: Any
 ) -> None:
     verdicts = [replace(MISSED, deadline=seconds * 1_000_000) for seconds in (60, 0, 30, 30, 31, 59)]
+    verdicts.append(replace(MISSED, name="another expectation with the same deadline " * 9))
 
     with tab(started, saved(report(result, *verdicts), tmp_path), viewport=viewport) as page:
-        expect(page.locator(".deadline")).to_have_count(5)
+        expect(page.locator(".deadline")).to_have_count(6)
         boxes = page.locator(".titles div").evaluate_all("(all) => all.map((e) => e.getBoundingClientRect().toJSON())")
         chart = page.locator("#lanes").evaluate("(e) => e.getBoundingClientRect().toJSON()")
 

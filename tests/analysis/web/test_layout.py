@@ -144,7 +144,9 @@ def test_only_a_missed_deadline_is_red(browser: Browser, tmp_path: Path) -> None
 
     with report(browser, swarmsim.run(scenario).html(), tmp_path) as page:
         labels = page.locator(".deadline")
-        expect(labels).to_have_text(["deadline 20.000 s", "deadline 50.000 s, met"])
+        expect(labels).to_have_text(
+            ["deadline 20.0 s, missed: web restored within 10s", "deadline 50.0 s, met: web restored within 40s"]
+        )
         red = page.locator(".badge.FAIL").evaluate(background)
         assert [label.evaluate(background) == red for label in labels.all()] == [True, False]
 

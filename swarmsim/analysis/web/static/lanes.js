@@ -4,7 +4,7 @@
 import { plainAct } from "./captions.js";
 import { compareNatural } from "./docker.js";
 import { h, make, patch } from "./dom.js";
-import { HOUR, bisectRight, formatLongTime, formatSeconds, formatTime } from "./model.js";
+import { HOUR, bisectRight, formatLongTime, formatSeconds } from "./model.js";
 
 const ROW_HEIGHT = 16; // all sizes are in pixels
 const LANE_GAP = 2;
@@ -135,20 +135,17 @@ export class Lanes {
 
   /** Put the label of each deadline in the first row below the axis that has room. Return the number of rows. */
   packDeadlines() {
-    const { verdicts } = this.model;
-    const times = verdicts.flatMap((verdict) => verdict.deadline ?? []).sort((a, b) => a - b);
+    const visible = this.model.verdicts.filter(({ deadline: at }) => at !== null && at >= this.from && at <= this.lastTime);
+    const byLabel = new Map(visible.sort((a, b) => a.deadline - b.deadline).map((verdict) => [verdict.deadline_label, verdict]));
     const rowEnds = [];
     this.deadlines = [];
-    for (const at of new Set(times.filter((time) => time >= this.from && time <= this.lastTime))) {
-      const sharing = verdicts.filter(({ deadline }) => deadline === at);
-      const isMissed = sharing.some(({ state }) => state === "FAIL");
-      const isMet = sharing.every(({ state, caveat }) => state === "PASS" && !caveat);
-      const label = `deadline ${formatTime(at, " s")}${isMet ? ", met" : ""}`;
+    for (const [text, { deadline: at, state }] of byLabel) {
+      const label = this.truncate(text, this.width - 8, false);
       const width = this.context.measureText(label).width + 8;
       const left = Math.min(this.x(at) - 2, this.width - width);
       const row = [...rowEnds, -Infinity].findIndex((end) => end + 4 <= left);
       rowEnds[row] = left + width;
-      this.deadlines.push({ at, label, isMissed, left, top: AXIS_HEIGHT + row * ROW_HEIGHT });
+      this.deadlines.push({ at, label, isMissed: state === "FAIL", left, top: AXIS_HEIGHT + row * ROW_HEIGHT });
     }
     return rowEnds.length;
   }
