@@ -20,7 +20,7 @@ from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.shapes import describe_nodes
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import capitalize_first, printable
-from .blocks import all_groups, as_finding, total_counts, verdict
+from .blocks import all_groups, as_finding, findings, total_counts, verdict
 from .report import Report, format_requests
 from .runs import run_until_settled
 from .trial import FailureTrials, Trial, most_unreachable
@@ -87,6 +87,8 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     name = survey.scenario.stack.name or survey.scenario.name
     yield f"<title>{_escape(name)}: swarmsim survive</title><style>{_STYLE}</style>"
     yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_escape(verdict(report))}</h1>'
+    if shown := findings(report):
+        yield f'<p id="sentence"><b>The most serious finding:</b> {_escape(shown[0].message)}.</p>'
     yield f"<p>{_escape(report.title)}</p>"
     if now := report.survey.scenario.describe_now():
         yield f"<p>{_escape(now)}</p>"

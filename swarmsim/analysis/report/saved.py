@@ -14,6 +14,7 @@ from swarmsim.trace.recorder import Trace
 from swarmsim.trace.saved import SavedTrace, file_lines
 from swarmsim.version import __version__
 from ..checks import verdicts_of
+from ..checks.outcome import Finding
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
 from ..checks.safety.raft_safety import RaftSafety
@@ -104,6 +105,7 @@ class SavedResult:
     facts: tuple[str, ...] = ()
     remarks: tuple[str, ...] = ()
     qualifiers: tuple[str, ...] = ()
+    findings: tuple[Finding, ...] = ()
     again: str = ""
     is_truncated: bool = False
     warnings: tuple[str, ...] = ()
@@ -160,6 +162,7 @@ def _read_result(trace: SavedTrace) -> SavedResult | None:
             facts=tuple(map(str, data["facts"])),
             remarks=tuple(map(str, data["remarks"])),
             qualifiers=tuple(map(str, data.get("qualifiers", ()))),
+            findings=tuple(map(Finding.from_json, data.get("findings", ()))),
             digest=str(data["digest"]),
             stack=str(data["stack"]),
             question=str(data["question"]),

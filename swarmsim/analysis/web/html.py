@@ -26,6 +26,7 @@ from swarmsim.text import capitalize_first, natural_key
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
 from ..checks.explanations import explain_all
+from ..checks.outcome import Finding
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
 from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time, format_timestamp
@@ -36,6 +37,7 @@ from ..report.lost_data import find_missing_data
 from ..report.page import describe_harm, facts, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_application, saved_result
+from .answer import sentence_html
 from .data import Json, run_data
 from .markup import with_code, with_units
 from .pace import initial_pace
@@ -109,6 +111,7 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
         verdicts=result.verdicts,
         remarks=remarks(result),
         notes=qualifiers(result),
+        findings=result.judgement.findings,
         commands=commands,
     )
 
@@ -169,6 +172,7 @@ def page_of_trace(trace: Trace, name: str) -> Page:
         verdicts=saved.verdicts,
         remarks=saved.remarks,
         notes=saved.qualifiers,
+        findings=saved.findings,
         commands=commands,
         warnings=saved.warnings,
     )
@@ -184,6 +188,7 @@ def render_report(
     commands: Mapping[str, str],
     warnings: Sequence[str] = (),
     notes: Sequence[str] = (),
+    findings: Sequence[Finding] = (),
 ) -> Page:
     names = sorted((node["name"] for node in data["nodes"][:MAX_COLUMNS]), key=natural_key)
     headings = ["seconds", *short_names(names), "event"]
@@ -203,7 +208,7 @@ def render_report(
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
         warnings="".join(f'<p class="bad remark">Warning: {with_code(text)}.</p>' for text in warnings),
         failures=_failures_html(verdicts, data["verdicts"], history),
-        answer=answer_html(history) if is_long(history) else "",
+        answer=answer_html(history) if is_long(history) else sentence_html(history, verdicts, findings),
         uptime=uptime_html(history) if is_long(history) else "",
         to_uptime='<a class="to-uptime outcome" href="#top">Uptime ↑</a>' if is_long(history) else "",
         result="\n".join(result),

@@ -120,6 +120,7 @@ def test_matrix_links_to_the_worst_run_and_escapes_text(survive: Survive) -> Non
     assert "gone:w1" in Path(unquote(link[1])).read_text()
     assert "X=&lt;b&gt;&amp;" in page
     assert "X=<b>" not in page
+    assert re.search(r'</h1>\n<p id="sentence"><b>The most serious finding:</b> db ', page)
     assert "| db ×1 | down forever |" in markdown
     assert f"`{out.findings['one-node', 'db']['again']}`" in markdown
     assert shlex.split(out.findings["one-node", "db"]["again"])[-4:] == ["--failure", "gone:w1", "--seed", "1"]

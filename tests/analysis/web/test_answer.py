@@ -1,0 +1,57 @@
+"""The report of a run that passed states its result in one sentence beside the verdict."""
+
+import pytest
+from playwright.sync_api import expect
+
+import swarmsim
+from swarmsim.analysis.report.saved import trace_lines
+from swarmsim.analysis.web import page_of_trace
+from swarmsim.trace.reader import read_trace
+from .driver import chromium
+from .test_failures import header
+from .test_layout import LARGE_LAPTOP, report
+
+pytestmark = pytest.mark.slow
+
+SENTENCES = {
+    "maintenance": "web was back at 6/6 after 2.4 s, from a low of 3/6 (the worst of the run's 3 outages).",
+    "scale": "web had no outage.",
+    "leader-crash": "was the leader at the end, after 10.6 s without a working leader.",
+    "no-quorum": "there was no working leader from 10.0 s until the end",
+    "partition-leader": "web was partly unreachable",
+    "gossip-port-blocked": "60 of 180 requests lost",
+    "higher-term": "s2 and s1 both led in term 3",
+    "pending-task-not-retried": "web had not recovered when the run ended; web.1: its task is PENDING",
+    "job-waits-for-node": "the job batch completed 0 tasks",
+    "swarmkit-1204-update-paused": "its update is paused.",
+}
+
+
+def test_the_sentence_is_on_the_first_screen_unless_the_future_is_hidden(tmp_path):
+    html = swarmsim.run("worker-crash", seed=1).html()
+    with chromium() as browser, report(browser, html, tmp_path, viewport=LARGE_LAPTOP) as page:
+        sentence = page.locator("#top #sentence")
+        expect(sentence).to_have_text("web was back at 12/12 after 19.4 s, from a low of 10/12.")
+        expect(sentence).to_be_in_viewport(ratio=1)
+
+        page.check("#hide")
+        expect(sentence).to_be_hidden()
+
+
+@pytest.mark.parametrize("name", SENTENCES)
+def test_a_run_and_its_replay_state_the_result(name):
+    result = swarmsim.run(name, seed=1)
+    replayed = page_of_trace(read_trace(trace_lines(result), "run.jsonl"), name)
+
+    assert SENTENCES[name].replace(" ", "") in header(result.html()).text.replace(" ", "")
+    assert header(replayed).text == header(result.html()).text
+
+
+def test_a_service_that_was_scaled_down_in_an_outage_is_not_called_back():
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1, "nodes": {"m1": {"availability": "drain"}}},
+        services={"web": {"image": "web:1"}},
+        timeline=[{"at": "10s", "crash": "w1"}, {"at": "15s", "scale": "web", "replicas": 0}],
+    )
+
+    assert "web was reduced to 0/0 after" in header(swarmsim.run(scenario).html()).text
