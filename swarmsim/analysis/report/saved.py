@@ -44,6 +44,8 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "violates": verdict.violates,
         "caveat_kind": verdict.caveat_kind,
         "explanation": verdict.explanation,
+        "hidden_from": verdict.hidden_from,
+        "note": verdict.note,
     }
 
 
@@ -67,6 +69,8 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         violates=str(data.get("violates", "")),
         caveat_kind=str(data.get("caveat_kind", "")),
         explanation=Explanation(str(headline), tuple(map(str, details)), tuple(map(str, causes))) if headline else None,
+        hidden_from=None if data.get("hidden_from") is None else int(data["hidden_from"]),
+        note=str(data.get("note", "")),
     )
 
 
