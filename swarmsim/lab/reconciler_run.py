@@ -95,6 +95,7 @@ def _entry(action: dict[str, Any]) -> tuple[dict[str, Any], str]:
         "scale": ({"scale": "web", "replicas": target}, f"scale to {target}"),
         "kill": ({"kill": f"{target} of web"}, f"kill {target} of the containers"),
         "kill_slot": ({"kill": f"web.{target}"}, f"kill the container of web.{target}"),
+        "keep_killing": ({"kill": "1 of web", "every": "5s", "times": target}, f"kill a container {target} times"),
         "fail": ({"fail_tasks": target}, f"let new tasks on {target} fail"),
         "crash": ({"crash": target}, f"crash {target}"),
         "partition": ({"partition": target}, f"cut {target} off"),

@@ -16,6 +16,9 @@ _KILL, _UPDATE = {"at": "10s", "kill": 1}, {"at": "10s", "update": 2}
 _SCALE_UP, _SCALE_DOWN = {"at": "10s", "scale": 7}, {"at": "10s", "scale": 1}
 _LOSE_NODE, _HANG = {"at": "10s", "crash": "w1", "for": "150s"}, {"at": "10s", "hang": 2}
 _NO_LEADER = {"at": "9s", "depose": "leader", "for": "10s"}
+#: In each crash loop, one slot fails more than 20 times, so that a limit on retries shows.
+_FAIL_STARTS = {"at": "9s", "fail": "workers", "for": "18s"}
+_KEEP_KILLING = {"at": "15s", "keep_killing": 24}
 
 
 def _at_crash_points(name: str, actions: Actions, writes: tuple[int, ...] = (1,)) -> dict[str, Actions]:
@@ -38,6 +41,8 @@ SCHEDULES: dict[str, dict[str, Actions]] = {
         "a task fails to start": [{"at": "10s", "fail": "w1", "for": "1s"}, _SCALE_UP],
         "down while the first slots start": _squeeze(1, 2),
         "down while the last slots start": _squeeze(3, 4),
+        "one slot keeps failing to start": [_FAIL_STARTS, _KILL],
+        "one slot keeps dying after it has started": [_SCALE_DOWN, _KEEP_KILLING],
     },
     "dead-node": {
         "a node is cut off and returns": [{"at": "10s", "partition": "w1", "for": "80s"}],
@@ -67,5 +72,6 @@ SCHEDULES: dict[str, dict[str, Actions]] = {
         "up during an update": [_UPDATE, _SCALE_UP | {"at": "10.5s"}],
         "down during an update": [_UPDATE, {"at": "10.5s", "scale": 2}],
         "a container dies during an update": [_UPDATE, {"at": "10.5s", "kill": 2}],
+        "the new image keeps failing to start": [_FAIL_STARTS, _UPDATE],
     },
 }

@@ -115,3 +115,37 @@ def test_the_report_leads_with_the_ignored_node_and_not_with_a_wrong_stop_that_f
 
     assert result.rule == reconciler_rules.LOST_TASKS
     assert reconciler_rules.NEEDLESS in [broken.rule for broken in result.broken]
+
+
+#: Leaves a slot empty once it has seen 21 tasks in it for which `{counts}` holds.
+GIVES_UP = """
+
+class Reconciler(Reconciler):
+    seen = set()
+
+    def reconcile(self, service, tasks, nodes):
+        self.seen |= set((t.slot, t.id) for t in tasks if {counts})
+        super().reconcile(service, tasks, nodes)
+
+    def create_task(self, slot):
+        if sum(slot == other for other, _ in self.seen) <= 20:
+            super().create_task(slot)
+"""
+
+
+@pytest.mark.parametrize(
+    ("stage", "case", "counts"),
+    [
+        ("replicas", "one slot keeps failing to start", "t.state == 'ended'"),
+        ("replicas", "one slot keeps dying after it has started", "t.state == 'running'"),
+        ("rolling-update", "the new image keeps failing to start", "t.state == 'ended' and t.image == 'web:2'"),
+    ],
+)
+def test_a_limit_of_20_retries_breaks_convergence(tmp_path: Path, stage: str, case: str, counts: str) -> None:
+    file = tmp_path / "reconciler.py"
+    file.write_text(bugs.source("reconciler") + GIVES_UP.format(counts=counts))
+    scenario = {"timeline": SCHEDULES[stage][case], "schedule": case}
+
+    outcome = reconciler_run.run(Submission(str(file)), stage, scenario, 1, False)
+
+    assert [failure.rule for failure in outcome.broken] == [reconciler_rules.CONVERGENCE]
