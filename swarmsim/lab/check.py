@@ -52,6 +52,7 @@ class StageJob(NamedTuple):
     explain: bool  # shrink a failure and record it
     watch: bool = False  # record the first run if all runs pass
     with_schedules: bool = False  # also play the directed cases that the seeds lack, which count only if they fail
+    rule: str = ""  # the rule to explain if it is broken, instead of the most severe one
 
 
 class BrokenRule(NamedTuple):
@@ -86,6 +87,7 @@ class StageResult(RunRecord):
     points: float = 0
     max_points: float = 0
     deductions: list[str] = field(default_factory=list)
+    costliest_rule: str = ""  # the rule for which the stage loses its points, if there is one
 
     @property
     def warnings(self) -> list[str]:
@@ -120,6 +122,22 @@ def check(
     is_range = seeds is not None and len(seeds) > 1  # a single seed repeats one run
     stage_jobs = [StageJob(lab, file, stage, seeds or default_seeds(stage), True, watch, is_range) for stage in stages]
     return iter(ParallelMap(check_stage, stage_jobs, _worker_died, jobs))
+
+
+def explain_costliest(lab: str, result: StageResult) -> StageResult:
+    """Return the result with a report on the rule that costs its points.
+
+    A stage reports its most severe rule, but an earlier stage may have paid for that, or a teacher made it cheaper.
+    """
+    seeds = [broken.seed for broken in result.broken if broken.rule == result.costliest_rule]
+    if not seeds or result.rule in (result.costliest_rule, ENDLESS):
+        return result
+    job = StageJob(lab, result.file, result.stage, seeds, explain=True, rule=result.costliest_rule)
+    (other,) = ParallelMap(check_stage, [job], _worker_died, 1)
+    if other.rule != job.rule:  # her code does not behave the same way twice
+        return result
+    tally = {name: getattr(result, name) for name in ("runs", "passed", "broken", "obstacle", "seconds")}
+    return replace(other, **tally)
 
 
 def _result(job: StageJob, state: str, lines: list[str], seed: int | None = None, passed: int = 0) -> StageResult:
@@ -240,17 +258,13 @@ class _Tally:
 
         An endless loop comes first, because it ended the check, and then the most severe rules. A rule that a single
         call breaks is closer to the mistake than a lack of progress. Among equals, choose the one that most runs break.
-        A rule is passed over if it is only broken after work was left undone that the solution never does.
         """
 
         def rank(rule: Rule) -> tuple[bool, Severity, bool, int]:
             failures = self.failures[rule]
-            return rule is ENDLESS, rule.priority, any(failure.call for failure in failures.values()), len(failures)
+            return rule is ENDLESS, rule.severity, any(failure.call for failure in failures.values()), len(failures)
 
-        def is_consequence(rule: Rule) -> bool:
-            return all(failure.may_follow_from in self.failures for failure in self.failures[rule].values())
-
-        return max((rule for rule in self.failures if not is_consequence(rule)), key=rank)
+        return max(self.failures, key=rank)
 
 
 class _Stage:
@@ -302,7 +316,7 @@ class _Stage:
 
     def report(self, tally: _Tally) -> StageResult:
         """Describe one of the failures."""
-        rule = tally.most_helpful_rule()
+        rule = next((rule for rule in tally.failures if rule == self.job.rule), tally.most_helpful_rule())
         failures = tally.failures[rule]
         seeds = sorted(failures, key=lambda seed: failures[seed].at)
         if not self.job.explain:
@@ -321,11 +335,8 @@ class _Stage:
             if outcome.ending is None or outcome.ending.rule is not ENDLESS:  # recording can exceed the time limit
                 result.reasons.append("It did not fail again. Does your code read a clock or a file?")
             return result
-        result.reasons, result.line = outcome.ending.lines(), outcome.ending.line
-        for earlier in outcome.broken:
-            if earlier.rule is not rule and earlier.may_follow_from is not rule:
-                _, details, *notes = earlier.lines()
-                result.reasons += [f"a possible cause, {details}", *notes[1:]]
+        result.line = outcome.ending.line
+        result.reasons = [*outcome.ending.lines()[:2], *outcome.ending.explanation(outcome.broken)]
         result.reasons += ["smallest scenario:", *(f"  {action}" for action in outcome.actions)]
         return result
 

@@ -148,7 +148,8 @@ class StudentOrchestrator(ReplicatedOrchestrator):
             return
         past.decision = decision_of(view, created, stopped)
         if ignored := [task for task in view.dead() if task.id not in stopped]:
-            run.neglected = rule_for_dead(ignored)
+            details = f"your reconciler did not stop these dead tasks: {view.describe(ignored)}"
+            run.neglected = LabFailure(rule_for_dead(ignored), details, out.now)
         if broken := violation(view, created, stopped):
             rule, mistake, effect = broken
             run.on_violation(run.submission.violation(rule, f"your reconciler {mistake}", out.now, call, effect))
@@ -201,7 +202,7 @@ class ReconcilerLabRun:
         self.until: Container[str] = SAFETY_RULES  # the safety rules that end the run
         self.violations: list[LabFailure] = []  # of the safety rules
         self.is_writing = False  # the writes that broke a rule are in progress; the animation should show them
-        self.neglected: Rule | None = None  # the rule that asks to stop the dead tasks which a call has left alone
+        self.neglected: LabFailure | None = None  # describes the latest call that has left dead tasks alone
         self.calls: list[PastCall] = []
         self.steps: list[tuple[Micros, str]] = []  # the description of each action
         self.crash_due = ""  # that of the crash point that has just been reached
@@ -242,7 +243,9 @@ class ReconcilerLabRun:
             self.log.note(text)
 
     def on_violation(self, failure: LabFailure) -> None:
-        failure = failure._replace(may_follow_from=self.neglected)
+        if self.neglected:
+            notes = (*failure.notes, *self.neglected.lines_as_cause())
+            failure = failure._replace(notes=notes, may_follow_from=self.neglected.rule)
         self.violations.append(failure)
         if failure.rule in self.until or len(self.violations) == MAX_VIOLATIONS:
             self.failure, self.is_writing = failure, True

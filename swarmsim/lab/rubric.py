@@ -61,7 +61,7 @@ def award_points(results: Sequence[StageResult], rubric: Rubric) -> None:
         if result.state == "ERROR":
             result.points = 0
         elif result.obstacle and result.points:
-            result.points = 0
+            result.points, result.costliest_rule = 0, result.obstacle
             result.deductions = [f"no points, because no run reaches its end: {result.obstacle}"]
     for result in reversed(results):
         if taken := min(excess, result.points):
@@ -75,19 +75,19 @@ def _charge(result: StageResult, rubric: Rubric, charged: dict[str, str], severi
 
     `severities` are those of the rules that the submission breaks in any stage.
     """
-    result.deductions = []
+    result.deductions, result.costliest_rule = [], ""
     examples: dict[str, BrokenRule] = {}  # a rule of each group, preferably the one that the report describes
     for broken in result.broken:
         if not broken.is_warning and (broken.group.name not in examples or broken.rule == result.rule):
             examples[broken.group.name] = broken
     cost = None
-    for name in sorted(examples, key=lambda name: (-rubric[name], name)):
+    for name in sorted(examples, key=lambda name: (-rubric[name], examples[name].rule != result.rule, name)):
         rule, group, seed, lines = examples[name]
         example = f"{rule}, with seed {seed}" if rule == result.rule else f"{rule}, with seed {seed} {lines[0]}"
         if name in charged:
             result.deductions.append(f"{name} is already counted in {charged[name]}")
         elif cost is None and group.included_in not in severities:
-            cost = rubric[name]
+            cost, result.costliest_rule = rubric[name], rule
             result.deductions.append(f"-{cost:g} for {name}: {example}")
         else:
             result.deductions.append(f"{name} costs nothing more: {example}")

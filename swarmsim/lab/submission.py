@@ -39,6 +39,14 @@ class LabFailure(NamedTuple):
     def lines(self) -> list[str]:
         return [str(self.rule), f"at {self.at / 1e6:.3f} s: {self.details}", *self.notes]
 
+    def lines_as_cause(self) -> list[str]:
+        return [f"a possible cause, {self.lines()[1]}", *self.notes[1:]]
+
+    def explanation(self, broken: Sequence[LabFailure]) -> list[str]:
+        """Return the notes, and the possible causes among the other failures of the same run."""
+        causes = [other for other in broken if self.rule not in (other.rule, other.may_follow_from)]
+        return [*self.notes, *(line for cause in causes for line in cause.lines_as_cause())]
+
 
 class LabOutcome(NamedTuple):
     """The result of a run. `actions` describes the steps and faults. Only a recorded run has a `page` and a `log`."""

@@ -1,5 +1,6 @@
 """The directed cases of the reconciler lab find every kind of mistake without luck, and the report names its cause."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -106,15 +107,16 @@ def test_a_harmless_cache_is_not_blamed_for_another_mistake(tmp_path: Path) -> N
     assert "cache" not in " ".join(result.reasons)
 
 
-def test_the_report_leads_with_the_ignored_node_and_not_with_a_wrong_stop_that_follows(tmp_path: Path) -> None:
+def test_the_report_explains_the_costly_wrong_stop_and_names_the_ignored_node_as_its_cause(tmp_path: Path) -> None:
     stage, *replacement = bugs.RECONCILER["dead node ignored"]
     file = tmp_path / "reconciler.py"
     file.write_text(bugs.source("reconciler", *replacement))
 
     result = check_stage(StageJob("reconciler", str(file), stage, range(1, 51), explain=True))
 
-    assert result.rule == reconciler_rules.LOST_TASKS
-    assert reconciler_rules.NEEDLESS in [broken.rule for broken in result.broken]
+    assert result.rule == reconciler_rules.NEEDLESS
+    assert reconciler_rules.LOST_TASKS in [broken.rule for broken in result.broken]
+    assert any(re.match("a possible cause.* did not stop these dead tasks.*node down", line) for line in result.reasons)
 
 
 #: Leaves a slot empty once it has seen 21 tasks in it for which `{counts}` holds.

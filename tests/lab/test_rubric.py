@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from swarmsim.cli.app import main
-from swarmsim.lab import raft_rules
+from swarmsim.lab import raft_rules, reconciler_rules
 from swarmsim.lab.check import BrokenRule, StageJob, StageResult, check_stage, lab_named
 from swarmsim.lab.rubric import STAGE_POINTS, award_points, load_rubric
 from swarmsim.lab.rules import EXCEPTION, Severity
@@ -153,3 +153,15 @@ def test_a_mistake_in_a_rubric_is_named_with_its_line(tmp_path, monkeypatch, cap
 def test_the_optional_stage_is_checked_only_on_request(capsys, options, count):
     assert main(["lab", "check", str(bugs.solution("raft_snapshot")), "--seeds", "1", "-j", "1", *options]) == 0
     assert f"score: {count} of {count} stages" in capsys.readouterr().out
+
+
+def test_the_report_explains_the_rule_that_a_teacher_has_made_the_most_expensive(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    Path("mine.py").write_text(bugs.source("reconciler", *bugs.RECONCILER["dead node ignored"][1:]))
+    Path("rubric.yaml").write_text("stop-safety: 1\navailability-safety: 1\n")
+
+    main(["lab", "check", "mine.py", "--stage", "2", "--seeds", "1,2", "--rubric", "rubric.yaml", "-j", "1"])
+
+    report, _, deductions = capsys.readouterr().out.partition("with partial credit")
+    assert "stop-safety costs nothing more" in deductions
+    assert report.splitlines()[1].strip() == reconciler_rules.LOST_TASKS

@@ -66,6 +66,7 @@ def check(
 ) -> int:
     """Score each stage of your solution, and explain what fails. This executes the file."""
     from swarmsim.lab.check import check as check_file
+    from swarmsim.lab.check import explain_costliest
     from swarmsim.lab.grades import format_deductions, format_points, score
     from swarmsim.lab.rubric import award_points, load_rubric
 
@@ -82,12 +83,13 @@ def check(
     if out is not None:
         for stage_name in stages:
             Outputs(outputs.paths | _stage_files(out, file, stage_name), force)  # raises before anything runs
-    results = []
+    results: list[StageResult] = []
     printer = _StagePrinter(file, DEFAULT_FOLDER if out is None else out, force)
     for result in check_file(name, file, stages, seed_list, jobs, watch):
-        results.append(result)
+        award_points([*results, result], rubric)
+        results.append(explain_costliest(name, result))
         if not quiet or result.state != "PASS" or watch:
-            printer.print_stage(result)
+            printer.print_stage(results[-1])
     award_points(results, rubric)
     if any(result.skipped_breakpoint for result in results):
         echo("Your breakpoints were skipped. Add --debug to stop at them.")
