@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 from swarmsim.analysis.web.data import StringTable
 from swarmsim.api.values import Micros
 from .calls import HandlerCall
+from .submission import LabFailure
 from .variables import MAX_TEXT, Pieces, VariableFormatter, join, shorten
 
 #: The characters that are kept of one call's prints in the text, and of its prints or arguments in the page.
@@ -89,6 +90,12 @@ class CallLog(StringIO):
         """Add a line to the text. During a call, it waits until the lines of that call are complete."""
         lines = self._notes if self._current else self._lines
         lines += [f"{self._now() / 1e6:.3f}  {text}", *(f"    {detail}" for detail in details)]
+
+    def note_failure(self, failure: LabFailure, explanation: list[str]) -> None:
+        """End the text with the report's explanation and the broken rule."""
+        if explanation:
+            self.note("what led to the mistake:", *explanation)
+        self.note(f"{failure.rule}: {failure.details}")
 
     def begin_call(self, call: HandlerCall, instance: object, *details: object) -> None:
         """Start a call. The text log lists the `details`, if there are any, instead of the arguments."""

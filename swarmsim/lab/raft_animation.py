@@ -200,12 +200,13 @@ class Animation:
             events.append(ev.EntriesApplied(name, term, applied[0], terms[applied[0] - 1 : applied[-1]]))
         return events
 
-    def page(self, failure: LabFailure | None, actions: list[str]) -> str:
+    def page(self, failure: LabFailure | None, broken: Sequence[LabFailure], actions: list[str]) -> str:
         viewer_data = {"recording": {"rows": self.rows, "until": None}, "pace": {"speed": SPEED}, "heartbeats": True}
         viewer_data |= {"view": "raft", "calls": self.log.viewer_data(failure.call if failure else None)}
         if failure is None:
             return page_of_pass(self.trace, self.env.now, actions, viewer_data)
-        self.note(f"{failure.rule}: {failure.details}")
+        explanation = failure.explanation(broken)
+        self.log.note_failure(failure, explanation)
         last = self.trace.events[-1]
         last_seq = last.seq if last.at == failure.at else 0
         cause = self._cause if self._handled_at == failure.at else last_seq
@@ -213,4 +214,7 @@ class Animation:
         viewer_data |= {"highlight": [{"node": failure.call.node}] if failure.call else []}
         if failure.rule is LINEARIZABLE and self._wrong_answer:
             viewer_data["causes"] = self._story.explain(*self._wrong_answer)
-        return page_of_failure(self.trace, failure.rule, failure.details, actions, viewer_data, failure.line)
+        elif not cause:
+            viewer_data["causes"] = failure.viewer_causes(explanation)
+        remarks = [*explanation, *actions]
+        return page_of_failure(self.trace, failure.rule, failure.details, remarks, viewer_data, failure.faulty_line)

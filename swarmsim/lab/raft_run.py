@@ -38,7 +38,7 @@ def run(
     actions = [f"{0:6.3f} s  start {size} servers{schedule}", *cluster.actions]
     if cluster.animation is None:
         return LabOutcome(cluster.failure, actions, broken=cluster.broken)
-    page = cluster.animation.page(cluster.failure, actions)
+    page = cluster.animation.page(cluster.failure, cluster.broken, actions)
     return LabOutcome(cluster.failure, actions, page, LOG_HEADING + cluster.animation.log.text(), cluster.broken)
 
 

@@ -19,6 +19,8 @@ from .variables import VariableFormatter, join
 
 #: How many variables are shown, and how many are tested for whether they matter.
 MAX_VARIABLES, MAX_TRIED = 3, 10
+#: How many variables are listed if none is known to be the cause.
+MAX_LISTED = 10
 _DATA_TYPES = (int, float, str, list, tuple, set, frozenset, dict, type(None))
 
 
@@ -97,11 +99,22 @@ def _variables(reconciler: Any) -> list[str]:
 
 
 def _lines(lost: list[str], view: ReconcileCall) -> list[str]:
-    tasks = view.describe(task for task in view.tasks if not task.stopped) or "no task"
     return [
         "The cause: the new leader has a new Reconciler, which lacks what the old one remembered:",
         *(f"  {text}" for text in lost[:MAX_VARIABLES]),
         "Decide from the state instead, which every call gets:",
-        f"  desired: {view.service.replicas} × {view.service.image}",
-        f"  actual:  {tasks}",
+        *_state_lines(view),
     ]
+
+
+def _state_lines(view: ReconcileCall) -> list[str]:
+    tasks = view.describe((task for task in view.tasks if not task.stopped), with_nodes=True) or "no task"
+    return [f"  desired: {view.service.replicas} × {view.service.image}", f"  actual:  {tasks}"]
+
+
+def describe_call(view: ReconcileCall, reconciler: Any) -> list[str]:
+    """Return the lines that show the state which a call got, and the variables that the reconciler has after it."""
+    lines = ["the state before the faulty call:", *_state_lines(view)]
+    if variables := _variables(reconciler):
+        lines += ["your variables after that call:", *(f"  {text}" for text in variables[:MAX_LISTED])]
+    return lines

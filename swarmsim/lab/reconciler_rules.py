@@ -51,13 +51,14 @@ class ReconcileCall(NamedTuple):
         active = (task for task in self.tasks if not task.stopped and task.state != "ended")
         return [task for task in active if self.nodes.get(task.node or "") != "down"]
 
-    def describe(self, tasks: Iterable[Task]) -> str:
+    def describe(self, tasks: Iterable[Task], with_nodes: bool = False) -> str:
         """Format tasks in slot order, grouping equal ones: `web.1, web.2 (running, image web:1)`."""
         groups: dict[str, list[str]] = {}
         for task in sorted(tasks, key=lambda task: task.slot):
             node = self.nodes.get(task.node or "", "ready")
             facts = f"{task.state}, image {task.image}" + ("" if node == "ready" else f", node {node}")
-            groups.setdefault(facts, []).append(f"web.{task.slot}")
+            place = f" on {task.node}" if with_nodes and task.node else ""
+            groups.setdefault(facts, []).append(f"web.{task.slot}{place}")
         return " and ".join(f"{', '.join(names)} ({facts})" for facts, names in groups.items())
 
 

@@ -27,7 +27,7 @@ from swarmsim.world.sim import rng
 from .call_log import CallLog
 from .calls import HandlerCall
 from .reconciler import Service, ServiceReconciler, Task
-from .reconciler_memory import PastCall, decision_of, describe_lost_memory, perform
+from .reconciler_memory import PastCall, decision_of, describe_call, describe_lost_memory, perform
 from .reconciler_rules import GROUPS, SAFETY_RULES, ReconcileCall, rule_for_dead, violation, work_left
 from .reconciler_schedules import REPLICAS, SCHEDULES
 from .rules import ENDLESS, Rule
@@ -146,6 +146,9 @@ class StudentOrchestrator(ReplicatedOrchestrator):
         except BaseException as error:
             run.failure = run.submission.failure(error, self.node, out.now, call)
             return
+        finally:
+            if call.trace and run.log:
+                run.call_notes[call] = describe_call(view, self._reconciler)
         past.decision = decision_of(view, created, stopped)
         if ignored := [task for task in view.dead() if task.id not in stopped]:
             details = f"your reconciler did not stop these dead tasks: {view.describe(ignored)}"
@@ -204,6 +207,7 @@ class ReconcilerLabRun:
         self.is_writing = False  # the writes that broke a rule are in progress; the animation should show them
         self.neglected: LabFailure | None = None  # describes the latest call that has left dead tasks alone
         self.calls: list[PastCall] = []
+        self.call_notes: dict[HandlerCall | None, list[str]] = {}  # the state and variables of each traced call
         self.steps: list[tuple[Micros, str]] = []  # the description of each action
         self.crash_due = ""  # that of the crash point that has just been reached
         self._crash_point: dict[str, Any] = {}
@@ -284,12 +288,15 @@ def run(
         lab_run.execute()
     del StudentOrchestrator.run  # so that the run can be freed
     failure, trace = lab_run.failure, lab_run.simulation.trace
-    actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in sorted(lab_run.steps, key=lambda step: step[0])]
+    steps = sorted(lab_run.steps, key=lambda step: step[0])
+    actions = [f"{at / SECOND:6.3f} s  {text}" for at, text in steps]
     broken = lab_run.broken()
-    if broken and broken[0].rule is not ENDLESS:
-        explained = broken[0]._replace(notes=(*describe_lost_memory(submission, lab_run.calls), *broken[0].notes))
+    if broken and broken[0].rule is not ENDLESS and (lost := describe_lost_memory(submission, lab_run.calls)):
+        explained = broken[0]._replace(notes=(*lost, *broken[0].notes))
         failure = explained if failure is broken[0] else failure
         broken[0] = explained
+    elif failure:
+        failure = failure._replace(notes=(*failure.notes, *lab_run.call_notes.get(failure.call, ())))
     if recording is None or lab_run.log is None:
         return LabOutcome(failure, actions, broken=broken)
     now, last = lab_run.simulation.now, trace.events[-1]
@@ -298,9 +305,12 @@ def run(
     if failure is None:
         page = page_of_pass(trace, now, actions, viewer_data)
     else:
-        lab_run.note(f"{failure.rule}: {failure.details}")
+        explanation = failure.explanation(broken)
+        lab_run.log.note_failure(failure, explanation)
+        past_steps = [(at, text) for at, text in reversed(steps) if at <= failure.at]
+        viewer_data["causes"] = [*failure.viewer_causes(explanation), *past_steps]
         trace.record(RunEnded("a rule is broken"), now, last.seq if last.at == now else 0)
-        page = page_of_failure(trace, failure.rule, failure.details, actions, viewer_data, failure.line)
+        page = page_of_failure(trace, failure.rule, failure.details, actions, viewer_data, failure.faulty_line)
     return LabOutcome(failure, actions, page, LOG_HEADING + lab_run.log.text(), broken)
 
 

@@ -39,6 +39,12 @@ class LabFailure(NamedTuple):
     def lines(self) -> list[str]:
         return [str(self.rule), f"at {self.at / 1e6:.3f} s: {self.details}", *self.notes]
 
+    @property
+    def faulty_line(self) -> int:
+        """`line`, or 0 if code is missing, so that `line` is only the start of the handler."""
+        trace = self.call.trace if self.call else None
+        return 0 if trace and self.line == trace.first_line else self.line
+
     def lines_as_cause(self) -> list[str]:
         return [f"a possible cause, {self.lines()[1]}", *self.notes[1:]]
 
@@ -46,6 +52,12 @@ class LabFailure(NamedTuple):
         """Return the notes, and the possible causes among the other failures of the same run."""
         causes = [other for other in broken if self.rule not in (other.rule, other.may_follow_from)]
         return [*self.notes, *(line for cause in causes for line in cause.lines_as_cause())]
+
+    def viewer_causes(self, explanation: list[str]) -> list[tuple[Micros, str]]:
+        """Return the rows under "Why?" in the animation: each line, joined with the indented lines below it."""
+        at = self.call.at if self.call else self.at
+        text = "\n".join(explanation).replace(":\n  ", ": ").replace("\n  ", " · ")
+        return [(at, row) for row in text.splitlines()]
 
 
 class LabOutcome(NamedTuple):

@@ -4,11 +4,13 @@ import re
 from pathlib import Path
 
 import pytest
+from playwright.sync_api import expect
 
 from swarmsim.lab import reconciler_rules, reconciler_run
 from swarmsim.lab.check import StageJob, StageResult, check_stage
 from swarmsim.lab.reconciler_schedules import SCHEDULES
 from swarmsim.lab.submission import Submission
+from tests.analysis.web.driver import chromium, tab
 from . import bugs
 
 #: Passes on to the correct solution only what it has seen change. `{hide}` conceals the rest.
@@ -151,3 +153,31 @@ def test_a_limit_of_20_retries_breaks_convergence(tmp_path: Path, stage: str, ca
     outcome = reconciler_run.run(Submission(str(file)), stage, scenario, 1, False)
 
     assert [failure.rule for failure in outcome.broken] == [reconciler_rules.CONVERGENCE]
+
+
+@pytest.mark.slow
+def test_the_animation_and_the_log_name_the_lost_variable(tmp_path: Path) -> None:
+    file, animation = tmp_path / "reconciler.py", tmp_path / "animation.html"
+    file.write_text(bugs.source("reconciler") + REACTS_TO_CHANGES.format(hide=MISSED_CHANGES["ended_before"]))
+    seed = reconciler_run.RUNS - list(SCHEDULES["leader-change"]).index("a container dies, before write 1")
+
+    result = check_stage(StageJob("reconciler", str(file), "leader-change", [seed], explain=True))
+
+    assert all(line in result.log for line in result.reasons[2 : result.reasons.index("smallest scenario:")])
+    animation.write_text(result.page, encoding="utf-8")
+    with chromium() as browser, tab(browser, animation.as_uri()) as page:
+        expect(page.locator("#why")).to_contain_text("lacks what the old one remembered: self.ended_before = []")
+        expect(page.locator("#why-end")).to_be_empty()
+        expect(page.locator("#explanation")).not_to_contain_text("See line")
+
+
+@pytest.mark.parametrize("mistake", ["self.stop_task(live[0])", "1 / 0", "return"])
+def test_a_report_shows_the_tasks_with_their_nodes_and_the_variables(tmp_path: Path, mistake: str) -> None:
+    file = tmp_path / "reconciler.py"
+    hide = f"if live and service.replicas == 7: self.note = 'mine'; {mistake}"
+    file.write_text(bugs.source("reconciler") + REACTS_TO_CHANGES.format(hide=hide))
+
+    result = check_stage(StageJob("reconciler", str(file), "replicas", [reconciler_run.RUNS], explain=True))
+
+    assert any(re.match(r"  actual:  web.1 on w\d, .* \(running", line) for line in result.reasons)
+    assert "  self.note = 'mine'" in result.reasons
