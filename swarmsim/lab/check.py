@@ -127,7 +127,8 @@ def check(
 def explain_costliest(lab: str, result: StageResult) -> StageResult:
     """Return the result with a report on the rule that costs its points.
 
-    A stage reports its most severe rule, but an earlier stage may have paid for that, or a teacher made it cheaper.
+    A stage reports the rule that is closest to a severe mistake. But an earlier stage may have paid for that rule, a
+    teacher may have made it cheaper, or it may cause a stall that costs more.
     """
     seeds = [broken.seed for broken in result.broken if broken.rule == result.costliest_rule]
     if not seeds or result.rule in (result.costliest_rule, ENDLESS):
@@ -262,7 +263,7 @@ class _Tally:
 
         def rank(rule: Rule) -> tuple[bool, Severity, bool, int]:
             failures = self.failures[rule]
-            return rule is ENDLESS, rule.severity, any(failure.call for failure in failures.values()), len(failures)
+            return rule is ENDLESS, rule.priority, any(failure.call for failure in failures.values()), len(failures)
 
         return max(self.failures, key=rank)
 
