@@ -186,21 +186,9 @@ def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> A
     """Return the value of one key of a service or of another object."""
     key = _API_KEYS.get(key, key)
     if key in _COMMAND_KEYS and value:
-        items = value.split() if isinstance(value, str) else value
-        arguments = [str(item) for item in items]
-        kept = arguments[:1] if key == "test" and arguments[:1] in (["CMD"], ["CMD-SHELL"], ["NONE"]) else []
-        kept += [item for item in arguments if _SIMULATED_ARGUMENT.fullmatch(item)]
-        if kept == arguments:
-            return value
-        return [*(kept or ["CMD"] * (key == "test")), hide(key, arguments)]
-    if key in _PAIR_KEYS:
-        if isinstance(value, Mapping):
-            named = ((_name(name, hide), item) for name, item in value.items())
-            return {name: _pair_value(key, name, item, hide) for name, item in named}
-        if isinstance(value, list):
-            pairs = (str(item).partition("=") for item in value)
-            split = ((_name(name, hide), equals, item) for name, equals, item in pairs)
-            return [name + equals + _pair_value(key, name, item, hide) for name, equals, item in split]
+        return _hidden_command(key, value, hide)
+    if key in _PAIR_KEYS and isinstance(value, Mapping | list):
+        return _hidden_pairs(key, value, hide)
     if isinstance(value, Mapping) and key != "x-sim":
         inner = {name: item for name, item in value.items() if not str(name).startswith("x-")}
         return {name: _without_secrets(name, item, hide) for name, item in inner.items()}
@@ -209,6 +197,27 @@ def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> A
     if str(key).startswith("x-") and key != "x-sim":
         return hide(key, value)
     return _USER_IN_URL.sub(placeholder_for("user"), value) if isinstance(value, str) else value
+
+
+def _hidden_command(key: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
+    """Return a command with one placeholder for all arguments that the simulation does not read."""
+    items = value.split() if isinstance(value, str) else value
+    arguments = [str(item) for item in items]
+    kept = arguments[:1] if key == "test" and arguments[:1] in (["CMD"], ["CMD-SHELL"], ["NONE"]) else []
+    kept += [item for item in arguments if _SIMULATED_ARGUMENT.fullmatch(item)]
+    if kept == arguments:
+        return value
+    return [*(kept or ["CMD"] * (key == "test")), hide(key, arguments)]
+
+
+def _hidden_pairs(key: str, value: Mapping[str, Any] | list[Any], hide: Callable[[str, Any], str]) -> Any:
+    """Return variables, labels or options in the form that they have: a mapping, or a list of `NAME=VALUE`."""
+    if isinstance(value, Mapping):
+        named = ((_name(name, hide), item) for name, item in value.items())
+        return {name: _pair_value(key, name, item, hide) for name, item in named}
+    pairs = (str(item).partition("=") for item in value)
+    split = ((_name(name, hide), equals, item) for name, equals, item in pairs)
+    return [name + equals + _pair_value(key, name, item, hide) for name, equals, item in split]
 
 
 def _setting(path: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
