@@ -82,7 +82,8 @@ class Result:
     #: Gives more verdicts on a run whose other verdicts pass. It must not read `verdicts`.
     further_judge: Callable[[Result], list[Verdict]] | None = None
     restarts: int | None = None  # how often the user's controller was started again; None if there is none
-    #: The verdicts from the time when the controller stopped. They replace those on the whole run.
+    #: Verdicts that replace those on the whole run: the ones from the time when the controller stopped, and the ones
+    #: with a caveat from `analysis/judging/program_expectations.py`.
     verdicts_at_stop: tuple[Verdict, ...] = ()
     is_in_doubt: bool = False  # the user's command did not run as it really would, so a FAIL of the swarm is UNKNOWN
 

@@ -15,7 +15,7 @@ are not the user's. `program_expectations.py` chooses the expectations that judg
 
 `runner.result.Result.verdicts` is the finished list, and every command gets its `Result` from `tools/judged_run.py`.
 
-Twelve mechanisms soften or qualify a verdict, in this order. Do not add another. Those in `explain.py` change only the
+These mechanisms soften or qualify a verdict, in this order. Do not add another. Those in `explain.py` change only the
 outcome and the verdict *invariants*: a check or expectation that failed still fails, unless a script's excuse applies.
 A strict run that accepts one mechanism can still fail by another, as when a waived *convergence* hides a limitation.
 
@@ -26,6 +26,8 @@ A strict run that accepts one mechanism can still fail by another, as when a wai
     caveat               checks/expectations   a PASS says what it leaves out      fails
     nothing_happens      checks/expectations   no warning that it was not tested   accepts it
     violates             checks/__init__.py    the check's FAIL becomes PASS       accepts it
+    verdicts_at_stop     runner/result.py      verdicts are replaced (see below)   judges the replacements
+    is_in_doubt          runner/result.py      a FAIL becomes UNKNOWN              does not pass, like any other run
     unsatisfiable        explain.py            the problem is no violation         fails if a service is left down
     limitation           explain.py            the problem is no violation         fails
     not judged           explain.py            the problem is no violation         fails
@@ -34,4 +36,8 @@ A strict run that accepts one mechanism can still fail by another, as when a wai
                                                and *applications* are dropped
     warning              checks/warnings.py    names input that had no effect      fails for the kinds in `MISSED`
     reservation          checks/reservations   the summary of a PASS mentions it   accepts it
+
+Two of them are fields of `Result` that serve only a user's program. `verdicts_at_stop` has the verdicts from the time
+when a controller stopped, and those to which `program_expectations.py` has added a caveat. `is_in_doubt` means that the
+program did not run as it really would. It also applies to the final verdicts, except for the program's own.
 """

@@ -82,10 +82,15 @@ class Progress:
     )
 
     def __init__(self, next_index: int, inflights: Inflights, is_learner: bool = False) -> None:
+        #: The highest index known to be replicated on the member.
         self.match_index = 0
+        #: The index of the next entry to send. Always greater than `match_index`.
         self.next_index = next_index
+        #: The messages with entries that the member has not acknowledged. Used only in REPLICATE.
         self.inflights = inflights
+        #: Whether the member receives the log without counting towards a quorum.
         self.is_learner = is_learner
+        #: Whether the member has responded since the leader last checked its quorum.
         self.recent_active = True  # a new member must not fail CheckQuorum before it can respond
         self.restart(0, next_index)
 
@@ -105,7 +110,7 @@ class Progress:
         return clone
 
     def _enter(self, state: ProgressState) -> None:
-        self.paused = False
+        self.paused = False  # whether entries are held back, because a probe is unanswered or the window is full
         self.pending_snapshot = 0  # the index of the snapshot that is being sent, or 0
         self.state = state
         self.inflights.clear()
