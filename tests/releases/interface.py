@@ -4,6 +4,8 @@
 
     python -m tests.releases.interface
 
+A new attribute is recorded only if the manual names it, because each recorded line is a promise to keep it.
+
 The module imports nothing from the tests, so it also runs with an earlier release on the path.
 """
 
@@ -12,9 +14,10 @@ from __future__ import annotations
 import inspect
 import json
 import os
+import re
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
@@ -24,6 +27,7 @@ from typing import Any
 import swarmsim
 
 RELEASED = Path(__file__).with_name("released.txt")
+MANUAL = Path(__file__).parents[2] / "docs"
 
 #: The modules whose classes are public, by paths that work in every release. A release may lack some of them.
 _MODULES = ("swarmsim", "swarmsim.components", "swarmsim.trace.events", "swarmsim.lab.raft", "swarmsim.lab.reconciler")
@@ -70,6 +74,18 @@ def attributes() -> Iterator[str]:
         names = {name for base in own for name in (*vars(base), *inspect.get_annotations(base))}
         names |= set(vars(instances[cls])) if cls in instances else set()
         yield from (f"attribute {path}.{name}" for name in names if not name.startswith(("_", "model_")))
+
+
+def documented(lines: Iterable[str], manual: Path = MANUAL) -> set[str]:
+    """Return the lines of those attributes that a page shows as code, if that page also names their class."""
+    found: set[str] = set()
+    paths = {line: line.partition(":")[2].split(".") for line in lines}
+    for page in manual.rglob("*.md"):
+        text = page.read_text(encoding="utf-8")
+        code = " ".join(re.findall(r"```.*?```|`[^`]+`", text, re.DOTALL))
+        words, names = set(re.findall(r"\w+", text.lower())), set(re.findall(r"\w+", code))
+        found |= {line for line, (owner, name) in paths.items() if owner.lower() in words and name in names}
+    return found
 
 
 def _public_classes() -> Iterator[tuple[str, type]]:
@@ -136,5 +152,5 @@ def released() -> set[str]:
 
 
 if __name__ == "__main__":
-    lines = released() | {*attributes(), *options(), *json_keys()}
+    lines = released() | {*documented(attributes()), *options(), *json_keys()}
     RELEASED.write_text("".join(f"{line}\n" for line in sorted(lines)), encoding="utf-8")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from importlib import import_module
+from pathlib import Path
 
 import pytest
 
@@ -26,6 +27,15 @@ def test_every_released_attribute_exists() -> None:
             missing.add(path)
 
     assert missing == set()
+
+
+def test_a_release_records_only_the_attributes_that_the_manual_names(tmp_path: Path) -> None:
+    page = "A `Result` has `passed`, and may be excused.\n```python\nresult.digest\n```\n"
+    (tmp_path / "page.md").write_text(page, encoding="utf-8")
+    named = {"attribute swarmsim:Result.passed", "attribute swarmsim:Result.digest"}
+    others = {"attribute swarmsim:Result.excused", "attribute swarmsim:Cluster.digest"}
+
+    assert interface.documented(named | others, tmp_path) == named
 
 
 def test_every_released_option_exists() -> None:
