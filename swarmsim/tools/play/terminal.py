@@ -35,7 +35,7 @@ def _output(command: CommandKeys, simulation: Simulation, where: str) -> str:
         errors = {recorded.event.entry: recorded.event.error for recorded in simulation.trace.of(StepAnswered)}
         if command.entry not in errors:
             raise SwarmsimError(f"{where}: no entry named `{command.entry}` is answered by the end of this step")
-        return errors[command.entry] or "(succeeded)"
+        return errors[command.entry] or simulation.timeline.sent_specs.printed.get(command.entry, "(succeeded)")
     table = _table(command.run, History(simulation.trace), simulation.now, where)
     try:
         return table if Daemon(simulation.cluster, command.node).view() else "(waits for a leader)"
