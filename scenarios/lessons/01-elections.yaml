@@ -138,6 +138,7 @@ x-lesson:
     start: 100ms
     allow: [campaign, partition, drop_message, end]
     wait: 300ms
+    wait_before: {end: 50ms}
     goals:
       - text: m3 wins an election.
         check: [{event: BecameLeader, node: m3}]

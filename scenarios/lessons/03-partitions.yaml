@@ -111,6 +111,7 @@ x-lesson:
     start: 100ms
     allow: [propose, partition, campaign, drop_message, end]
     wait: 600ms
+    wait_before: {end: 500ms}
     goals:
       - text: A leader has accepted `x=9`.
         check: [{entry: x=9, ever_stored: 1..}]

@@ -155,6 +155,7 @@ x-lesson:
     start: 100ms
     allow: [propose, partition, crash, campaign, drop_message, end]
     wait: 500ms
+    wait_before: {end: 50ms, campaign: 20ms}
     goals:
       - text: Raft's safety is violated, because a leader lacks a committed entry.
         check: [{violates: raft safety}]

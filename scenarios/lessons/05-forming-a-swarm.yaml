@@ -3,11 +3,11 @@ cluster: {managers: [m1], workers: [w1, w2, w3], swarm: none, probes: exact}
 duration: 70s
 timeline:
   - {at: 1s, init_swarm: m1}
-  - {at: 5s, join_token: worker, name: old-token}
-  - {at: 6s, join: w1, token: old-token, name: first-join}
+  - {at: 5s, join_token: worker, name: step-2}
+  - {at: 6s, join: w1, name: first-join}
   - {at: 10s, join_token: worker, rotate: true, name: new-token}
-  - {at: 11s, join: w2, token: old-token, refused: A valid join token is necessary, name: refused-join}
-  - {at: 25s, join: [w2, w3], token: new-token, name: second-join}
+  - {at: 11s, join: w2, token: step-2, refused: A valid join token is necessary, name: refused-join}
+  - {at: 25s, join: [w2, w3], name: second-join}
   - {at: 30s, promote: w1}
   - {at: 40s, crash: w1}
 expect:
@@ -25,12 +25,15 @@ x-lesson:
     container: A running copy of an image, kept apart from the other programs on its host.
     port: The number at which a program on a host accepts network connections.
     swarm: A group of Docker hosts that act as one cluster.
+    swarm mode: The part of Docker that runs a swarm. It is off until a host creates or joins one.
     node: A host that belongs to a swarm.
     manager: A node that stores the swarm's state with Raft. One manager is the leader.
     worker: A node that runs containers but has no vote in Raft.
     certificate: A signed document that states a node's identity and role.
     certificate authority: The signer of all certificates of a swarm. Every manager has its key, and the leader does the signing.
     join token: A password with which a host gets its first certificate.
+    task: The order to run one container on a node.
+    gossip: A way to spread news, in which each node tells a few others.
     quorum: More than half of the managers.
   steps:
     - title: Docker in four words
@@ -42,16 +45,18 @@ x-lesson:
         - A **container** is a running copy of an image, kept apart from the other programs on its computer.
         - **Docker** is the program that starts and stops containers on one computer, or host.
         - A **port** is the number at which a program accepts network connections, such as 80 for a web server.
+      commands:
+        - {node: m1, run: docker node ls}
       until: 500ms
       seconds: 1
-      result: Each box is a host that runs Docker. If one fails, its containers are gone, and no other host takes over. A swarm changes that.
+      result: Each box is a host that runs Docker. If one fails, no other host takes over. **Swarm mode** changes that, but it is still off, so Docker refuses the command.
       facts: [{leader: none}]
     - title: The first node
       text: |
         These four hosts run Docker but know nothing of each other. A **swarm** joins hosts into one cluster, in which each
         is a **node**. **Managers** store the swarm's state with Raft. **Workers** only run containers.
 
-        We run `docker swarm init` on m1.
+        We run `docker swarm init` on m1, which turns on swarm mode.
       ask: m1 is the only manager. Can it become the Raft leader?
       choices: ["Yes", "No, Raft needs at least three servers"]
       answer: 1
@@ -73,13 +78,13 @@ x-lesson:
 
         We run `docker swarm join` on w1 with the worker token.
       commands:
-        - {node: m1, run: docker swarm join-token worker, entry: old-token}
+        - {node: m1, run: docker swarm join-token -q worker, entry: step-2}
         - {node: w1, run: docker swarm join --token TOKEN m1, entry: first-join}
         - {node: m1, run: docker node ls}
       until: 9s
       seconds: 4
       result: |
-        The token contains two things. A fingerprint of the certificate authority proves to w1 that this is the right swarm.
+        After `SWMTKN-1`, the token has two parts. A fingerprint of the certificate authority proves to w1 that this is the right swarm.
         A secret proves to m1 that w1 was invited.
 
         m1 signed a worker certificate, with which w1 opens an encrypted connection.
@@ -93,7 +98,7 @@ x-lesson:
       choices: [w1 is thrown out and w2 is refused, w1 stays and w2 joins, w1 stays and w2 is refused]
       answer: 3
       commands:
-        - {node: m1, run: docker swarm join-token --rotate worker, entry: new-token}
+        - {node: m1, run: docker swarm join-token --rotate -q worker, entry: new-token}
         - {node: w2, run: docker swarm join --token OLD_TOKEN m1, entry: refused-join}
       until: 24s
       seconds: 6
@@ -133,12 +138,14 @@ x-lesson:
     - title: Asking a worker
       scenario:
         cluster: {managers: [m1, m2, m3], workers: [w1], swarm: null}
+        services: {web: {image: "web:1"}}
         timeline:
           - {at: 3s, leave: m3, refused: participating as a manager, name: refused-leave}
           - {at: 5s, demote: m3}
           - {at: 21s, leave: m3, name: worker-leaves}
           - {at: 46s, remove_node: m3}
           - {at: 48s, promote: w1}
+          - {at: 56s, create: web}
       text: Here is a healthy swarm with three managers. We type `docker node ls` on the worker w1.
       ask: What does w1 do?
       choices: [It lists all nodes, It asks a manager, It refuses]
@@ -184,6 +191,21 @@ x-lesson:
       seconds: 4
       result: The swarm has three managers again. To come back, m3 would need a join token and a new certificate.
       facts: [{members: 3, of: 3}]
+    - title: Who runs the containers?
+      text: All three nodes are managers now. We create a service with one **task**, the order to run one container.
+      ask: Does the container start without a worker?
+      choices: ["Yes, on a manager", "No, it waits for a worker"]
+      answer: 1
+      commands:
+        - {node: m1, run: "docker service create --name web web:1", entry: create}
+        - {node: m1, run: docker service ps web}
+      until: 60s
+      seconds: 4
+      result: |
+        By default, managers run containers too. Lessons 6 and 7 **drain** their managers, so that only workers get tasks.
+
+        Nodes tell each other the addresses of their containers by **gossip**, without Raft. Lesson 9 explains how.
+      facts: [{members: 3, of: 3}, {service: web, running: 1}]
   challenge:
     title: Survive the loss of m1
     text: |
@@ -194,12 +216,13 @@ x-lesson:
     start: 1s
     allow: [promote, demote, crash]
     wait: 60s
+    wait_after: {promote: 5s, demote: 15s}
     goals:
       - text: m1 has crashed.
         check: [{event: HostCrashed, node: m1}]
       - text: Another node is the leader.
         check: [{leader: [w1, w2, w3]}]
-    hint: The managers that are left must be more than half of all managers. Let a few seconds pass after a promotion.
+    hint: The managers that are left must be more than half of all managers.
     explanation: Promote two workers, wait until they are managers, and crash m1. Two of three managers are a quorum and elect a new leader.
     solution:
       - {at: 1s, promote: w1}

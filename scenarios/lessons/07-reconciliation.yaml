@@ -155,6 +155,7 @@ x-lesson:
     start: 5s
     allow: [scale, drain, activate, kill]
     wait: 15s
+    wait_after: {scale: 3s, drain: 3s}
     goals:
       - text: Each worker runs exactly two containers.
         check: [{node: [w1, w2, w3], running: 2}]

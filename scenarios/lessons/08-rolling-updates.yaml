@@ -100,9 +100,10 @@ x-lesson:
     start: 4s
     allow: [update, scale, rollback]
     wait: 30s
+    wait_after: {scale: 3s, update: 5s}
     goals:
       - text: The update is complete, and only `api:2` runs.
-        check: [{image: "api:2", running: 1..}, {image: "api:1", running: 0}, {service: api, update: completed}]
+        check: [{image: "api:2", running: 1..}, {image: "api:1", running: 0}]
       - text: At least one container of `api` was running at all times.
         check: [{service: api, running: 1.., from: 4s}]
     hint: With the default order, the old container stops first. Change the order, or make sure that it is not the only one.

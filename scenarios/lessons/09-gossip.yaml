@@ -107,6 +107,7 @@ x-lesson:
     start: 5s
     allow: [partition, crash, end]
     wait: 30s
+    wait_before: {end: 30s}
     goals:
       - text: w4 has declared w1 dead.
         check: [{event: PeerDeclaredDead, node: w4, peer: w1}]

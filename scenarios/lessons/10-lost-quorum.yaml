@@ -88,6 +88,7 @@ x-lesson:
     start: 30s
     allow: [init_swarm, promote, demote, remove_node, scale]
     wait: 90s
+    wait_after: {init_swarm: 10s, promote: 5s, demote: 5s}
     goals:
       - text: The swarm has a leader.
         check: [{leader: any}]

@@ -88,6 +88,7 @@ x-lesson:
     start: 80ms
     allow: [propose, crash, partition, end]
     wait: 400ms
+    wait_after: {propose: 25ms}
     goals:
       - text: s2 has installed a snapshot.
         check: [{event: SnapshotInstalled, node: s2}]

@@ -117,11 +117,12 @@ x-lesson:
     text: |
       s3 has failed for good. Make the cluster able to survive one more failure, with three members that all work.
 
-      Click a server to add it to the members or to remove it. Press Play after each change: the leader takes one at a time.
+      Click a server to add it to the members or to remove it. The leader takes one change at a time, so the clock advances after each.
     scenario: {timeline: [{at: 10ms, crash: s3}]}
     start: 80ms
     allow: [change_members]
     wait: 400ms
+    wait_after: {change_members: 80ms}
     goals:
       - text: The cluster has exactly three members, and all are running.
         check: [{members: 3, of: 3}]

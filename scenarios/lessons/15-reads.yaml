@@ -94,6 +94,7 @@ x-lesson:
     start: 80ms
     allow: [read, propose, partition, campaign, end]
     wait: 200ms
+    wait_after: {campaign: 50ms, propose: 50ms}
     goals:
       - text: s3 has led a term, and is the only server that has answered a read.
         check:
@@ -104,7 +105,7 @@ x-lesson:
       - text: A read was stale.
         check: [{violates: raft safety}]
     hint: A follower asks the leader, so s3 has to believe that it leads. Then the others must commit something without it.
-    explanation: Time s3 out and let it win. Cut it off, wait until the others have a new leader, and propose a value there. Once that is committed, read from s3.
+    explanation: Time s3 out and let it win. Cut it off, time another server out, and propose a value to that new leader. Once that is committed, read from s3.
     solution:
       - {at: 80ms, campaign: s3}
       - {at: 150ms, partition: s3}

@@ -12,7 +12,7 @@ settings that are sent to the page (`Viewer.setup`) have the current lesson and 
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from swarmsim.analysis.checks import FAIL, TimelineCheck
@@ -28,7 +28,7 @@ from .conditions import Evidence
 from .lessons import Attempt, Challenge, Lesson, load_lesson
 from .playground import Playground, static
 from .session import SessionBranch
-from .viewer import Answer, Request, error_text, required
+from .viewer import Answer, Request, action_of, error_text, required
 
 CHALLENGE = -1
 LOCAL_START = 'openClassroom(LESSONS, httpTransport("api"));'
@@ -107,10 +107,6 @@ class Classroom(Playground):
         self._check_allowed(["end"], at)
         super().end(index, at)
 
-    def op_end(self, request: Request) -> None:
-        self._check_allowed(["end"], self._time(request))
-        super().op_end(request)
-
     def resume(self, branch: SessionBranch) -> None:
         self._check_allowed([], branch.now)
         for taken in branch.user_actions:
@@ -131,14 +127,15 @@ class Classroom(Playground):
 
     # -- challenges --
     def attempt(self, actions: Attempt) -> None:
-        """Start the challenge again and take these actions, as a student would."""
+        """Start the challenge again and take these actions at their own times, without further waits."""
         challenge = self.challenge
         self.load(challenge.scenario)
         self.simulation.advance_to(challenge.keys.start)
         for at, action in actions:
             self.simulation.advance_to(max(at, self.simulation.now))
             if "end" in action:
-                self.op_end({"entry": action["end"]})
+                self._check_allowed(["end"], self.simulation.now)
+                super().op_end({"entry": action["end"]})
             else:
                 self.act(self.simulation.now, action)
 
@@ -158,7 +155,30 @@ class Classroom(Playground):
             raise SwarmsimError("this run is too long to be checked; start over")
         return Evidence(result, self.recording, since)
 
+    def _with_waits(self, operation: Callable[[Request], None], request: Request, verbs: list[str]) -> None:
+        """Take a student's action between the challenge's `wait_before` and `wait_after`.
+
+        While the clock is paused, an action would otherwise begin before the previous one has taken effect. An action
+        at a past time is not delayed, because the student has chosen that time.
+        """
+        if self.lesson is None:
+            operation(request)
+            return
+        keys, at = self.challenge.keys, self._time(request)
+        self._check_allowed(verbs, at)
+        if self.user_actions and at == self.simulation.now:
+            at = max(at, self.user_actions[-1].at + sum(keys.wait_before.get(verb, 0) for verb in verbs))
+            self.simulation.advance_to(at)
+        operation({**request, "at": at})
+        self.simulation.advance(sum(keys.wait_after.get(verb, 0) for verb in verbs))
+
     # -- operations --
+    def op_act(self, request: Request) -> None:
+        self._with_waits(super().op_act, request, _verbs(action_of(request)))
+
+    def op_end(self, request: Request) -> None:
+        self._with_waits(super().op_end, request, ["end"])
+
     def op_lesson(self, request: Request) -> None:
         self.open(required(request, "name", str), required(request, "step", int))
 

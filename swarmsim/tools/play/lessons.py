@@ -126,6 +126,16 @@ class ChallengeKeys(_Keys):
         description="The [goals](#goals). The student is told what was seen for each unmet one."
     )
     wait: Time = Field(description="**Check** judges the goals once this much time has passed since the last action.")
+    wait_after: dict[Text, Time] = Field(
+        default={},
+        description="The time that passes after an action of the student, even while the clock is paused, such as "
+        "`{promote: 5s}`.",
+    )
+    wait_before: dict[Text, Time] = Field(
+        default={},
+        description="The least time from the student's previous action to this one, such as `{end: 500ms}`. An `end` "
+        "does not count as a previous action. If the student is faster, the clock advances first.",
+    )
     hint: Text = Field(description="A hint that the student can open.")
     explanation: Text = Field(description="Shown after the challenge is passed, and with the solution.")
     solution: Annotated[list[YamlDict], Field(min_length=1)] = Field(
@@ -332,6 +342,9 @@ class _LessonReader:
             if verb not in verbs:
                 advice = suggest(verb, verbs, "see `swarmsim list faults` and `swarmsim list steps`")
                 self.problems.add((*path, "allow"), f"unknown action {describe_value(verb)}; {advice}")
+        for key, waits in {"wait_before": keys.wait_before, "wait_after": keys.wait_after}.items():
+            for verb in sorted(waits.keys() - keys.allow):
+                self.problems.add((*path, key), f"{describe_value(verb)} is not listed in `allow`")
         goals = [
             self._conditions(goal.check, scenario, (*path, "goals", i, "check")) for i, goal in enumerate(keys.goals)
         ]

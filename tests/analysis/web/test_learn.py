@@ -344,6 +344,37 @@ def test_a_workers_refusal_appears_only_after_the_prediction(started: Browser) -
         assert s.page.evaluate("document.documentElement.scrollWidth <= innerWidth")
 
 
+def test_promotions_finish_while_the_clock_is_paused(started: Browser) -> None:
+    with student(started, "05-forming-a-swarm", "#lesson=05-forming-a-swarm&step=challenge") as s:
+        for workers in (["w1"], ["w1", "w2"]):
+            for name in workers:
+                s.choose(name, "Promote to manager")
+            s.choose("m1", "Crash")
+
+            assert s.passes() is (len(workers) == 2)
+            s.press("Start over")
+
+
+def test_a_join_token_is_printed_and_fits_on_a_phone(started: Browser) -> None:
+    with student(started, "05-forming-a-swarm", "#lesson=05-forming-a-swarm&step=2", viewport=PHONE) as s:
+        s.watch()
+
+        expect(s.page.locator(".terminal")).to_contain_text(re.compile(r"SWMTKN-1-\w+-\w+"))
+        expect(s.page.locator("#stage")).not_to_contain_text("token of")
+        assert s.page.eval_on_selector(".terminal", "(e) => e.scrollWidth <= e.clientWidth")
+
+
+@pytest.mark.parametrize(
+    ("step", "shown"),
+    [(0, "not a swarm manager.*docker swarm init.*Swarm mode"), (10, r"web\.1 +m\d +Running.*gossip.*Lesson 9")],
+)
+def test_the_first_lesson_on_swarms_shows_the_basics(started: Browser, step: int, shown: str) -> None:
+    with student(started, "05-forming-a-swarm", f"#lesson=05-forming-a-swarm&step={step}") as s:
+        s.watch()
+
+        expect(s.page.locator(".result-text")).to_contain_text(re.compile(shown, re.DOTALL))
+
+
 def test_the_lesson_on_reconciliation_ends_at_the_lab(started: Browser) -> None:
     with student(started, "07-reconciliation", "#lesson=07-reconciliation&step=challenge") as s:
         rebalance(s, True)

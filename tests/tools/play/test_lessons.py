@@ -295,6 +295,7 @@ def test_check_finds_a_lesson_that_does_not_work(
         ("{leader: m1}", "{entry: x=1}", 17, "say how many servers"),
         ("{leader: m1}", "{entry: x=1, comitted: 1}", 17, "did you mean `committed`?"),
         ("{leader: m1}", "{convergence: waived}", 17, "cannot be a condition"),
+        ("wait: 1s", "wait: 1s\n    wait_after: {crash: 1s}", 24, "`crash` is not listed in `allow`"),
         ("allow: [propose]", "allow: [propse]", 22, "did you mean `propose`?"),
         ("[{at: 200ms, propose: m1, value: y", "[{at: 50ms, propose: m1, value: y", 27, "must not be before 100ms"),
     ],
