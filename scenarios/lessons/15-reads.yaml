@@ -94,7 +94,8 @@ x-lesson:
     start: 80ms
     allow: [read, propose, partition, campaign, end]
     wait: 200ms
-    wait_after: {campaign: 50ms, propose: 50ms}
+    wait_before: {partition: 50ms}
+    wait_after: {campaign: 25ms, propose: 50ms}  # a campaign is won by then, but has committed nothing
     goals:
       - text: s3 has led a term, and is the only server that has answered a read.
         check:
