@@ -106,7 +106,8 @@ def assumptions(history: History) -> Iterator[str]:
     counted = {name for path in application.entry_points for name in path.services}
     uncounted = [name for name in services_by_downtime(history) if name not in counted and history.downtime[name].down]
     if counted and uncounted:
-        yield f"No entry point is known to need {join_and(uncounted, 4)}; if one does, add `needs`."
+        advice = "If another service depends on one, add it to that service's `x-sim: {needs: […]}`."
+        yield f"The uptime of the entry points ignores {join_and(uncounted, 4)}. {advice}"
     if any(path.has_outside_proxy for path in application.entry_points):
         yield "A proxy outside the stack is assumed to be up; add its file with --with-stack."
 
@@ -133,7 +134,7 @@ def notes(history: History) -> Iterator[str]:
 
 def describe_shares(by_cause: Mapping[str, float], by_entry: Mapping[str, float]) -> str:
     """List the causes of a time down. The entries follow, unless their names are only the verbs of those causes."""
-    text = f"time down from {_format_shares(by_cause)}"
+    text = f"the downtime was caused by {_format_shares(by_cause)}"
     verbs = {cause.partition(":")[0] for cause in by_cause}
     return text if verbs.issuperset(by_entry) else f"{text}; by entry: {_format_shares(by_entry)}"
 
