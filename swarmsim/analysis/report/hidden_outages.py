@@ -46,7 +46,9 @@ _FAILS_CHECKS = "`docker inspect` of the container on {node} shows its failed he
 _NEED_UNMET = "a request to {service} shows that it fails without {needs}"
 _NOT_LISTENING = "a request shows that the container on {node} accepts no connections yet"
 _EXITED = "`docker ps -a` on {node} shows that the container has exited"
-_NODE_DOWN = "`docker node ls` shows {node} as Down from {since}, and `docker service ps {service}` lists the lost tasks"
+_NODE_DOWN = (
+    "`docker node ls` shows {node} as Down from {since}, and `docker service ps {service}` lists the lost tasks"
+)
 _NODE_READY = "{node} is not marked Down, but a request from another node to its task gets no answer"
 _TASKS = "`docker service ps {service}` shows the tasks that have stopped or are waiting"
 _BY_OBSTACLE = {
