@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from swarmsim.tools.scripts.runs import SCRIPT_RERUNS
+from swarmsim.tools.scripts.command import SCRIPT_RERUNS
 from swarmsim.tools.suite.crash_points import MAX_POINTS
 
 

@@ -39,6 +39,8 @@ TIME_LIMIT: Micros = 1_200_000_000
 MAX_START_DELAY: Micros = 300_000_000
 #: The time before a command starts again, as in Swarm's default restart policy.
 RESTART_DELAY: Micros = 5_000_000
+#: At a crash point, a script that was killed or exits with an error is run again up to this many times.
+SCRIPT_RERUNS = 3
 #: A controller moves to another manager when its own has been down for this long, about when Swarm would move a task.
 MOVE_DELAY: Micros = 20_000_000
 
@@ -50,7 +52,6 @@ class CommandSession:
         self.server, self.clock, self.environment = server, clock, CommandEnvironment(server, folder)
         self.simulation = server.simulation
         self._kill: Callable[[], None] | None = None  # set while the command has a process
-        self.script_reruns = 0  # how often a script that fails is run again
         self.is_for_crash_point = False
         self._killed_how = ""
         self._away_until: EntryState | None = None  # the command does not start again before this entry
@@ -151,7 +152,7 @@ class CommandSession:
             return False
         if self.is_for_crash_point and controller.is_stuck(finished):
             return False
-        return finished.is_controller or (code != 0 and finished.restarts < self.script_reruns)
+        return finished.is_controller or (self.is_for_crash_point and code != 0 and finished.restarts < SCRIPT_RERUNS)
 
     async def _await_restart(self, finished: FinishedCommand) -> None:
         if self._in_background:

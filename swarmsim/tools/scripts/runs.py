@@ -31,8 +31,6 @@ from .swarm_state import find_patterns
 
 #: 2026-02-04T01:01:01Z. It differs from `EPOCH` in everything but the weekday, on which a script may decide.
 OTHER_EPOCH = EPOCH + (57 * 7 * 86_400 + 3661) * 10**9
-#: At a crash point, a script that was killed or exits with an error is run again up to this many times.
-SCRIPT_RERUNS = 3
 NOT_REPEATED = "the command is not run again, because it may act on a real swarm"
 
 
@@ -130,7 +128,6 @@ class CommandRunner:
             async with open_session(server, paced=False) as session:
                 await session.await_services()
                 destination = output if capture else sys.__stderr__
-                session.script_reruns = SCRIPT_RERUNS if for_crash_point else 0
                 session.is_for_crash_point = for_crash_point
                 done = await session.run(self.command, destination, in_copy=in_copy)  # type: ignore[arg-type]
                 time_left = (scenario.duration or 0) - server.simulation.now
