@@ -392,6 +392,7 @@ class ProgramCrashPoint(ScenarioModel):
     away_until: AwayUntil = ""
     at: DurationField | None = Field(default=None, description="Set by swarmsim: when the command stops.")
     timeline_waits: Times | None = Field(default=None, description="Set by swarmsim: when the timeline stands still.")
+    extended_from: DurationField | None = Field(default=None, description="Set by swarmsim: when extra time begins.")
     number: StrictInt = Field(default=0, description="Set by swarmsim: which of the reads is disturbed.")
     task: StrictStr = Field(default="", description="Set by swarmsim: the task whose container dies.")
     label_on: Annotated[StrictStr, Field(pattern=r"^$|^(service|node) \S+$")] = Field(

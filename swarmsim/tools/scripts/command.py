@@ -150,7 +150,7 @@ class CommandSession:
     def _should_restart(self, finished: FinishedCommand, code: int) -> bool:
         if self._is_over or self.simulation.stopped or finished.escapes or finished.given_up or finished.hung_after:
             return False
-        if self.is_for_crash_point and controller.is_stuck(finished):
+        if controller.is_stuck(finished):
             return False
         return finished.is_controller or (self.is_for_crash_point and code != 0 and finished.restarts < SCRIPT_RERUNS)
 

@@ -23,7 +23,7 @@ from .records import FinishedCommand, last_lines
 REACTION_TIME: Micros = 120_000_000
 #: For this long after a fault, requests may still fail because of it.
 AFTERMATH: Micros = 60_000_000
-#: At a crash point, a run ends after this many errors in a row.
+#: The extra time of a crash point ends after this many errors in a row.
 MAX_CRASHES = 60
 #: The steps in which the swarm runs on after the controller, while a check is undecided.
 SETTLING_STEPS = [5_000_000 * 2**doublings for doublings in range(7)]
@@ -100,8 +100,12 @@ def with_controller(result: Result, done: FinishedCommand) -> Result:
 
 
 def is_stuck(done: FinishedCommand) -> bool:
-    """Return whether the timeline is over and the controller only crashes, so that more time would show nothing."""
-    states = done.server.simulation.timeline.states.values()
+    """Return whether the controller only crashes in the extra time of a crash point, after the end of the timeline."""
+    simulation = done.server.simulation
+    extended_from = getattr(simulation.scenario.crash_point_settings, "extended_from", None)
+    if extended_from is None or simulation.now < extended_from:
+        return False
+    states = simulation.timeline.states.values()
     last_change = max((state.ended_at or state.fired_at or 0 for state in states if not state.error), default=0)
     crashes = [exit for exit in done.exits[-MAX_CRASHES:] if exit.is_error and exit.at > last_change]
     return len(crashes) == MAX_CRASHES and all(state.is_finished for state in states)

@@ -153,7 +153,8 @@ class ProgramPoints:
     def _with_more_time(self, run: CommandRun, done: FinishedCommand, scenario: Scenario, commit: Commit) -> CommandRun:
         """Repeat a failed point for long enough that the controller gets its next rounds."""
         seed, extra = run.result.seed, _time_for_next_rounds(done)
-        longer = scenario.but(duration=format_duration(done.ended_at + extra))
+        settings = {"crash_point": {"extended_from": format_duration(done.ended_at)}}
+        longer = scenario.but(duration=format_duration(done.ended_at + extra), command=settings)
         done, second = self._run_interrupted(longer, seed, commit, run.result.undisturbed)
         own_writes = second.result.end_state.own_writes(run.result.undisturbed.state)
         if not second.passed and any(write.writer == PROGRAM for write in own_writes):

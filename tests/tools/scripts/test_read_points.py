@@ -217,6 +217,7 @@ def test_a_run_ends_once_its_program_only_crashes(
     search: Search, monkeypatch: pytest.MonkeyPatch, tmp_path_factory: Any
 ) -> None:
     monkeypatch.setattr("swarmsim.tools.scripts.controller.MAX_CRASHES", 2)
+    monkeypatch.setattr("swarmsim.tools.scripts.command.RESTART_DELAY", 60_000_000)
     starts = tmp_path_factory.mktemp("outside") / "starts"
     program = f"""
 print(file=open("{starts}", "a"), flush=True)
@@ -226,3 +227,18 @@ time.sleep(999)
 """
     assert search(program, {"effect": "kill"})["state"] == "FAIL"
     assert len(starts.read_text()) < 12
+
+
+def test_errors_do_not_end_a_run_before_its_duration(search: Search, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("swarmsim.tools.scripts.controller.MAX_CRASHES", 2)
+    program = """
+from pathlib import Path
+lock = Path("lock")
+if lock.exists() and time.time() < float(lock.read_text()):
+    raise SystemExit("locked")
+lock.write_text(str(time.time() + 20))
+scale("web", 2)
+scale("side", 2)
+time.sleep(999)
+"""
+    assert search(program, {"effect": "kill"}, expect=TWO)["state"] == "PASS"
