@@ -173,6 +173,8 @@ def read_condition(
 ) -> Condition | None:
     """Parse a condition. If it is invalid, add the errors to `problems` and return None."""
     kind = next((name for name in KINDS if name in data), "")
+    if kind == "image" and "service" in data:
+        kind = ""  # an expectation on the service's image
 
     def counts(key: str) -> Any:
         return problems.check_key((*path, key), parse_counts, data.get(key, KINDS[kind].counts[key]))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections import Counter
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,7 @@ from swarmsim.tools.play.classroom import Classroom, verify
 from swarmsim.tools.play.lessons import KEY, lesson_files, load_lesson
 from swarmsim.tools.play.terminal import outputs
 from swarmsim.world.cluster import NODE_IS_WORKER
+from tests.support.command import Command
 
 FILES = lesson_files()
 LESSON = """\
@@ -167,6 +169,16 @@ def test_an_introduction_does_not_shift_the_numbers_of_the_steps(tmp_path: Path)
 )
 def test_released_steps_keep_the_numbers_that_links_and_progress_use(name: str, title: str) -> None:
     assert {step.number: step.keys.title for step in load_lesson(FILES[name]).steps}[5] == title
+
+
+@pytest.mark.parametrize(("image", "code"), [("web:1", 0), ("web:2", 1)])
+def test_a_fact_can_state_the_image_of_a_service(command: Command, image: str, code: int) -> None:
+    step = {"title": "T", "text": "T", "until": "15s", "result": "R", "facts": [{"service": "web", "image": image}]}
+    lesson = {"title": "T", "summary": "S", "view": "cluster", "steps": [step]}
+    scenario = {"cluster": {"managers": 1}, "services": {"web": {"image": "web:1"}}, "x-lesson": lesson}
+    Path("mine.yaml").write_text(json.dumps(scenario), encoding="utf-8")
+
+    assert command("learn mine.yaml --check").code == code
 
 
 # ---- commands ----
