@@ -70,7 +70,7 @@ def test_the_cause_is_what_kept_the_service_down(services: Data, timeline: list[
 def test_more_replicas_are_no_cure_for_the_only_node(replicas: int) -> None:
     result = run({"web": {"deploy": {"replicas": replicas}}}, crash("m1"), workers=0)
 
-    assert causes(result)["crash: only node off"] > 0.99
+    assert causes(result)["crash: one-node swarm"] > 0.99
     assert result.outages["web"][0].on_one_node_since is None
 
 

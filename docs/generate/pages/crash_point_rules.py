@@ -80,6 +80,7 @@ skipped a write of the undisturbed run, or made an extra one.
 A PASS does not cover:
 
 - two interruptions in one run, or one just before a write that a timer triggers;
+- a kill in the middle of a read, or a task that is pending or slow to start, unless your scenario causes that;
 - damage that is repaired later, unless it breaks a condition with `from`;
 - a needless restart that only repeats an earlier one;
 - a rollout that fails or never ends; [try one](../controllers.md#test-a-rollout-that-fails) with `--missing`;

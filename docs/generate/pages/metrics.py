@@ -44,7 +44,8 @@ def page() -> Iterator[str]:
         "A task keeps the phase of its failed node until it is replaced, except for the time in which only a leader is "
         "missing to move it. A replacement that is pinned to that node is then `pending`. `after failed starts` means "
         "that the last task never served, and `brief recoveries` are the times of less than a second in which all "
-        "replicas were back."
+        "replicas were back. The summary of a run says `detection` instead of `node off` while a leader has yet to "
+        "notice the crash and replace the task."
     )
 
     yield "## Causes of downtime"

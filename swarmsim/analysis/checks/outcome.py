@@ -140,11 +140,11 @@ class OutcomeTally:
             self.first_seed.setdefault((judgement.outcome, judgement.name), seed)
 
     def line(self) -> str:
-        """Return a line such as `recovered 140 · cannot be satisfied 6 · SwarmKit limitation 4 · ...`."""
+        """Return a line such as `recovered ×140 · cannot be satisfied ×6 · SwarmKit limitation ×4`, without zeros."""
         counts = self.outcomes - Counter({Outcome.VIOLATION: self.expected})
-        parts = [f"{outcome.label} {counts[outcome]}" for outcome in Outcome]
+        parts = [f"{outcome.label} ×{counts[outcome]}" for outcome in Outcome if counts[outcome]]
         if self.expected:
-            parts.append(f"expected violation {self.expected}")
+            parts.append(f"expected violation ×{self.expected}")
         return " · ".join(parts)
 
     def to_json(self) -> dict[str, Any]:

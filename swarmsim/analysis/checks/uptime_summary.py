@@ -106,8 +106,9 @@ def assumptions(history: History) -> Iterator[str]:
     counted = {name for path in application.entry_points for name in path.services}
     uncounted = [name for name in services_by_downtime(history) if name not in counted and history.downtime[name].down]
     if counted and uncounted:
-        advice = "If another service depends on one, add it to that service's `x-sim: {needs: […]}`."
-        yield f"The uptime of the entry points ignores {join_and(uncounted, 4)}. {advice}"
+        advice = "To count a dependency, list it under `x-sim: {needs: […]}` in the service that uses it."
+        entry_points = join_and([path.name for path in application.entry_points], 2)
+        yield f"The uptime of {entry_points} ignores {join_and(uncounted, 4)}. {advice}"
     if any(path.has_outside_proxy for path in application.entry_points):
         yield "A proxy outside the stack is assumed to be up; add its file with --with-stack."
 
@@ -141,7 +142,8 @@ def describe_shares(by_cause: Mapping[str, float], by_entry: Mapping[str, float]
 
 def _format_shares(fractions: Mapping[str, float]) -> str:
     texts = [f"{key} ({share:.0%})" for key, share in fractions.items() if share > 0.005]
-    return ", ".join(texts if len(texts) == len(fractions) else [*texts, "others (<1%)"])
+    has_remainder = len(texts) < len(fractions) and max(fractions.values()) < 0.995  # no share is rounded to 100%
+    return ", ".join([*texts, "others (<1%)"] if has_remainder else texts)
 
 
 def describe_longest(history: History, subject: Subject, uptime: Uptime, is_endless: bool) -> Iterator[str]:

@@ -4,7 +4,7 @@ A service's time down is divided into its phases (see `missing`), and wherever a
 these circumstances applies:
 
     not restarted       the restart policy allows no new task
-    only node off       the swarm has one node, which is off
+    one-node swarm      the swarm has one node, which is off
     no node left        it has several, which are all off
     no suitable node    no node can take a replica
     dependency down     a service that it `needs` is down; the entry is the one that keeps that service down
@@ -120,7 +120,7 @@ def _cause_at(history: History, name: str, status: Status, at: Micros, before: D
     if reason is Reason.NOT_RESTARTED:
         return DownCause(before.entry, "not restarted")
     if not history.hosts_on.at(at):
-        circumstance = "only node off" if len(history.nodes.by_name) == 1 else "no node left"
+        circumstance = "one-node swarm" if len(history.nodes.by_name) == 1 else "no node left"
         return DownCause(faults.on_nodes_of(name, at) or before.entry, circumstance)
     if reason in _NO_PLACE or not faults.has_node(name, at):
         # These two would promise that another replica or another placement helps.

@@ -112,8 +112,12 @@ def final_statuses(history: History, name: str) -> list[Status]:
 def outage_phases(history: History, name: str, outage: ServiceOutage) -> list[Phase]:
     """Return the total time for each reason, in the order of their first occurrence. They add up to the outage."""
     phases: dict[str, Phase] = {}
+    may_move = history.services.by_name[name].mode != "global"
     for period, status in outage_statuses(history, name, Period(outage.since, outage.until)):
-        phase = phases.get(status.phase) or Phase(status.phase, status.reason, 0)
+        # A leader replaces such a task as soon as it notices that the node is off.
+        is_unnoticed = status.reason is Reason.NODE_OFF and may_move and not _lacks_leader(history, period.since)
+        label = "detection" if is_unnoticed else status.phase
+        phase = phases.get(label) or Phase(label, status.reason, 0)
         phases[phase.name] = phase._replace(length=phase.length + period.length)
     return list(phases.values())
 

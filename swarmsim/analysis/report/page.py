@@ -267,7 +267,7 @@ def node_assumptions(scenario: Any) -> list[str]:
     """Describe the nodes that were assumed for a stack file, as options that the user can copy and edit."""
     if not scenario.assumed:
         return []
-    heading = "assuming nodes that satisfy the stack's constraints; edit these options or use --nodes FILE:"
+    heading = "to satisfy the stack's placement constraints, these options were assumed:"
     first_option, *other_options = scenario.assumed
     return [heading, *fill_lines([f"  {first_option}", *other_options], " ", indent="  ")]
 
@@ -380,7 +380,7 @@ def footer_lines(result: RunResult, figure: str | None, again: Sequence[str] | N
         f"{result.state}: {count_checks(result.verdicts, result.state, [e.text for e in result.scenario.expect])}",
         *([f"with {join_and(reservations, 4)}"] if (reservations := list(find_reservations(result).values())) else []),
         *describe_harm(result.history),
-        f"{_run_length(result)} in {result.took:.2f} s",
+        f"{_run_length(result)} simulated in {result.took:.2f} s",
         f"digest {result.digest[:12]}",
         *([f"figure {figure}"] if figure else []),
     ]

@@ -22,7 +22,9 @@ from ..checks.safety.task_transitions import TaskTransitions
 from ..checks.verdict import FAIL, UNKNOWN, Broken, Explanation, State, Verdict, format_seconds
 from ..checks.violation import Violation
 from ..history.long_runs import is_long
+from .lost_data import find_missing_data
 from .page import facts, remarks
+from .summary import describe_worst_data_loss
 
 
 def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
@@ -94,6 +96,8 @@ def trace_lines(result: RunResult) -> Iterator[str]:
     }
     if is_long(result.history):
         recorded["application"] = result.history.application
+    elif data_loss := describe_worst_data_loss(result.history, find_missing_data(result)):
+        recorded["data_loss"] = data_loss
     return (line + "\n" for line in file_lines(result.history.trace, __version__, recorded))
 
 
@@ -110,6 +114,7 @@ class SavedResult:
     remarks: tuple[str, ...] = ()
     qualifiers: tuple[str, ...] = ()
     findings: tuple[Finding, ...] = ()
+    data_loss: str = ""
     again: str = ""
     is_truncated: bool = False
     warnings: tuple[str, ...] = ()
@@ -167,6 +172,7 @@ def _read_result(trace: SavedTrace) -> SavedResult | None:
             remarks=tuple(map(str, data["remarks"])),
             qualifiers=tuple(map(str, data.get("qualifiers", ()))),
             findings=tuple(map(Finding.from_json, data.get("findings", ()))),
+            data_loss=str(data.get("data_loss", "")),
             digest=str(data["digest"]),
             stack=str(data["stack"]),
             question=str(data["question"]),

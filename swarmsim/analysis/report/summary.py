@@ -141,6 +141,21 @@ def _describe_missing(selected: Iterable[MissingData]) -> list[str]:
     return [f"{data.name}{f' on {data.old_node}' if data.old_node else ''} ({data.place})" for data in selected]
 
 
+def _missing_by_heading(history: History, missing_data: Sequence[MissingData]) -> dict[str, list[str]]:
+    certain = [data for data in missing_data if data.is_certain]
+    return {
+        "data lost": _describe_missing(data for data in certain if data.is_lost),
+        "data left behind": [*describe_left_behind(history), *_describe_missing(d for d in certain if not d.is_lost)],
+        "data at risk": _describe_missing(data for data in missing_data if not data.is_certain),
+    }
+
+
+def describe_worst_data_loss(history: History, missing_data: Sequence[MissingData]) -> str:
+    """Return the most severe warning about missing data, such as `data lost: db.1 on w1 (no volume)`, or ""."""
+    warnings = _missing_by_heading(history, missing_data).items()
+    return next((f"{heading}: {join_commas(items, 2)}" for heading, items in warnings if items), "")
+
+
 def _warnings(history: History, missing_data: Sequence[MissingData], overlaps: Sequence[TwoWriters]) -> list[str]:
     """Warn about data that is lost, left behind or on a single node, overlapping tasks, and mixed image versions."""
     moved = {data.name for data in history.data.left_behind} | {data.name for data in missing_data}
@@ -149,11 +164,8 @@ def _warnings(history: History, missing_data: Sequence[MissingData], overlaps: S
         if name not in moved and history.services.by_name[service_of(name)].mode == "replicated":
             volumes.setdefault((name, node), []).append(source)
     single_node = [f"{name} on {node} ({join_and(sources)})" for (name, node), sources in volumes.items()]
-    certain = [data for data in missing_data if data.is_certain]
     warnings = {
-        "data lost": _describe_missing(data for data in certain if data.is_lost),
-        "data left behind": [*describe_left_behind(history), *_describe_missing(d for d in certain if not d.is_lost)],
-        "data at risk": _describe_missing(data for data in missing_data if not data.is_certain),
+        **_missing_by_heading(history, missing_data),
         TWO_WRITERS: [describe_writers(overlap) for overlap in overlaps],
         "started before the old task had stopped": list(dict.fromkeys(wait.name for wait in history.expired_waits)),
         "data on one node only": single_node,
@@ -172,7 +184,7 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     remarks = [", ".join(f"{seconds} s {phase}" for phase, seconds in round_phases(phases, longest.length))]
     if longest.length >= UNITS["h"]:
         remarks = [", ".join(f"{format_length(length)} {phase}" for phase, length in phases if length >= 50_000)]
-    remarks = [f"parts of the outage: {text}" for text in remarks if text]
+    remarks = [f"parts of the {'recovery' if outages[-1].is_over else 'outage'}: {text}" for text in remarks if text]
     if len(outages) > 1:
         total = format_seconds(downtime.total_down + downtime.total_degraded)
         remarks.append(f"{len(outages)} outages, {total} in total")

@@ -18,13 +18,13 @@ from ..report.unreachable import describe_unreachable, time_unreachable, unreach
 from .markup import with_units
 
 
-def sentence_html(history: History, verdicts: Sequence[Verdict], findings: Sequence[Finding]) -> str:
+def sentence_html(history: History, verdicts: Sequence[Verdict], findings: Sequence[Finding], data_loss: str) -> str:
     """State the expected violation, or else what happened to the services and the leader, and what is still wrong."""
     if not verdicts or not all(verdict.passed for verdict in verdicts):
         return ""
     clauses = [verdict.seen for verdict in verdicts if verdict.violates][:1]
     if not clauses:
-        clauses = [_describe_replicas(history), _describe_leader(history), *_other_facts(history, findings)]
+        clauses = [_describe_replicas(history), _describe_leader(history), data_loss, *_other_facts(history, findings)]
     text = "; ".join(filter(None, clauses)).removesuffix(".")
     return f'<p id="sentence" class="outcome">{with_units(text)}.</p>'
 
@@ -55,8 +55,6 @@ def _other_facts(history: History, findings: Sequence[Finding]) -> Iterator[str]
     for job in [service for service in history.services.by_name.values() if service.is_job][:1]:
         yield f"the job {job.name} completed {count_of(job.completed.now, 'task')}"
     yield from describe_lost_requests(history)
-    for data in history.data.left_behind[:1]:
-        yield f"{data.name} left its data on {data.old_node}"
     states = [f"{name} at the end: {state}" for name, state in end_states(history).items()]
     yield from (states or [finding.problem.text for finding in findings])[:1]
 

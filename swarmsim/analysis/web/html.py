@@ -37,6 +37,7 @@ from ..report.lost_data import find_missing_data
 from ..report.page import describe_harm, facts, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_application, saved_result
+from ..report.summary import describe_worst_data_loss
 from .answer import sentence_html
 from .data import Json, run_data
 from .markup import with_code, with_units
@@ -94,7 +95,8 @@ class Page(str):
 def page(result: RunResult, cluster: ClusterDescription | None = None, recording: Recording | None = None) -> Page:
     """Return the page of a run. Without a `recording` of the run, the picture shows no messages and no timers."""
     scenario = result.scenario
-    data = run_data(result.history, result.verdicts, scenario, find_missing_data(result))
+    missing_data = find_missing_data(result)
+    data = run_data(result.history, result.verdicts, scenario, missing_data)
     data["picture"] = _picture_settings(result.history, result.state, cluster, recording)
     disabled_rules = scenario.data.get("without") if scenario.without else None
     commands = {"Again": result.again}
@@ -112,6 +114,7 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
         remarks=remarks(result),
         notes=qualifiers(result),
         findings=result.judgement.findings,
+        data_loss=describe_worst_data_loss(result.history, missing_data),
         commands=commands,
     )
 
@@ -173,6 +176,7 @@ def page_of_trace(trace: Trace, name: str) -> Page:
         remarks=saved.remarks,
         notes=saved.qualifiers,
         findings=saved.findings,
+        data_loss=saved.data_loss or describe_worst_data_loss(history, ()),
         commands=commands,
         warnings=saved.warnings,
     )
@@ -189,6 +193,7 @@ def render_report(
     warnings: Sequence[str] = (),
     notes: Sequence[str] = (),
     findings: Sequence[Finding] = (),
+    data_loss: str = "",
 ) -> Page:
     names = sorted((node["name"] for node in data["nodes"][:MAX_COLUMNS]), key=natural_key)
     headings = ["seconds", *short_names(names), "event"]
@@ -208,7 +213,7 @@ def render_report(
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
         warnings="".join(f'<p class="bad remark">Warning: {with_code(text)}.</p>' for text in warnings),
         failures=_failures_html(verdicts, data["verdicts"], history),
-        answer=answer_html(history) if is_long(history) else sentence_html(history, verdicts, findings),
+        answer=answer_html(history) if is_long(history) else sentence_html(history, verdicts, findings, data_loss),
         uptime=uptime_html(history) if is_long(history) else "",
         to_uptime='<a class="to-uptime outcome" href="#top">Uptime ↑</a>' if is_long(history) else "",
         result="\n".join(result),

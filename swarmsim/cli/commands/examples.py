@@ -39,6 +39,7 @@ def examples(
     def path(name: str) -> str:
         return shlex.quote(os.path.normpath(os.path.join(folder, name)))
 
+    echo("try these next:")
     echo(f"  swarmsim run {path('scenarios/worker-crash.yaml')}")
     echo(f"  python {path('examples/autoscaler.py')}")
     echo(f"  jupyter lab {path('notebooks')}    # needs: {install_command('notebooks')}")

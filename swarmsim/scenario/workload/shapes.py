@@ -50,7 +50,8 @@ class ShapeGuess(NamedTuple):
 
     def as_json(self) -> dict[str, Any]:
         judged = [Shape.SEVERAL] if self.one_node is None else MAIN_SHAPES
-        return {"assumed": str(self.likely), "why": self.reason, "judged": list(map(str, judged))}
+        why = "the files need no more" if self.likely is Shape.ONE_NODE else self.reason  # a released JSON value
+        return {"assumed": str(self.likely), "why": why, "judged": list(map(str, judged))}
 
 
 def describe_nodes(scenario: Scenario, conjunction: str = "and") -> str:
@@ -82,7 +83,7 @@ def guess_shape(scenario: Scenario, options: Overrides, running: Stack | None = 
         return ShapeGuess(Shape.SEVERAL, sign or "no node meets the constraints of all services", None, one_manager)
     if sign:
         return ShapeGuess(Shape.SEVERAL, sign, one_node, one_manager)
-    return ShapeGuess(Shape.ONE_NODE, "the files need no more", one_node, one_manager)
+    return ShapeGuess(Shape.ONE_NODE, "the stack fits on one", one_node, one_manager)
 
 
 def _constraints(spec: ServiceSpec) -> list[Constraint]:

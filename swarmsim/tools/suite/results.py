@@ -161,6 +161,8 @@ class FileReport:
                 + (self._uptime() or self._outages())
                 + reservations
             )
+        if len(self.runs) == 1:
+            return format_seeds(failed_seeds)
         return f"{format_seeds(failed_seeds)} ({len(failed_seeds)} of {count_of(len(self.runs), 'run')})"
 
     def _crash_points(self) -> str:

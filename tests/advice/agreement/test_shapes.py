@@ -71,7 +71,8 @@ def test_an_error_of_the_other_shape_is_named_but_does_not_fail(plan: PlanChange
 
     for out in (planned, surveyed):
         assert out.code == 0
-        assert "assumed: one node, as the files need no more" in out.text
+        assert "assumed: one node, as the stack fits on one" in out.text
+        assert out.data["shape"]["why"] == "the files need no more"
         assert f"If you have {SIX}: db can restart on another node, without its data (error[empty-volume])" in out.text
         assert f"1 error if you have {SIX}" in out.text
     for finding in (planned.data["findings"][0], surveyed.findings["empty-volume", "db"]):

@@ -19,7 +19,7 @@ HEALTH_CHECK = {"healthcheck": {"test": "true", "interval": "40s"}}
 
 #: The service, the timeline, the longest phase, and what `why` says in the middle of the outage.
 CASES: dict[str, tuple[Data, list[Data], str, str]] = {
-    "a worker dies": ({"deploy": {"replicas": 3}}, [LONG_CRASH], "node off", "on a node that is off"),
+    "a worker dies": ({"deploy": {"replicas": 3}}, [LONG_CRASH], "detection", "on a node that is off"),
     "late room": (
         ONE_PER_NODE,
         [{**LONG_CRASH, "for": "10m"}, {"at": "4m", "activate": "m1"}],

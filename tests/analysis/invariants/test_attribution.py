@@ -208,7 +208,7 @@ def test_a_long_grace_that_ends_after_a_fault_is_not_taken_for_a_healthy_node_go
 
     assert [r.event.node for r in result.trace.of(HeartbeatExpired)] == ["m2"]
     assert not result.violations
-    assert "(limit 240.0 s)" in str(full_lines(result))
+    assert "(timeout 240.0 s)" in str(full_lines(result))
 
 
 @pytest.mark.parametrize("checks", ["invariants", "standard"])

@@ -252,7 +252,7 @@ def test_explore_counts_a_limitation_and_writes_its_scenario_with_strict(
     assert main(arguments) == 0
     out = capsys.readouterr().out
     assert "1  promotion-interrupted, first with seed 7000487" in out
-    assert "recovered 0 · cannot be satisfied 0 · SwarmKit limitation 1 · not judged 0 · violation 0" in out
+    assert "outcomes: SwarmKit limitation ×1\n" in out
 
     assert main([*arguments, "--strict"]) == 1
     (written,) = tmp_path.iterdir()

@@ -111,7 +111,7 @@ def test_pytest_plugin_checks_a_user_invariant_and_counts_the_outcomes() -> None
 
     assert done.returncode == 1
     assert "FAIL: OneWebPerNode" in done.stdout
-    assert "not judged 0 · violation 1" in done.stdout
+    assert "outcomes: violation ×1\n" in done.stdout
 
 
 def test_an_invariant_that_would_never_run_is_refused() -> None:

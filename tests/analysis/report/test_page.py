@@ -157,7 +157,7 @@ def test_quiet_prints_only_verdicts_that_did_not_pass_and_the_footer() -> None:
     words = [line.split()[0] for line in text.splitlines() if line[:1].strip()]
     assert words[:3] + words[-2:] == ["UNKNOWN:", "UNKNOWN:", "FAIL:", "again:", "FAIL:"]
     assert len(words) == 6  # one line has the digest
-    assert [line.split()[0] for line in page(worker_crash(), quiet=True).splitlines()] == ["digest", "again:", "PASS:"]
+    assert [line.split()[0] for line in page(worker_crash(), quiet=True).splitlines()] == ["60", "again:", "PASS:"]
 
 
 def test_characters_that_the_terminal_cannot_encode_are_replaced() -> None:
@@ -295,9 +295,9 @@ def test_only_events_with_one_cause_within_100_ms_share_a_line() -> None:
     s.down(12.31, "w4", 14, 0)
 
     assert [row for row in rows(s.end(20)) if "DOWN" in row] == [
-        "w1 and w2 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
-        "w3 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
-        "w4 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
+        "w1 and w2 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
+        "w3 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
+        "w4 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
     ]
 
 
@@ -309,8 +309,8 @@ def test_heartbeat_limit_follows_the_current_heartbeat_period() -> None:
     s.down(40, "w2", 3, 0)
 
     assert [row for row in rows(s.end(50)) if "DOWN" in row] == [
-        "w1 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
-        "w2 marked DOWN: no heartbeat for 3.0 s (limit 1.5 s to 4.5 s)",
+        "w1 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
+        "w2 marked DOWN: last heartbeat 3.0 s ago (random timeout 1.5 s to 4.5 s)",
     ]
 
 
@@ -381,7 +381,7 @@ def test_new_leader_waits_twice_as_long_for_a_node_that_has_not_registered() -> 
     assert rows(s.end(60))[4:-1] == [
         "m2 marks all 4 nodes UNKNOWN until they register",
         "m2, m3 and w1 READY again",
-        "m1 marked DOWN: no contact with m2 for 29.2 s (limit 27 s to 33 s)",
+        "m1 marked DOWN: no contact with m2 for 29.2 s (random timeout 27 s to 33 s)",
     ]
 
 
@@ -391,8 +391,8 @@ def test_without_grace_the_limit_is_that_of_one_heartbeat() -> None:
     s.down(40, "w2", 14.7, s.crash(26, "w2"))
 
     assert [row for row in rows(s.end(60)) if "DOWN" in row] == [
-        "w1 marked DOWN: no heartbeat for 4.7 s (limit 4.5 s to 5.5 s)",
-        "w2 marked DOWN: no heartbeat for 14.7 s (limit 13.5 s to 16.5 s)",
+        "w1 marked DOWN: last heartbeat 4.7 s ago (random timeout 4.5 s to 5.5 s)",
+        "w2 marked DOWN: last heartbeat 14.7 s ago (random timeout 13.5 s to 16.5 s)",
     ]
 
 
@@ -594,7 +594,7 @@ def test_global_service_does_not_recover_when_its_node_is_marked_down() -> None:
     assert rows(s.end(30))[3:-1] == [
         "! crash w1 until the end: power off; agent 2/3",
         "  not detected yet: docker service ls shows 3/3",
-        "w1 marked DOWN: no heartbeat for 14.0 s (limit 13.5 s to 16.5 s)",
+        "w1 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
     ]
 
 

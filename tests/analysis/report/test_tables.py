@@ -308,7 +308,7 @@ def test_outage_phases_are_the_reasons_over_time_and_add_up() -> None:
     phases = outage_phases(history, "web", outage)
 
     assert [(phase.name, phase.length / SECOND) for phase in phases] == [
-        ("node off", 11.01),
+        ("detection", 11.01),
         ("restart delay", 5.0),
         ("pull", 1.49),
         ("start", 0.5),

@@ -55,3 +55,29 @@ def test_a_service_that_was_scaled_down_in_an_outage_is_not_called_back():
     )
 
     assert "web was reduced to 0/0 after" in header(swarmsim.run(scenario).html()).text
+
+
+@pytest.mark.parametrize(
+    ("service", "warning"),
+    [
+        ({"image": "postgres:16"}, "data lost: db.1"),
+        ({"image": "postgres:16", "volumes": ["data:/var/lib/postgresql/data"]}, "data left behind: db.1"),
+        ({"image": "nginx:1.27"}, ""),
+    ],
+)
+def test_a_service_that_is_back_without_its_data_is_not_only_called_back(service, warning):
+    scenario = swarmsim.Scenario(
+        cluster={
+            "managers": 1,
+            "workers": 2,
+            "nodes": {"m1": {"availability": "drain"}, "w2": {"availability": "pause"}},
+        },
+        services={"db": service},
+        volumes={"data": {}},
+        timeline=[{"at": "15s", "activate": "w2"}, {"at": "20s", "crash": "w1"}],
+    )
+    result = swarmsim.run(scenario)
+    text = header(result.html()).text
+
+    assert warning in text if warning else "data" not in text
+    assert warning in header(page_of_trace(read_trace(trace_lines(result), "run.jsonl"), "run")).text

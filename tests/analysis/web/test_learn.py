@@ -221,7 +221,7 @@ SHOWN: dict[tuple[str, int], dict[str, list[str]]] = {
     ("04-raft-rules", 4): {".entry .flag s": ["x=1"] * 4, ".violation": ["safety is violated"]},
     ("04-raft-rules", 5): {".flag, .violation": []},
     ("06-five-stages", 4): {".chip .detail": ["10.0.0.", "on w1", "10.0.0.", "on w2"]},
-    ("07-reconciliation", 2): {".node.off .countdown.overdue": ["down in"], ".node:not(.off) .countdown": []},
+    ("07-reconciliation", 2): {".node.off .countdown.overdue": ["timeout in"], ".node:not(.off) .countdown": []},
     ("08-rolling-updates", 3): {".node .failed": ["v3✗ failed"], ".countdown": [], "#captions": ["web.3 fails"]},
     ("08-rolling-updates", 4): {".node .failed": []},
     ("08-rolling-updates", 5): {".node .failed": ["v2✗ failed"] * 3, "#captions": ["fails"]},

@@ -76,7 +76,7 @@ def test_page_without_scripts_has_the_verdicts_and_the_timeline() -> None:
     assert "Are the replicas restored after a worker dies?" in text
     assert "web restored within 25s: after 19.4 s" in text
     assert result.again in text
-    assert "w1 marked DOWN: no heartbeat for 16.4 s" in text
+    assert "w1 marked DOWN: last heartbeat 16.4 s ago" in text
 
 
 def test_lost_requests_appear_in_the_table_and_in_the_lanes() -> None:

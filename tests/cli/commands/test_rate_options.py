@@ -22,7 +22,7 @@ def stack(command: Command) -> None:
 
 @pytest.mark.parametrize("name", ["test", "sweep"])
 def test_the_first_line_names_the_likely_shape(command: Command, name: str) -> None:
-    assert command(f"{name} {ONE_DAY}").out.startswith("assumed: one node, as the files need no more;")
+    assert command(f"{name} {ONE_DAY}").out.startswith("assumed: one node, as the stack fits on one;")
 
 
 def test_a_sweep_says_which_variant_has_which_shape(command: Command) -> None:

@@ -67,7 +67,7 @@ def _focus(result: RunResult) -> Micros:
 
 def _legend(grid: NodeGrid, has_folds: bool) -> list[Line]:
     raft_only = grid.history.is_raft_only
-    items = ["number: term" if raft_only else "number: running containers"]
+    items = ["number: term" if raft_only else "numbers count containers"]
     items += ["L leader  F follower  C candidate", "× off", *([] if raft_only else ["D marked DOWN"])]
     items += ["? UNKNOWN"] if UNKNOWN in grid.used_marks else []
     items += [f"{DOTTED_LINE} network fault"] if DOTTED_LINE in grid.used_marks else []

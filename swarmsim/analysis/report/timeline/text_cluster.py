@@ -52,10 +52,14 @@ def format_down(group: NoteGroup[NodeDown], history: History) -> list[str]:
     period = history.heartbeat.at(group.at - expiries[0].silent)  # the period in the last heartbeat response
     low, high = _grace_range(period, graces)
     leader = history.nodes.leader.at(group.at) or "the leader"
-    symptom = f"no contact with {leader}" if _is_first_heartbeat(period, graces) else "no heartbeat"
+    symptom = f"last heartbeat {silent} ago"
+    if _is_first_heartbeat(period, graces):
+        symptom = f"no contact with {leader} for {silent}"
     is_usual = all(low <= grace <= high for grace in graces)  # a component may choose another limit
-    limit = f"{format_exact(low)} to {format_exact(high)}" if is_usual else format_range(graces)
-    return [f"{_node_names(group)} marked DOWN: {symptom} for {silent} (limit {limit}){last_suffix(group)}"]
+    limit = (
+        f"random timeout {format_exact(low)} to {format_exact(high)}" if is_usual else f"timeout {format_range(graces)}"
+    )
+    return [f"{_node_names(group)} marked DOWN: {symptom} ({limit}){last_suffix(group)}"]
 
 
 def _is_first_heartbeat(period: Micros, graces: Sequence[Micros]) -> bool:

@@ -230,7 +230,7 @@ function heartbeatCountdown({ model, recording, time }, name) {
     },
     beat,
     h("div.meter", { style: { "--share": (expiry.left / expiry.length).toFixed(2), "--pips": 1 } }),
-    h("span.left", null, h("small", null, "down in "), remaining),
+    h("span.left", null, h("small", null, "timeout in "), remaining),
   );
 }
 
