@@ -62,6 +62,8 @@ _JSON_COMMANDS = (
     "sweep crash.yaml --seeds 1..2 --set cluster.workers=1,2",
     "survive old.yml --managers 3 --workers 2 --seeds 1",
     "plan new.yml --from old.yml --stack s --managers 3 --workers 2 --seeds 1",
+    "run old.yml --mtbf 2d --mttr 1h --set duration=10d",
+    "sweep old.yml --mtbf 2d --mttr 1h --set duration=10d --seeds 1..4 --target 99.9%",
     "lab check raft.py --stage 1 --seeds 1",
 )
 
