@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -38,6 +39,14 @@ def scale(name, wanted):
 def states(name):
     return [task["Status"]["State"] for task in client.api.tasks({"service": name})]
 """
+GIVES_UP = """
+with suppress({}):
+    while True:
+        scale("side", count("web"))
+        time.sleep(20)
+while True:
+    time.sleep(100)
+"""
 
 
 @pytest.fixture
@@ -65,23 +74,23 @@ def search(cli: Any, monkeypatch: pytest.MonkeyPatch) -> Search:
 
 
 def test_a_failed_read_must_not_end_the_work_and_its_saved_point_repeats(search: Search, cli: Any) -> None:
-    program = """
-with suppress({}):
-    while True:
-        scale("side", count("web"))
-        time.sleep(20)
-while True:
-    time.sleep(100)
-"""
-    report = search(program.format("APIError"), {"effect": "fail_read", "read": "GET /services/web"}, timeline=GROW)
+    report = search(GIVES_UP.format("APIError"), {"effect": "fail_read", "read": "GET /services/web"}, timeline=GROW)
 
     assert report["state"] == "FAIL"
     assert "`GET /services/web` failed: the swarm had no leader" in report["text"]
     assert "The program then changed nothing more" in report["text"]
     again = report["groups"][0]["again"].removeprefix("swarmsim ")
     assert cli(again)[0] == 1
-    Path("program.py").write_text(PREAMBLE + program.format("KeyError"))  # it exits, and is restarted
+    Path("program.py").write_text(PREAMBLE + GIVES_UP.format("KeyError"))  # it exits, and is restarted
     assert cli(again)[0] == 0
+
+
+@pytest.mark.parametrize(("ignored", "state"), [("APIError", "FAIL"), ("KeyError", "PASS")])
+def test_a_failed_read_that_an_earlier_release_saved_repeats(cli: Any, ignored: str, state: str) -> None:
+    shutil.copy(Path(__file__).parent / "testdata" / "0.8.0-failed-read.yaml", "point.yaml")
+    Path("program.py").write_text(PREAMBLE + GIVES_UP.format(ignored))  # after any other error, it is restarted
+
+    assert cli(f"test point.yaml -- {sys.executable} program.py")[1].splitlines()[-1].startswith(state)
 
 
 @pytest.mark.parametrize(("on_error", "state"), [("wanted = 0", "FAIL"), ("continue", "PASS")])
