@@ -115,7 +115,7 @@ def _broken_promises(expect: Keys, verdict: Any, seen: Observed) -> list[Answer]
     return results
 
 
-def _fails_alone(expect: Keys, spec: Keys, later: int) -> bool:
+def _fails_alone(expect: Keys, spec: Keys, seen: Observed, later: int) -> bool:
     """Return whether the witness sees a failure in a run in which no entry begins from the time `later` on."""
 
     def start(timeline: TimelineRunner, method: Any = TimelineRunner.start) -> None:
@@ -124,6 +124,10 @@ def _fails_alone(expect: Keys, spec: Keys, later: int) -> bool:
 
     with patch.object(TimelineRunner, "start", start):
         alone = observe(spec)[1]
+    for key in ("node", "nodes"):  # the target of an entry that was left out still means the same nodes
+        name, is_target, _ = str(expect.get(key)).partition(".target")
+        if is_target and alone.entries[name].began is None:
+            expect = expect | {key: list(seen.entries[name].nodes)}
     return judge.verdict(expect, alone) == FAIL or judge.depends_on_recorded_causes(expect, alone)
 
 
@@ -132,7 +136,7 @@ def _verdict_answers(expect: Keys, verdict: Any, spec: Keys, seen: Observed, has
     if judge.depends_on_recorded_causes(expect, seen) or (has_requests and "reachable_within" in expect):
         return [Answer(verdict.name, None, None, form="not compared")]
     naive = judge.verdict(expect, seen)
-    if naive == PASS and verdict.hidden_from is not None and _fails_alone(expect, spec, verdict.hidden_from):
+    if naive == PASS and verdict.hidden_from is not None and _fails_alone(expect, spec, seen, verdict.hidden_from):
         naive = UNKNOWN
     results = [Answer(verdict.name, str(verdict.state), naive, verdict.seen, _form(expect))]
     may_have_caveat = "restored_within" in expect and "leader" not in expect and naive == verdict.state == PASS

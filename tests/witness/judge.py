@@ -348,7 +348,9 @@ def _excused(expect: Keys, seen: Observed, start: int, end: int) -> bool:
 
 def _counts_as_related(expect: Keys, entry: Entry, seen: Observed, time: int, end: int) -> bool:
     if expect.keys() & SPEC_FIELDS:
-        return _writes_field(expect, entry, seen) and end <= (entry.ended or seen.end)
+        # Raft can still commit a write after its command has given up waiting.
+        has_given_up = entry.refused and (entry.ended or time) - time > duration("1s")
+        return _writes_field(expect, entry, seen) and (has_given_up or end <= (entry.ended or seen.end))
     return not entry.refused and not _changed_nothing(entry, seen) and _related(expect, entry, seen, time, end)
 
 
