@@ -17,4 +17,4 @@ timeline:
       - {wait: 30s, stop_engine: each, for: 2m}
       - {when: {node: each, reachability: reachable}, activate: each, retry: 2m}
 expect:
-  - {service: web, running: 1.., from: steady}
+  - {service: web, restored_within: 30s}

@@ -17,5 +17,5 @@ timeline:
   - {at: 60h5m, request: web, rate: 10/h, to: w1, for: 1h, name: served-again}
 expect:
   - {node: w1, state: down, from: firewall + 20s, until: firewall.end}
-  - {node: w1, state: ready, from: firewall.end + 2m}
+  - {node: w1, state: ready, within: 1ms..2m, after: firewall.end}
   - {service: web, lost: 320}

@@ -146,4 +146,7 @@ def test_a_mistake_gets_one_clear_line(entry: Keys, keys: Keys, text: str) -> No
 @pytest.mark.parametrize("managers", [3, 5])
 @pytest.mark.parametrize("seed", nightly.first(1, [92, *range(1, 30)]))  # with 92, an `activate` is out of sequence
 def test_managers_can_be_patched_every_month(managers: int, seed: int) -> None:
-    assert swarmsim.run(swarmsim.load("patch-night", set={"cluster.managers": managers}), seed, gossip=False).passed
+    result = swarmsim.run(swarmsim.load("patch-night", set={"cluster.managers": managers}), seed, gossip=False)
+
+    assert result.passed
+    assert result.history.downtime["web"].total_down == 0
