@@ -17,4 +17,5 @@ timeline:
       - {wait: 30s, stop_engine: each, for: 2m}
       - {when: {node: each, reachability: reachable}, activate: each, retry: 2m}
 expect:
+  - {service: web, running: 1.., from: steady, nothing_happens: true}
   - {service: web, restored_within: 30s}
