@@ -184,11 +184,11 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     remarks = [", ".join(f"{seconds} s {phase}" for phase, seconds in round_phases(phases, longest.length))]
     if longest.length >= UNITS["h"]:
         remarks = [", ".join(f"{format_length(length)} {phase}" for phase, length in phases if length >= 50_000)]
-    remarks = [f"parts of the {'recovery' if outages[-1].is_over else 'outage'}: {text}" for text in remarks if text]
+    has_recovered = outages[-1].is_over
+    remarks = [f"parts of the {'recovery' if has_recovered else 'outage'}: {text}" for text in remarks if text]
     if len(outages) > 1:
         total = format_seconds(downtime.total_down + downtime.total_degraded)
         remarks.append(f"{len(outages)} outages, {total} in total")
-    has_recovered = outages[-1].is_over
     if not has_recovered and (why := describe_missing(history, name, history.end)):
         remarks.append(f"at the end: {with_short_digests(why)}")
     elif finished := describe_finished(history, name):
