@@ -114,7 +114,10 @@ class ServedSwarm:
     def _await(self, future: Future[T]) -> T:
         """Block until `future` is done and return its result. Raise an error if the server stops first."""
         both: list[Future[Any]] = [future, self._ended]
-        wait(both, return_when=FIRST_COMPLETED)
+        # A signal does not interrupt the wait if it reaches another thread, or arrives just before the wait begins.
+        # Its handler then runs at the next timeout.
+        while not wait(both, timeout=1, return_when=FIRST_COMPLETED).done:
+            pass
         if not future.done() or future.cancelled():
             self._ended.result()  # raises the server's own exception, if there is one
             raise SwarmsimError("the server is closed")

@@ -156,15 +156,17 @@ def test_sighup_stays_ignored_under_nohup(scene: Scene) -> None:
 
 
 @pytest.mark.slow
-def test_sigterm_to_a_test_stops_the_command_that_its_swarm_runs(scene: Scene) -> None:
+@pytest.mark.parametrize("thread", [0, 1], ids=["main thread", "server thread"])
+def test_sigterm_to_a_test_stops_the_command_that_its_swarm_runs(scene: Scene, thread: int) -> None:
     code = "import sys, swarmsim.tools.scripts.testing as t; t.ServedSwarm().run(['sh', '-c', sys.argv[1]])"
     environ = {**os.environ, "TMPDIR": str(scene.temporary), "XDG_RUNTIME_DIR": "", "ALIVE": str(scene.alive)}
     scene.process = subprocess.Popen([sys.executable, "-c", code, STUCK], env=environ, start_new_session=True)
     scene.await_start()
 
-    scene.process.terminate()
+    # Any thread may receive a signal for the process. Linux prefers the one whose ID is given.
+    os.kill(int(os.listdir(f"/proc/{scene.process.pid}/task")[thread]), signal.SIGTERM)
 
-    assert (scene.process.wait(), scene.leftovers()) == (-signal.SIGTERM, [])
+    assert (scene.process.wait(timeout=60), scene.leftovers()) == (-signal.SIGTERM, [])
 
 
 def run_script(script: str) -> int:
