@@ -348,10 +348,11 @@ def _excused(expect: Keys, seen: Observed, start: int, end: int) -> bool:
 
 def _counts_as_related(expect: Keys, entry: Entry, seen: Observed, time: int, end: int) -> bool:
     if expect.keys() & SPEC_FIELDS:
-        # Raft can still commit a write after its command has given up waiting.
+        # Raft can still commit a write after its command has given up waiting, if a leader received it.
+        had_leader = any(sample.leader for _, sample in seen.during(time, entry.ended or time))
         has_given_up = entry.refused and (entry.ended or time) - time > duration("1s")
         is_first_write = _specs(expect, seen.at(time - 1), seen) == _specs(expect, seen.at(end - 1), seen)
-        is_own_write = end <= (entry.ended or seen.end) or (has_given_up and is_first_write)
+        is_own_write = end <= (entry.ended or seen.end) or (had_leader and has_given_up and is_first_write)
         return _writes_field(expect, entry, seen) and is_own_write
     return not entry.refused and not _changed_nothing(entry, seen) and _related(expect, entry, seen, time, end)
 
