@@ -1,47 +1,66 @@
-"""The recipes of docs/extending.md work: all of them are applied to a copy of the code, and their tests run there."""
+"""The recipes pass, and so does the README's scenario. The examples in the README's table are valid."""
 
 from __future__ import annotations
 
-import os
 import re
-import shutil
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
+import swarmsim
+
 ROOT = Path(__file__).parents[2]
-PATCHES = sorted((ROOT / "examples/extending").glob("*.patch"))
+YAML = re.compile(r"^```yaml\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+README = (ROOT / "README.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/recipes.md").read_text(encoding="utf-8")
+BEGINNING, *ENDINGS = YAML.findall(PAGE)
+RECIPES = dict(zip(re.findall(r"^### (.*)", PAGE, re.MULTILINE), ENDINGS, strict=True))
+#: For each row of the README's table, the rest of a scenario in which its examples replace `%`.
+ROWS = {
+    "Node faults": "timeline: [{at: 5s, stop_engine: m1}, {at: 10s, %}]",
+    "Network faults": "timeline: [{at: 5s, stop_engine: m1}, {at: 10s, %}]",
+    "Container faults": "timeline: [{at: 10s, %}]",
+    "Service commands": "timeline: [{at: 10s, %}]",
+    "Node commands": "timeline: [{at: 10s, %}]",
+    "Refused commands": "timeline: [{at: 10s, drain: w2, %}]",
+    "Conditions for `service: web`": "expect: [{service: web, %}]",
+    "Conditions for `node: m2`": "expect: [{node: m2, %}]",
+    "Leader conditions": "expect: [{%}]",
+    "Times": "timeline: [{at: 10s, crash: w1}]\nexpect: [{service: web, running: 6, %}]",
+    "Settings in `cluster`": "",
+}
 
 
-def apply(patch: Path, folder: Path) -> list[str]:
-    """Apply the patch as the page says, and return its new tests. It has little context, so that it lasts longer."""
-    subprocess.run(["git", "apply", "--unidiff-zero", str(patch)], check=True, cwd=folder)
-    return re.findall(r"^--- /dev/null\n\+\+\+ b/(tests/.+)$", patch.read_text(encoding="utf-8"), re.MULTILINE)
+def load(text: str, folder: Path) -> swarmsim.Scenario:
+    path = folder / "recipe.yaml"
+    path.write_text(text, encoding="utf-8")
+    return swarmsim.load(path)
 
 
-def test_the_page_links_to_every_patch() -> None:
-    page = (ROOT / "docs/extending.md").read_text(encoding="utf-8")
+@pytest.mark.parametrize("title", RECIPES)
+def test_a_recipe_passes_without_warnings(title: str, tmp_path: Path) -> None:
+    result = swarmsim.run(load(BEGINNING + RECIPES[title], tmp_path))
 
-    assert re.findall(r"([\w-]+\.patch)\)", page) == [patch.name for patch in PATCHES]
+    assert result.state == "PASS"
+    assert not [*result.scenario.warnings, *result.unused]
 
 
-@pytest.mark.slow
-def test_every_recipe_works_as_it_stands(tmp_path: Path) -> None:
-    for name in ("swarmsim", "tests"):
-        shutil.copytree(ROOT / name, tmp_path / name, ignore=shutil.ignore_patterns("__pycache__"))
+@pytest.mark.parametrize("fault", ["crash", "partition"])
+@pytest.mark.parametrize(("limit", "state"), [("30s", "PASS"), ("10s", "FAIL")])
+def test_the_readmes_scenario_judges_either_fault_by_its_recovery(
+    fault: str, limit: str, state: str, tmp_path: Path
+) -> None:
+    text = YAML.findall(README)[0].replace("crash", fault).replace("30s", limit)
 
-    tests = [test for patch in PATCHES for test in apply(patch, tmp_path)]
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "no:xdist", *tests]
-    done = subprocess.run(
-        command,
-        check=False,
-        cwd=tmp_path,
-        env=os.environ | {"PYTHONPATH": str(tmp_path)},
-        capture_output=True,
-        text=True,
-    )
+    assert swarmsim.run(load(text, tmp_path)).state == state
 
-    assert len(tests) >= 7
-    assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-2000:]
+
+@pytest.mark.parametrize("topic", ROWS)
+def test_the_examples_in_the_readmes_table_load(topic: str, tmp_path: Path) -> None:
+    (row,) = re.findall(rf"^\| {topic} \|(.*)", README, re.MULTILINE)
+    examples = [code for code in re.findall(r"`(.*?)`", row) if ": " in code]
+
+    assert examples
+    for example in examples:
+        text = BEGINNING + ROWS[topic] if ROWS[topic] else "cluster: {managers: 3, workers: 3, %}"
+        load(text.replace("%", example), tmp_path)
