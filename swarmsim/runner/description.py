@@ -73,6 +73,14 @@ def _has_key(data: object, key: str) -> bool:
     return isinstance(data, list | tuple) and any(_has_key(item, key) for item in data)
 
 
+def _reads_gossip_members(scenario: Scenario) -> bool:
+    """Return True if an expectation, a trigger or a lesson needs the `PeersListed` events."""
+    for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
+        if getattr(e, "aspect", "") == "gossip" or getattr(e, "event", "") == "PeersListed":
+            return True
+    return _has_key(scenario.data.get("x-lesson"), "gossip")
+
+
 def observes_gossip(scenario: Scenario) -> bool:
     """Return True if the run depends on gossip even while no route is lost.
 
@@ -82,7 +90,7 @@ def observes_gossip(scenario: Scenario) -> bool:
     """
     has_own_invariant = any(issubclass(kind, Invariant) for kind in scenario.components)
     is_inspected = scenario.checks_endpoints and (scenario.components or scenario.by_invariants)
-    if has_own_invariant or is_inspected or scenario.cluster.probes == "exact":
+    if has_own_invariant or is_inspected or scenario.cluster.probes == "exact" or _reads_gossip_members(scenario):
         return True
     gossip_events = {kind.__name__ for kind in GOSSIP_EVENTS}
     for entry in scenario.timeline:
@@ -138,6 +146,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         probes=config.probes,
         requires_spec_versions=scenario.by_invariants,
         keeps_failed_entries=config.failed_node_entries == "keep",
+        records_members=_reads_gossip_members(scenario),
         newcomer=newcomer,
         without=scenario.without,
         components=tuple(cls for cls in scenario.components if not issubclass(cls, Invariant)),

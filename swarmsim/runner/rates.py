@@ -124,6 +124,8 @@ def end_of_recovery(timeline: TimelineRunner) -> Micros:
     listening = max((boot.event.takes for boot in timeline.trace.of(ContainerBoots)), default=0)
     waits = [MIN_RECOVERY_TIME, bound.total + listening]
     for e in scenario.expect:
+        if e.is_moment:
+            continue  # it is not judged beyond `duration`
         limit = e.within[1] if e.within else e.restored_within or 0
         waits.append(limit + e.after.low if e.after else e.bound or 0)
     return max(ends) + max(waits) + bound.quiet_time

@@ -2,10 +2,12 @@
 
 A condition is an event, or a state that is written like an expectation and read from the same `History`. Starting at
 the entry's `at` time, it is checked at the end of every microsecond in which that history changes: when an event is
-recorded, a program begins to accept connections, or a connection between managers times out or is retried. Without
-`at`, a state that already holds at 0s is awaited from `steady` instead, if the scenario has services. A state of an
-update that holds at once, while a command to update the service has not been answered, belongs to the previous update
-and is awaited again from the answer.
+recorded, a program begins to accept connections, a commit becomes a second old, or a connection between managers
+times out or is retried.
+
+Without `at`, a state that already holds at 0s is awaited from `steady` instead, if the scenario has services. A state
+of an update that holds at once, while a command to update the service has not been answered, belongs to the previous
+update and is awaited again from the answer.
 
 The entry fires after its `wait` delay, or else at the start of the next microsecond, which follows immediately.
 Expectations therefore see the state that the entry waited for, and an `at` with that time gives the same run.
@@ -22,9 +24,12 @@ from swarmsim.analysis.checks.expectations.levels import LevelProperty
 from swarmsim.analysis.checks.expectations.properties import judge_of
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.manager_status import DELAYED_EVENTS, delayed_change
+from swarmsim.analysis.history.node_views import MAX_LAG
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
+from swarmsim.scenario.language.properties import NODE_VIEW_KEYS
 from swarmsim.scenario.language.resolved import EventCondition, Expectation, TimelineEntry
+from swarmsim.trace.events import EntriesApplied
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.clock import call_later
 from .timeline import LATE_PRIORITY
@@ -53,8 +58,14 @@ class Triggers:
         cluster.trace.listeners.append(self.on_event)
         if any(isinstance(e.when, Expectation) and e.when.aspect == "reachability" for e in scenario.timeline):
             cluster.trace.listeners.append(self._watch_connections)
+        if any(isinstance(e.when, Expectation) and e.when.aspect == "caught_up" for e in scenario.timeline):
+            cluster.trace.listeners.append(self._watch_commits)
         awaited = {entry.when.event for entry in scenario.timeline if isinstance(entry.when, EventCondition)}
         cluster.standstill.skips_elections = awaited.isdisjoint(ELECTION_EVENTS)
+
+    @property
+    def awaits_node_view(self) -> bool:
+        return any(getattr(entry.when, "aspect", "") in NODE_VIEW_KEYS for entry, _ in self.waiting.values())
 
     def on_event(self, recorded: Recorded) -> None:
         self.history.on_event(recorded)
@@ -67,6 +78,10 @@ class Triggers:
         if type(recorded.event) in DELAYED_EVENTS:
             timer = self.env.timeout(delayed_change(recorded) - recorded.at)
             timer.callbacks.append(lambda _: self._schedule_check())
+
+    def _watch_commits(self, recorded: Recorded) -> None:
+        if type(recorded.event) is EntriesApplied:
+            self.env.timeout(MAX_LAG).callbacks.append(lambda _: self._schedule_check())
 
     def _count_event(self, label: str, recorded: Recorded) -> None:
         entry, _ = self.waiting[label]

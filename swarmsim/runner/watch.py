@@ -12,6 +12,9 @@ at rest (`rest.py` and `pending_work.py`). It must also have stayed converged fo
 the bound. The quiet time is 1 s without faults. After a fault it is 0.5 s more than the time to detect a dead node (by
 default 16.5 s, or 33 s if a manager was affected). An entry does not fire if its anchor or its `when` has not occurred
 when the bound is over and the swarm is at rest.
+
+A node's `role`, `gossip` and `caught_up` can still change in a swarm that has converged. A `when` on them, and an
+expectation that lasts to the end of the run, therefore get five more minutes after the last disturbance.
 """
 
 from __future__ import annotations
@@ -24,12 +27,14 @@ import simpy
 from swarmsim.analysis.checks import FailingContainers
 from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState
 from swarmsim.api.values import Micros, format_duration
+from swarmsim.scenario.language.properties import NODE_VIEW_KEYS
 from swarmsim.trace.events import ALL_DECIDED, NodeChanged, ServiceChanged, SteadyReached
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.clock import call_later
 from .overtime import Overtime
 from .pending_work import PendingWork
 from .rest import RestWatch
+from .route_forecast import MAX_WAIT
 from .timeline import LATE_PRIORITY, TimelineRunner
 
 if TYPE_CHECKING:
@@ -205,6 +210,8 @@ class RunWatcher:
             return None
         bound = max([self.bound.total, *(e.bound or 0 for e in self.scenario.expect)])
         deadline = self.bound.last_disturbance + bound + 1
+        if self.timeline.triggers is not None and self.timeline.triggers.awaits_node_view:
+            deadline += MAX_WAIT
         if self._pending_work.listening_at > self.bound.last_disturbance and self._has_dependencies():
             deadline = max(deadline, self._pending_work.listening_at + self.bound.total + 1)
         if self.timeline.triggers is not None and self.timeline.triggers.since >= deadline:
@@ -222,10 +229,11 @@ class RunWatcher:
         if not self._has_waiting_entries():
             return False
         bound = format_duration(self.bound.total)
+        awaited_ends = self.timeline.give_up_ends()
         if self.timeline.triggers is not None:
             self.timeline.triggers.give_up(bound)
         if self.timeline.steady.triggered:
-            return self.timeline.triggers is not None
+            return awaited_ends or self.timeline.triggers is not None
         self.timeline.give_up_steady(f"`steady` did not come within the bound of convergence, {bound}")
         return True
 
@@ -246,6 +254,8 @@ class RunWatcher:
                     latest = max(latest, start + expectation.within[1] + 1)
                 elif start is not None:
                     latest = max(latest, start + (expectation.restored_within or 0) + 1)
+            if expectation.aspect in NODE_VIEW_KEYS and not (expectation.after or expectation.until):
+                latest = max(latest, self.bound.last_disturbance + MAX_WAIT)
             if expectation.until:
                 latest = max(latest, self.timeline.time_of(expectation.until) or 0)
             if expectation.from_ and (since := self.timeline.time_of(expectation.from_)):

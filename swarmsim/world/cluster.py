@@ -133,6 +133,7 @@ class ClusterDescription:
     gossip: bool = True  # simulate the gossip about membership and endpoints
     requires_spec_versions: bool = field(default=False, kw_only=True)  # see `ComponentApi`
     keeps_failed_entries: bool = field(default=False, kw_only=True)  # see `GossipConfig`
+    records_members: bool = field(default=False, kw_only=True)  # see `GossipConfig`
     newcomer: HostSpec = HostSpec("", "worker")  # the template for hosts that join later
     #: Link overrides: the links that have their own latency or loss. `swarmsim.Cluster` accepts this name as a keyword.
     ways: tuple[LinkOverride, ...] = ()
@@ -184,7 +185,9 @@ class Cluster:
         self._node_stops: dict[str, simpy.Event] = {}  # host -> an event that fires when its node has stopped
         self.gossip_state = SharedGossipState()
         self.keyrings = Keyrings(self.network)
-        gossip_config = GossipConfig(keeps_failed_entries=spec.keeps_failed_entries)
+        gossip_config = GossipConfig(
+            keeps_failed_entries=spec.keeps_failed_entries, records_members=spec.records_members
+        )
         self._context = ClusterContext(
             spec.differences,
             self.store_recorder,

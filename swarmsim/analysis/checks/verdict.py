@@ -167,6 +167,7 @@ class BoundExpectation:
     nodes: tuple[str, ...] | None = None  # if set, only the service's containers on these nodes are counted
     per: str = ""  # a label, or `node`; the condition must hold for each of its values
     entry: str = ""  # the label of the entry that `after` names, if any
+    is_moment: bool = False  # for `at`: only the state at `after` counts, and `within` is zero
 
 
 class Batch(NamedTuple):

@@ -18,6 +18,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     elections       the candidacies that were started by an election timeout
     reachability    which hosts can reach each other on each port, and which can reach the quorum
     manager_status  whether `docker node ls` shows a manager as reachable
+    node_views      each node's effective role, its state in gossip, and whether its Raft log is caught up
     entries         the start, end and target nodes of each fault and step
     replicas        the one record of whether each replica is available and reachable, with its `reasons` and `routes`
     downtime        the outages, and the time down, degraded or unreachable; `starts` finds interrupted starts
@@ -60,6 +61,7 @@ from swarmsim.trace.recorder import Recorded, Trace
 from .crash_loops import CrashLoops
 from .downtime import MIN_UPTIME, Downtime, ServiceOutage, read_downtime
 from .entries import EntryHistory, TimelineAction
+from .node_views import NodeViews
 from .nodes import NodeHistories
 from .reachability import Reachability
 from .reasons import View
@@ -195,6 +197,15 @@ class History:
         for kind in Partitions.EVENTS:
             self._handlers.setdefault(kind, []).append(partitions.on_event)
         return partitions
+
+    @cached_property
+    def node_views(self) -> NodeViews:
+        views = NodeViews(self)
+        for recorded in self.trace.of(*views.handlers):
+            views.handlers[type(recorded.event)](recorded)
+        for kind, handler in views.handlers.items():  # follow a live run
+            self._handlers.setdefault(kind, []).append(handler)
+        return views
 
     @cached_property
     def reachability(self) -> Reachability:
@@ -368,6 +379,8 @@ class History:
     def entry_behind(self, seq: int) -> TimelineAction | None:
         """Return the entry to whose start or end the recorded causes of an event lead."""
         root = self.entry_event(seq)
+        if root.seq in self.entries.parts:
+            return self.entries.parts[root.seq]
         # The end of a fault is caused by its start.
         return self.entries.by_seq.get(root.cause if isinstance(root.event, events.FaultEnded) else root.seq)
 

@@ -33,6 +33,8 @@ class Expectation:
     batches: tuple[TimeRef, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
     nodes: Any = None  # a selector; only the containers on these nodes are counted
     per: str = ""  # a label, or `node`; the condition must hold for each of its values
+    #: True for `at`, which is stored as a deadline of 0s `after` that time. `at: end` is stored as no time at all.
+    is_moment: bool = False
 
     @property
     def kind(self) -> PropertyKind | None:

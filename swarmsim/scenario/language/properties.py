@@ -24,6 +24,7 @@ class PropertyKind(Enum):
     SPEC_FIELD = auto()
     NODE_STATE = auto()
     REACHABILITY = auto()
+    NODE_VIEW = auto()
     NODE_CONTAINERS = auto()
     LEADER = auto()
     LEADER_CHANGES = auto()
@@ -118,6 +119,24 @@ _NODE_PROPERTIES = {
         "there is no leader.",
         value_type="status",
     ),
+    "role": PropertyRow(
+        PropertyKind.NODE_VIEW,
+        "The role that has taken effect, not the one that was asked for. A promoted node is a manager once it takes "
+        "part in Raft. Neither value holds for a node outside the swarm, or in the middle of a demotion.",
+        value_type="role",
+    ),
+    "gossip": PropertyRow(
+        PropertyKind.NODE_VIEW,
+        "What all other running nodes believe. Neither value holds while they disagree, if there is no such node, or "
+        "for a node outside the swarm. A node that has just started does not yet believe that any other is alive.",
+        value_type="belief",
+    ),
+    "caught_up": PropertyRow(
+        PropertyKind.NODE_VIEW,
+        "Whether a manager is running, and has applied every entry that was committed at least a second ago. Neither "
+        "value holds for a worker. It also works with `only: raft`.",
+        value_type="boolean",
+    ),
 }
 _LEADER_PROPERTIES = {
     "": PropertyRow(PropertyKind.LEADER, value_type="nodes"),
@@ -145,6 +164,11 @@ PROPERTIES = {
 RECOVERY_KEYS = ("restored_within", "reachable_within")
 #: The properties that need no subject.
 SUBJECTLESS_KEYS = (*RECOVERY_KEYS, "uptime")
+
+#: The properties of a node that only managers have.
+MANAGER_KEYS = ("reachability", "caught_up")
+#: The properties that depend on what the nodes themselves know.
+NODE_VIEW_KEYS = ("role", "gossip", "caught_up")
 
 #: The properties of a service that `nodes` and `per` can count by place, and the value of `per` that is no label.
 PLACED_KEYS = ("running", "serving")

@@ -183,8 +183,14 @@ class PeriodKeys(ScenarioModel):
 
 
 class TimingKeys(PeriodKeys):
-    """The timing keys of an expectation: `within` or `reached_within` with `after`, or `from` and `until`."""
+    """The timing keys of an expectation: `at`, `within` or `reached_within` with `after`, or `from` and `until`."""
 
+    at: TimeRefField | None = Field(
+        default=None,
+        description="The condition holds at this moment, after everything that happens then. `end` is the end of the "
+        "run. A run without `duration` lasts that long; beyond a `duration`, the verdict is UNKNOWN. It must hold for "
+        "each repetition of the entry that it names, and does not go with other keys for time.",
+    )
     within: Times | None = Field(
         default=None,
         description="The condition becomes true at most this long after `after`, and then lasts. With `8s..17s`, the "
@@ -253,6 +259,9 @@ _VALUE_FIELDS = {
     "update state": UpdateStateField | None,
     "node state": Literal["ready", "down", "unknown", "disconnected"] | None,
     "status": Literal["reachable", "unreachable"] | None,
+    "role": Literal["manager", "worker"] | None,
+    "belief": Literal["alive", "dead"] | None,
+    "boolean": StrictBool | None,
     "nodes": NodesField,
     "image": Annotated[StrictStr, AfterValidator(normalize_reference)] | None,
     "availability": Literal["active", "pause", "drain"] | None,

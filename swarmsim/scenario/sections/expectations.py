@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from copy import copy
 from enum import Enum, EnumType
 from types import NoneType, UnionType
 from typing import Any, cast, get_args, get_type_hints
@@ -28,6 +29,8 @@ from ..language.time_refs import STEADY, AnchorResolver, TimeRef
 from ..language.vocabulary import FUTURE_KEYS
 
 _OLD_TEST = re.compile(r"(?:#.*\n)*# Played by hand\.\r?\n((?:#.*\n)*)# Saved by swarmsim 0\.6\.0: scenario\.")
+_END = TimeRef("end")
+_PERIOD_KEYS = ("within", "reached_within", "after", "from", "until")
 _RESTORED_HINT = "to check that the replicas are restored, write restored_within: 30s"
 _DEADLINE_HINT = "write reached_within: 30s, after: crash; if it must then last, write within: 30s instead"
 #: Keys that people try, and what to write instead.
@@ -54,7 +57,7 @@ def parse_condition(
         return None
     if "event" in data:
         return _parse_event_condition(data, path, problems)
-    timing_keys = [key for key in ("within", "reached_within", "after", "from", "until") if key in data]
+    timing_keys = [key for key in (*_PERIOD_KEYS, "at") if key in data]
     if timing_keys:
         key = timing_keys[0]
         hint = "a step waits without a time limit" if "do" in path else "add wait: 1s to the entry, or write at: crash"
@@ -164,7 +167,7 @@ def _parse_expectation(
     subjectless_key = next((key for key in SUBJECTLESS_KEYS if key in data), "")
     covers_all = bool(subjectless_key) and not _has_subject(data)  # `{restored_within: 30s}` is about all services
     subject = "service" if covers_all else _find_subject(data, path, problems)
-    if subject is None:
+    if subject is None or ("at" in data and not _accepts_moment(data, subject, path, problems)):
         return None
     problems_before = len(problems.collected)
     if recovery_key and not _accepts_recovery(recovery_key, data, subject, path, problems):
@@ -185,16 +188,17 @@ def _parse_expectation(
     if len(problems.collected) > problems_before:
         return None
     _check_period(model, path, problems)
-    after = getattr(model, "after", None)
+    moment = model.at if "at" in data and model.at != _END else None
+    after = moment or getattr(model, "after", None)
     batches = None
     if known and check_anchors and after:
         if recovery_key:
             _check_recovery_anchor(after, known.entries, path, problems)
         # The anchor can still be unknown here: the collector drops a problem that it already has for this line, so
         # the count above misses it. `check_key` then catches the error that `batches` raises.
-        batches = problems.check_key((*path, "after"), known.entries.batches, after)
+        batches = problems.check_key((*path, "at" if moment else "after"), known.entries.batches, after)
 
-    reached_within = getattr(model, "reached_within", None)
+    reached_within = (0, 0) if moment else getattr(model, "reached_within", None)
     return Expectation(
         index=index,
         line=problems.line(path),
@@ -214,6 +218,7 @@ def _parse_expectation(
         batches=batches or (),
         nodes=nodes,
         per=getattr(model, "per", None) or "",
+        is_moment=moment is not None,
     )
 
 
@@ -228,6 +233,21 @@ def _has_mistaken_key(data: Mapping[Any, Any], path: KeyPath, problems: ProblemC
         message = f"`{key}` is reserved but not supported yet" if key in FUTURE_KEYS else f"unknown key `{key}`"
         problems.add((*path, key), f"{message}; {_MISTAKEN_KEYS[key]}")
     return bool(mistaken)
+
+
+def _accepts_moment(data: Mapping[Any, Any], subject: str, path: KeyPath, problems: ProblemCollector) -> bool:
+    """Return True if `at` fits the property and the other keys. Else record a problem."""
+    no_states = [key or subject for key, row in PROPERTIES.get(subject, {}).items() if not row.kind.is_state]
+    if key := next((key for key in no_states if key in data), None):
+        hint = "remove `at`" if key == "lost" else "remove `at`, or set a period with `from` and `until`"
+        problems.add((*path, "at"), f"`{key}` has no value at a single moment; {hint}")
+    elif key := next((key for key in _PERIOD_KEYS if key in data), None):
+        problems.add((*path, "at"), f"`at` is a single moment, and cannot be combined with `{key}`; keep one of them")
+    elif data["at"] is None:
+        problems.add((*path, "at"), "`at`: the value is missing; write at: 80s, at: crash + 1m or at: end")
+    else:
+        return True
+    return False
 
 
 def _accepts_recovery(
@@ -364,6 +384,13 @@ def _check_time_refs(model: Any, resolver: AnchorResolver, path: KeyPath, proble
         time_ref = getattr(model, "from_" if key == "from" else key, None)
         if time_ref is not None:
             problems.check_key((*path, key), resolver.check, time_ref)
+    moment = getattr(model, "at", None) or _END
+    if moment.anchor != _END.anchor:
+        unlimited = copy(resolver)
+        unlimited.duration = None  # a moment beyond it is UNKNOWN, and no error
+        problems.check_key((*path, "at"), unlimited.check, moment)
+    elif moment != _END:
+        problems.add((*path, "at"), f"`{moment}` is after the end of the run; write at: end")
 
 
 def _check_period(model: Any, path: KeyPath, problems: ProblemCollector) -> None:
@@ -434,10 +461,9 @@ def _format_expectation(model: Any, subject: str, aspect: str) -> str:
         parts.append(f"within {format_times(model.within)} after {model.after}")
     if getattr(model, "reached_within", None):
         parts.append(f"reached within {format_times(model.reached_within)} after {model.after}")
-    if getattr(model, "from_", None):
-        parts.append(f"from {model.from_}")
-    if getattr(model, "until", None):
-        parts.append(f"until {model.until}")
+    for key in ("at", "from_", "until"):
+        if time := getattr(model, key, None):
+            parts.append(f"{key.removesuffix('_')} {time}")
     return " ".join(parts)
 
 
@@ -453,6 +479,8 @@ def _format_value(model: Any, subject: str, aspect: str) -> str:
     value = getattr(model, aspect or subject)
     if subject in PROPERTIES and PROPERTIES[subject][aspect].value_type == "counts":
         return format_counts(value)
+    if isinstance(value, bool):
+        return str(value).lower()
     return format_duration(value) if isinstance(value, int) else _format_target(value)
 
 

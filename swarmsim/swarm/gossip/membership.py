@@ -8,7 +8,7 @@ which its origin sends to all nodes directly (`spread`). `Incarnation.born` is t
 from __future__ import annotations
 
 from swarmsim.machine import Outbox
-from swarmsim.trace.events import PeerDeclaredDead, PeerRecovered
+from swarmsim.trace.events import PeerDeclaredDead, PeerRecovered, PeersListed
 from . import network_db
 from .messages import Alive, Dead, Incarnation, Suspect
 from .state import ALIVE, DEAD, LEFT, SUSPECT, GossipMember, GossipState, refresh_uncertain
@@ -42,6 +42,8 @@ def _accept(state: GossipState, member: GossipMember, statement: Alive, out: Out
     if member.state is not ALIVE:
         now_alive = now_alive._replace(state=ALIVE, changed_at=out.now, alive_since=out.now)
     state.set_member(now_alive)
+    if state.config.records_members and not member.live:
+        record_listing(state, [member.name], out, is_alive=True)
     refresh_uncertain(state, out)
     if member.reported:
         out.emit(PeerRecovered(state.node, statement.node))
@@ -111,6 +113,8 @@ def dead_node(state: GossipState, statement: Dead, out: Outbox, relay: bool = Tr
         )
     )
     state.members_changed = True
+    if state.config.records_members:
+        record_listing(state, [member.name], out, is_alive=False)
     if has_failed:
         out.emit(PeerDeclaredDead(state.node, statement.node))
     if has_failed and state.config.keeps_failed_entries:
@@ -120,6 +124,13 @@ def dead_node(state: GossipState, statement: Dead, out: Outbox, relay: bool = Tr
     if relay:
         state.queue.insert(statement.node, statement)
         state.needs_sync = True
+
+
+def record_listing(state: GossipState, peers: list[str], out: Outbox, *, is_alive: bool) -> None:
+    """Record a change of the live members. Only some runs have this event, so it is the cause of no other."""
+    cause = out.cause
+    out.emit(PeersListed(state.node, tuple(peers), is_alive))
+    out.cause = cause
 
 
 def refute(state: GossipState, accused: Incarnation, out: Outbox) -> None:

@@ -131,6 +131,8 @@ def _adopt(state: GossipState, remote: RemoteState, out: Outbox) -> None:
         excluded = dict.fromkeys((*remote.members.overrides, state.node))
         adopted = [name for name in remote.members.common if name not in excluded and name not in state.members]
         db.missing_addresses.update(dict.fromkeys(adopted))
+        if state.config.records_members and adopted:
+            membership.record_listing(state, adopted, out, is_alive=True)
         state.members = LayeredTable(remote.members.common, {**excluded, **state.members.overrides})
     for network, attached in remote.attachments.items():
         known = db.attachments.get(network, LayeredTable())

@@ -7,6 +7,7 @@
     recoveries                        the outages that `restored` judges, and their deadlines
     later_entries                     the effects that an expectation with `after` ignores
     placement                         the judge of `running` and `serving` with `nodes` or `per`
+    node_views                        the judge of a node's `role`, `gossip` and `caught_up`
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
     level_texts, recovery_texts,
     counter_texts                     the explanation of a FAIL, for each family

@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from typing import NamedTuple
 
 from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.nodes import NodeHistory
 from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES
@@ -64,6 +65,11 @@ def service_in(e: BoundExpectation, history: History) -> ServiceHistory:
     return history.services.by_name.get(e.names[0]) or ServiceHistory(e.names[0])
 
 
+def nodes_in(e: BoundExpectation, history: History) -> dict[str, NodeHistory]:
+    """Return the expectation's nodes. A node that is not in the trace has no containers and no state."""
+    return {name: history.nodes.by_name.get(name) or NodeHistory(name) for name in e.names}
+
+
 def outage_view(e: BoundExpectation) -> View:
     """Return the view whose outages explain why a service has too few containers."""
     return View.REACHABLE if e.property == "serving" else View.AVAILABLE
@@ -93,6 +99,8 @@ def describe_wanted(e: BoundExpectation) -> str:
 
 
 def describe_timing(e: BoundExpectation) -> str:
+    if e.is_moment:
+        return f"at {format_seconds(e.after or 0)}"
     if e.within is not None:
         low, high = map(format_run_time, e.within)
         return f"within {low} to {high}" if e.within[0] else f"within {high}"

@@ -14,7 +14,7 @@ from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.time_refs import TimeRef
-from ..verdict import Batch, BoundExpectation, EntryToCheck
+from ..verdict import Batch, BoundExpectation, EntryToCheck, format_seconds
 
 _NEED_ROUTES = ("reachable_within", "serving", "lost")
 #: Routes and requests are computed from the trace, which has the faults but not the settings of the network.
@@ -70,7 +70,7 @@ class ScenarioBinding:
         for anchor in source.batches:
             assert anchor.entry is not None, f"`{source.text}`: the batch at {anchor} belongs to no entry"
             batches.append(Batch(anchor.entry, self._bind(source, anchor)))
-        if source.subject != "node":
+        if source.subject != "node" or source.is_moment:
             return tuple(batches)
         affected_by = self.entry_history.affected_nodes
         all_affected = {name for batch in batches for name in affected_by.get(batch.label, ())}
@@ -93,6 +93,10 @@ class ScenarioBinding:
         names = self._resolve_names(source, batch, missing)
         nodes = None if source.nodes is None else self._resolve_nodes(source.nodes, batch, missing)
         after = self._resolve_time(anchor, missing)
+        duration = self.scenario.anchors.duration
+        if source.is_moment and after is not None and duration is not None and after > duration:
+            # A run with rates or rounds goes on after its `duration`, but without further failures.
+            missing.append(f"{format_seconds(after)} is beyond the `duration` of {format_seconds(duration)}")
         from_ = self._resolve_time(source.from_, missing)
         until = self._resolve_time(source.until, missing)
         if source.aspect == "uptime" and until is None:
@@ -124,6 +128,7 @@ class ScenarioBinding:
             restored_within=source.restored_within,
             nodes=nodes,
             per=source.per,
+            is_moment=source.is_moment,
             entry=self._label(anchor.entry) if anchor is not None and anchor.entry else "",
             not_measured=self._why_unknown(names[0]) if source.subject == "service" and names else "",
         )

@@ -7,7 +7,7 @@ Expectations see the state at the end of a microsecond, so `from: crash` include
 
 If `after` names a repeated entry, the expectation must pass for each repetition or batch, and `NAME.target` means the
 nodes of that one. A node that only some of them hit is judged only after those, and after any that did not fire.
-A node that none of them hit is judged after all of them.
+A node that none of them hit is judged after all of them. With `at`, every node is judged in every repetition.
 """
 
 from __future__ import annotations

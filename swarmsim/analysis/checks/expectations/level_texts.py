@@ -2,21 +2,24 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from math import ceil
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import outage_periods
 from swarmsim.analysis.history.manager_status import why_unreachable
+from swarmsim.analysis.history.node_views import BEHIND, OUTSIDE, UNHEARD
 from swarmsim.analysis.history.step_function import FOREVER, Period
+from swarmsim.api.grouping import group_by
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
-from swarmsim.text import capitalize_first, count_of
+from swarmsim.text import capitalize_first, count_of, join_and
 from ..convergence.bound import SECOND
 from ..verdict import BoundExpectation, Explanation, format_length, format_seconds
 from .answer import Answer, counts_of, describe_timing, describe_wanted, outage_view, service_in
-from .cause_texts import describe_duplicates_at
+from .cause_texts import MAX_TARGETS, describe_duplicates_at
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans, worst_value
 from .state_texts import (
     explain_desired,
@@ -43,6 +46,8 @@ class _Failure(NamedTuple):
 def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wording, history: History) -> Explanation:
     """Explain a condition that was true too soon, did not last, or was false when it had to hold."""
     expected = f"expected {texts.condition} {describe_timing(e)}"
+    if e.is_moment:  # as for the end of the run, describe the whole period in which the condition was false
+        e = replace(e, at_end=True, within=None, after=None)
     at = min(answer.failed_at, history.end)
     start = min(at, e.from_ if e.after is None else e.after)
     if (met_at := answer.too_soon_at) is not None:
@@ -216,6 +221,34 @@ def _reachability_wording(e: BoundExpectation, q: Quantity, history: History) ->
     return Wording(f"{q.node} to be {e.expected}", lambda value: f"it was {value}", causes)
 
 
+def _node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+    def describe(value: str) -> str:
+        return f"it was a {value}" if value in ("manager", "worker") else f"it was {value}"
+
+    def causes(since: Micros, at: Micros) -> list[str]:
+        views = history.node_views
+        entries = last_entries(history, since, q.relation) + last_entries(history, at, q.relation)
+        sentences = list(dict.fromkeys(entries or last_entries(history, at)))
+        if e.property == "gossip" and q.steps.at(at) != OUTSIDE:
+            beliefs = views.beliefs(q.node, at)
+            for belief, names in group_by(beliefs, beliefs.__getitem__).items():
+                text = f"had not heard of {q.node}" if belief == UNHEARD else f"believed that {q.node} was {belief}"
+                sentences.append(f"At {format_seconds(at)}, {join_and(names, MAX_TARGETS)} {text}.")
+        elif q.steps.at(at) == BEHIND:
+            applied = f"{q.node} had applied the log up to index {views.applied[q.node].at(at)}"
+            sentences.append(f"{applied}, but index {views.due_index(at)} had been committed for a second or more.")
+        elif e.property == "role" and history.nodes.off.at(q.node, at):
+            sentences.append(f"{q.node} was not running at {format_seconds(at)}.")
+        return sentences if e.property == "gossip" else [*sentences, *explain_leader(history, at)]
+
+    condition = {
+        "role": f"to be a {e.expected}",
+        "gossip": f"to be {e.expected} in gossip",
+        "caught_up": "to be caught up" if e.expected else "not to be caught up",
+    }[e.property]
+    return Wording(f"{q.node} {condition}", describe, causes)
+
+
 def _leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def causes(_: Micros, at: Micros) -> list[str]:
         leader, sentences = history.nodes.leader.at(at), explain_leader(history, at)
@@ -234,6 +267,7 @@ _WORDINGS = {
     PropertyKind.SPEC_FIELD: _spec_field_wording,
     PropertyKind.NODE_STATE: _node_state_wording,
     PropertyKind.REACHABILITY: _reachability_wording,
+    PropertyKind.NODE_VIEW: _node_view_wording,
     PropertyKind.LEADER: _leader_wording,
 }
 

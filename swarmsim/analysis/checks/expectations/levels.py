@@ -1,7 +1,8 @@
 """Judges the properties that have a value at every instant, such as `running` (docs/scenarios.md#expectations).
 
-An expectation says when its condition on the value must hold, in one of four ways:
+An expectation says when its condition on the value must hold, in one of five ways:
 
+    at                      it is true at the end of that microsecond
     within, after           it becomes true by the deadline, and stays so until a related entry or the end of the run
     reached_within, after   it becomes true by the deadline, however briefly
     from, until             it is true at every instant of [from, until)
@@ -91,12 +92,14 @@ class LevelProperty(Property):
         return explain_level(e, answer, q, self.wording(e, q, history), history)
 
     def _judge_one(self, e: BoundExpectation, q: Quantity, history: History, end: Micros) -> Answer:
-        """Choose among the four ways in which an expectation can say when its condition must hold."""
+        """Choose among the five ways in which an expectation can say when its condition must hold."""
         if e.at_end:
             return _judge_at_end(q, end)
         if e.within is None:
             return empty_period(e, end) or _judge_throughout(e.from_, e.until, q, end)
         assert e.after is not None, f"`{e.text}` has `within` but no `after` time"
+        if e.is_moment:
+            return _judge_at(e.after, q, end)
         if e.after > end:
             return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before the `after` time")
         low, high = e.within
@@ -156,6 +159,14 @@ def _judge_at_end(q: Quantity, end: Micros) -> Answer:
     if q.is_met(value):
         return Answer(PASS, f"{q.format_value(value)} at the end, {format_seconds(end)}")
     return Answer(FAIL, failed_at=end)
+
+
+def _judge_at(at: Micros, q: Quantity, end: Micros) -> Answer:
+    if at > end:
+        return Answer(UNKNOWN, f"the run ended at {format_seconds(end)}, before {format_seconds(at)}")
+    if q.is_met(value := q.steps.at(at)):
+        return Answer(PASS, f"{q.format_value(value)} at {format_seconds(at)}")
+    return Answer(FAIL, failed_at=at)
 
 
 def _held(q: Quantity, start: Micros, stop: Micros) -> bool:

@@ -20,12 +20,13 @@ from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
 from .. import related
 from ..verdict import PASS, BoundExpectation, in_counts
-from .answer import Answer, Property, counts_of, outage_view, service_in
+from .answer import Answer, Property, counts_of, nodes_in, outage_view, service_in
 from .cause_texts import describe_stalled_leader
 from .caveats import NO_COMMIT
 from .counters import EventCount, LeaderChanges, LostRequests
 from .later_entries import LaterEntries
 from .levels import LevelProperty, is_counted
+from .node_views import NodeView
 from .quantity import Quantity
 from .restored import RestoredWithin
 from .spec_fields import SpecField
@@ -89,7 +90,7 @@ class NodeStateProperty(LevelProperty):
             return "not in the swarm" if state is None else state.name
 
         quantities = []
-        for name, node in _nodes(e, history).items():
+        for name, node in nodes_in(e, history).items():
             relation = partial(related.to_node_state, name)
             quantities.append(Quantity(node.state, lambda state: state is expected, text, relation, node=name))
         return quantities
@@ -103,11 +104,11 @@ class ManagerReachability(LevelProperty):
             relation = partial(related.to_reachability, name)
             return Quantity(reachability_of(history, node), lambda value: value == e.expected, str, relation, name)
 
-        return [quantity(name, node) for name, node in _nodes(e, history).items()]
+        return [quantity(name, node) for name, node in nodes_in(e, history).items()]
 
     def holds_now(self, e: BoundExpectation, history: History) -> bool:
         """Read only the present, because a trigger asks after every event."""
-        return all(reachability_at(history, node, history.end) == e.expected for node in _nodes(e, history).values())
+        return all(reachability_at(history, node, history.end) == e.expected for node in nodes_in(e, history).values())
 
 
 class NodeContainers(LevelProperty):
@@ -118,7 +119,7 @@ class NodeContainers(LevelProperty):
             relation = partial(related.to_node_containers, name)
             return Quantity(node.running, partial(_has_count, e), str, relation, name, lambda c: c.node == name)
 
-        return [quantity(name, node) for name, node in _nodes(e, history).items()]
+        return [quantity(name, node) for name, node in nodes_in(e, history).items()]
 
 
 class LeaderProperty(LevelProperty):
@@ -140,13 +141,13 @@ class LeaderProperty(LevelProperty):
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         """Say if a PASS rests on a leader that could not commit. For `any`, which asks for more, that is a caveat."""
         answer = super().judge(e, history, end)
-        if answer.state is not PASS or e.names == ("none",) or not e.must_last:
+        if answer.state is not PASS or e.names == ("none",) or not (e.must_last or e.is_moment):
             return answer
         if e.within is not None and e.after is not None:
             since = min(end, e.after + e.within[1])
             until = since + 1
             stall = period_at(history.without_leader, since)
-            if stall is not None and LaterEntries(e, history).has_caused_outage("", stall.since):
+            if stall is not None and not e.is_moment and LaterEntries(e, history).has_caused_outage("", stall.since):
                 return answer
         else:
             since, until = (end if e.at_end else e.from_), e.until or end + 1
@@ -175,11 +176,6 @@ def _has_count(e: BoundExpectation, value: int) -> bool:
     return in_counts(value, counts_of(e))
 
 
-def _nodes(e: BoundExpectation, history: History) -> dict[str, NodeHistory]:
-    """Return the expectation's nodes. A node that is not in the trace has no containers and no state."""
-    return {name: history.nodes.by_name.get(name) or NodeHistory(name) for name in e.names}
-
-
 def _tasks_in_state(history: History, e: BoundExpectation) -> StepFunction[int]:
     return service_in(e, history).tasks_in.get(TaskState[e.state.upper()], StepFunction(0))
 
@@ -205,6 +201,7 @@ JUDGES: dict[PropertyKind, Property] = {
     PropertyKind.SPEC_FIELD: SpecField(),
     PropertyKind.NODE_STATE: NodeStateProperty(),
     PropertyKind.REACHABILITY: ManagerReachability(),
+    PropertyKind.NODE_VIEW: NodeView(),
     PropertyKind.NODE_CONTAINERS: NodeContainers(),
     PropertyKind.LEADER: LeaderProperty(),
     PropertyKind.LEADER_CHANGES: LeaderChanges(),
