@@ -94,7 +94,11 @@ class LiveActions:
         random_source = rng.stream(self.timeline.seed, "action", entry.stream)
         resolved: dict[str, Any] = {}
         for key, selector in entry.targets.items():
-            if not any(_must_resolve_now(part) for part in flatten(selector)):
+            if entry.action.ends_all or not any(_must_resolve_now(part) for part in flatten(selector)):
+                continue
+            if entry.action.has_groups:
+                groups = (resolve_nodes(group, self.cluster, random_source, {}) for group in selector.parts)
+                resolved[key] = [list(names) for names, _ in groups]
                 continue
             names, _ = resolve_nodes(selector, self.cluster, random_source, {})
             resolved[key.rstrip("_")] = names[0] if len(names) == 1 else list(names)
@@ -103,17 +107,15 @@ class LiveActions:
     def set_end(self, faults: Sequence[EntryState], until: Micros) -> None:
         """Set the duration of open-ended faults so that they end at `until`, in both the export and the trace."""
         for state in faults:
-            is_active = state.fired_at is not None and not state.ended_at
-            if not (is_active and state.entry.is_fault and state.entry.duration_range is None):
+            if not state.is_open_ended:
                 raise SwarmsimError(f"`{state.entry.label}` is not an active fault without a duration")
             if state.entry.step or any(key in self.entries[state.entry.index] for key in REPEAT_KEYS):
                 raise SwarmsimError(f"`{state.entry.label}` is a repeated entry and cannot be ended; give it a `for`")
-        trace = self.cluster.trace
         for state in faults:
             entry, duration = state.entry, until - (state.fired_at or 0)
             self.entries[entry.index] = {**self.entries[entry.index], "for": format_duration(duration)}
             state.entry = replace(entry, action=entry.action.model_copy(update={"for_": (duration, duration)}))
-            trace.amend(state.started_seq, trace[state.started_seq].event._replace(duration=duration))
+            self.timeline.record_duration(state, until)
 
     def scenario(self, seed: int, file: str) -> Scenario:
         """Return the original scenario with the actions added, ending at the current time."""

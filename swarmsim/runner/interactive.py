@@ -277,14 +277,17 @@ class Cluster:
     def _start(self, names: Sequence[str]) -> ProcessGenerator:
         simulation = self.simulation
         yield simulation.next_turn()
-        targets = simulation.timeline.targets
         states = simulation.timeline.states.values()
+        targets = {state.entry.label: state.injection.held for state in states if state.injection}
         active = [state for state in states if state.is_active and isinstance(state.entry.action, HostFault)]
         faults = [state for state in active if any(name in names for name in targets[state.entry.label])]
         for state in faults:
             if state.entry.duration_range is not None:
                 name = next(name for name in names if name in targets[state.entry.label])
                 raise SwarmsimError(f"`{name}` starts by itself when its fault is over, because that has a duration")
+        if any(state.released for state in faults):  # see `Simulation.end`
+            simulation.act({"recover": list(names)})
+            return
         for state in faults:  # a fault ends for all its nodes, so a new fault keeps the other nodes off
             others = [name for name in targets[state.entry.label] if name not in names]
             if others:

@@ -318,8 +318,7 @@ class Simulation:
 
     def active(self, host: str | None = None) -> list[EntryState]:
         """Return the active faults that have no duration: all of them, or those that affect `host`."""
-        running = [state for state in self.timeline.states.values() if state.is_active]
-        faults = [state for state in running if state.entry.is_fault and state.entry.duration_range is None]
+        faults = [each for each in self.timeline.states.values() if each.is_open_ended and host not in each.released]
         return [fault for fault in faults if host is None or host in self.timeline.targets.get(fault.entry.label, ())]
 
     def heal(self, host: str | None = None) -> simpy.Event:
@@ -334,6 +333,10 @@ class Simulation:
         Each fault's `FaultStarted` event is updated with its actual duration.
         """
         self.check_running()
+        # A `for` in the export would disable an earlier `recover` of some nodes, so the others are recovered too.
+        if rest := [name for each in faults if each.injection and each.released for name in each.injection.held]:
+            self.act({"recover": rest})
+            faults = [fault for fault in faults if fault.is_active and not fault.released]
         # In a file, faults end first in their microsecond. If it is too late for that, they end in the next one.
         is_still_first = self._turn_at == self.now and self.trace.events[-1].at < self.now
         at = self.now if is_still_first or not faults else self.now + 1

@@ -1,8 +1,9 @@
 """Counts the timeline entries that are not finished, so that the end of a run can be decided without a scan.
 
 An open entry is *under way* if it has started or is certain to start. It is *waiting* if it depends, directly or
-through other entries, on something that may never happen: `steady` (the swarm's first convergence) or a `when`
-condition. Each entry stops waiting once and finishes once, so the total cost is linear in the number of entries.
+through other entries, on something that may never happen: `steady` (the swarm's first convergence), a `when`
+condition, or the end of a fault without `for`. Each entry stops waiting once and finishes once, so the total cost is
+linear in the number of entries.
 """
 
 from __future__ import annotations
@@ -25,8 +26,10 @@ class OpenEntries:
         # An entry's label, or STEADY -> the entries that start relative to it.
         self._dependents: dict[str, list[str]] = {}
         conditions = []
+        endless = {entry.label for entry in entries if not entry.has_end}
         for entry in entries:
-            if entry.when is not None or (entry.at.entry and len(anchor(entry.at)) > 1):
+            awaits_repair = entry.at.at_end and anchor(entry.at)[0] in endless
+            if entry.when is not None or awaits_repair or (entry.at.entry and len(anchor(entry.at)) > 1):
                 conditions.append(entry.label)
             elif entry.at.anchor == STEADY:
                 self._dependents.setdefault(STEADY, []).append(entry.label)

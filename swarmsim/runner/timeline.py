@@ -23,7 +23,8 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Protocol
+from functools import partial
+from typing import TYPE_CHECKING, Any, Protocol, cast
 
 import simpy
 
@@ -31,14 +32,14 @@ from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ApiError
 from swarmsim.scenario.deployment.deploys import created_objects, external_objects, first_deploy, stack_items
-from swarmsim.scenario.faults.base import Fault, Injection
+from swarmsim.scenario.faults.base import Fault, Injection, Repair
 from swarmsim.scenario.language.resolved import Expectation, TimelineEntry
-from swarmsim.scenario.language.selectors import NODE_OF_EVENT
+from swarmsim.scenario.language.selectors import NODE_OF_EVENT, why_groups_overlap
 from swarmsim.scenario.language.time_refs import STEADY, TimeRef
 from swarmsim.scenario.steps.base import SentSpecs, Step, StepContext
 from swarmsim.scenario.steps.create import Create, CreateObject
 from swarmsim.scenario.steps.init_swarm import InitSwarm
-from swarmsim.trace.events import DrawMade, EntryNotFired
+from swarmsim.trace.events import DrawMade, EntryNotFired, RepairMade
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.clock import ImmediateProcess, trigger
 from .open_entries import OpenEntries
@@ -80,6 +81,16 @@ class EntryState:
     @property
     def is_active(self) -> bool:
         return self.fired_at is not None and self.ended_at is None
+
+    @property
+    def is_open_ended(self) -> bool:
+        """True for an active fault without a duration, which lasts until something ends it."""
+        return self.is_active and not self.entry.has_end
+
+    @property
+    def released(self) -> tuple[str, ...]:
+        """The nodes for which a fault has ended. After a `recover`, it may still be active for others."""
+        return self.injection.released if self.injection else ()
 
     @property
     def happened(self) -> simpy.Event:
@@ -266,9 +277,12 @@ class TimelineRunner:
         if run_end is not None and start_time > run_end and not (self.scenario.stops_early or entry.is_periodic):
             self._mark_not_fired(state, f"its moment, {format_duration(start_time)}, is after the end of the run")
             return
-        yield self.event_at(start_time, BEGIN_PRIORITY + entry.order)
+        # A planned repair takes the place of the end of a `for`. A live one keeps its place among the live actions.
+        is_end = not entry.live and isinstance(entry.action, Repair)
+        priority = (END_PRIORITY if is_end else BEGIN_PRIORITY) + entry.order
+        yield self.event_at(start_time, priority)
         if not (entry.live and self.scenario.command):  # a program's requests did not wait
-            yield from self._make_up_for_pause(anchor_time, BEGIN_PRIORITY + entry.order)
+            yield from self._make_up_for_pause(anchor_time, priority)
         if state.reason:
             return
         if entry.rate is not None:
@@ -349,6 +363,8 @@ class TimelineRunner:
                 yield event
             if state.reason:
                 return f"`{label}` did not fire"
+            if time_ref.at_end and state.ended_at is None:
+                return f"`{label}` never ended"
         at = self.time_of(TimeRef(time_ref.anchor))
         assert at is not None, f"{time_ref} came without a time"
         return at
@@ -389,6 +405,8 @@ class TimelineRunner:
     # -- resolving targets and firing --
     def _prepare(self, entry: TimelineEntry, draws: _Draws) -> Callable[[EntryState], ProcessBody]:
         """Resolve the entry's targets, and return a function that starts it. Raise `NoMatch` if it cannot fire."""
+        if isinstance(entry.action, Repair):  # like the end of a `for`, it is never left out
+            return partial(self._run_repair, self._prepare_injection(entry, entry.action, draws))
         if self.env.now >= self.no_entries_from:
             raise NoMatch("later entries are left out")
         if isinstance(entry.action, Fault):
@@ -429,9 +447,16 @@ class TimelineRunner:
             if is_random:
                 draws.choices.append(("target", ", ".join(name for _, _, name in injection.tasks)))
             self.targets[entry.label] = tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
+        elif fault.has_groups:
+            groups = injection.groups = tuple(self._resolve_nodes(group, draws) for group in selector.parts)
+            if reason := why_groups_overlap(groups):
+                raise NoMatch(reason)
+            injection.nodes, injection.peers = sum(groups[:-1], ()), sum(groups[1:], ())
+            self.targets[entry.label] = sum(groups, ())
         else:
             injection.nodes = self.targets[entry.label] = self._resolve_nodes(selector, draws)
-        if "peers" in fault.selector_fields:
+        injection.names_peers = "peers" in entry.targets or bool(injection.groups)
+        if "peers" in fault.selector_fields and not injection.groups:
             injection.peers = self._resolve_peers(entry.targets.get("peers"), fault, injection.nodes, draws)
         if fault.duration_range is not None:
             injection.duration = draws.pick_time("for", *fault.duration_range)
@@ -462,6 +487,33 @@ class TimelineRunner:
                     yield from self._let_last(state, injection.duration)
         self._mark_ended(state)
 
+    def _run_repair(self, own: Injection, state: EntryState) -> ProcessBody:
+        """End the faults at once, so that the next entry finds them ended. Their own processes never resume."""
+        from swarmsim.scenario.faults.repair import why_nothing_ended
+
+        repair = state.entry.action
+        assert isinstance(repair, Repair)
+        self.trace.record(RepairMade(own.entry, state.entry.verb, own.nodes), self.env.now, 0)
+        running = (other for other in self.states.values() if other.is_active)
+        active = [(cast(Fault, other.entry.action), other.injection) for other in running if other.injection]
+        state.injection, own.state = own, why_nothing_ended(own.nodes, active)
+        self._mark_fired(state)
+        for fault, injection in active:
+            other, nodes = self.states[injection.entry], repair.nodes_to_release(injection, own.nodes)
+            if nodes and other.is_open_ended and repair.can_end(fault):
+                own.state = ""
+                fault.release(self.cluster, injection, nodes)
+                if not injection.held:
+                    self.record_duration(other, self.env.now)
+                    self._mark_ended(other)
+        self._mark_ended(state)
+        yield from ()
+
+    def record_duration(self, fault: EntryState, until: Micros) -> None:
+        """Put the actual duration of a fault into its `FaultStarted` event."""
+        started = self.trace[fault.started_seq]
+        self.trace.amend(started.seq, started.event._replace(duration=until - started.at))
+
     def _let_last(self, state: EntryState, duration: Micros) -> ProcessBody:
         """Wait until a fault that begins now is over."""
         began, priority = self.env.now, END_PRIORITY + state.entry.order
@@ -472,8 +524,7 @@ class TimelineRunner:
         yield self.event_at(began + duration, priority)
         if self._pause is not None and not state.entry.is_crash_point:
             yield from self._make_up_for_pause(began, priority)
-            started = self.trace[state.started_seq].event
-            self.trace.amend(state.started_seq, started._replace(duration=self.env.now - began))
+            self.record_duration(state, self.env.now)
 
     def _run_step(self, state: EntryState, context: StepContext) -> ProcessBody:
         step = state.entry.action
@@ -541,6 +592,14 @@ class TimelineRunner:
         """Wake the entries that wait for `steady` with the reason why it will not happen."""
         if not self.steady.triggered:
             trigger(self.env, self.steady, ANCHOR_PRIORITY, value=reason)
+
+    def give_up_ends(self) -> bool:
+        """Wake the entries that wait for the end of a fault that nothing has ended. Return False if there are none."""
+        awaited = [state for state in self.states.values() if state.is_open_ended and state.ended.callbacks]
+        for state in awaited:
+            trigger(self.env, state.ended, ANCHOR_PRIORITY)
+            state.ended = simpy.Event(self.env)  # a prolonged run may still end the fault
+        return bool(awaited)
 
     def close(self, at: Micros, copy: Trace | None = None) -> None:
         """Record the entries that have not fired by the end of the run, in the trace or in a `copy` of it."""

@@ -53,6 +53,25 @@ class Action(BaseModel):
         is_for_swarm = cls.selector_fields.get(cls.verb) in ("nodes", "host", "cluster")
         return Topic.SWARM if is_for_swarm else Topic.SERVICE
 
+    @property
+    def has_end(self) -> bool:
+        """True if the entry ends by itself, so that others can wait for its `.end`."""
+        return True
+
+    @property
+    def has_groups(self) -> bool:
+        """True if the lists after the verb are groups, which must not be joined into one selection."""
+        return False
+
+    @property
+    def ends_all(self) -> bool:
+        """True for `heal: all`, which is more than a selection of all nodes."""
+        return False
+
+    def can_end(self, action: Action) -> bool:
+        """Return whether this entry ends a fault of that kind, if it has no `for` and the nodes match."""
+        return False
+
 
 A = TypeVar("A", bound=Action)
 

@@ -262,6 +262,19 @@ class FaultStarted(NamedTuple):
     pull_delay: Micros = 0  # the longest time that it adds to a pull on its nodes
     #: The services whose tasks it has kept from mounting, added as that happens. None in traces of 0.4.0 and earlier.
     unmountable: tuple[str, ...] | None = None
+    #: The groups of a partition that is written with groups. `nodes` then lacks the last one, and `peers` the first.
+    groups: tuple[tuple[str, ...], ...] = ()
+
+    @property
+    def targets(self) -> tuple[str, ...]:
+        """The nodes after the entry's verb."""
+        return sum(self.groups, ()) or self.nodes
+
+    @property
+    def sides(self) -> list[tuple[tuple[str, ...], tuple[str, ...]]]:
+        """Pairs of nodes and peers. A network fault affects exactly the links between the two halves of a pair."""
+        pairs = [(group, sum(self.groups[n + 1 :], ())) for n, group in enumerate(self.groups[:-1])]
+        return pairs or [(self.nodes, self.peers)]
 
     @property
     def disturbs(self) -> Disturbs:
@@ -286,6 +299,9 @@ class FaultStarted(NamedTuple):
     @property
     def hit_nodes(self) -> tuple[str, ...]:
         """Its nodes. A network fault hits its smaller side, or both if they are equal, whichever the entry names."""
+        if len(self.groups) > 2:
+            *_, second, largest = sorted(self.groups, key=len)
+            return tuple(name for name in self.targets if name not in largest or len(second) == len(largest))
         if not self.peers or len(self.nodes) < len(self.peers):
             return self.nodes
         return self.peers if len(self.peers) < len(self.nodes) else (*self.nodes, *self.peers)
@@ -328,6 +344,15 @@ class FaultEnded(NamedTuple):
     kind: str
     nodes: tuple[str, ...]
     off: str = ""
+    remaining: tuple[str, ...] = ()  # the nodes for which it goes on, because a `recover` named only the others
+
+
+class RepairMade(NamedTuple):
+    """A `recover` or `heal` entry fired. A `FaultEnded` follows for each fault that it ends. Emitted by the runner."""
+
+    entry: str
+    kind: str
+    nodes: tuple[str, ...]
 
 
 # ---- hosts, network, disk --------------------------------------------------------------------------------
@@ -1141,6 +1166,14 @@ class GossipStarted(NamedTuple):
     node: str
 
 
+class PeersListed(NamedTuple):
+    """A node's gossip began or ceased to count these peers as alive. Recorded only if a condition needs it."""
+
+    node: str
+    peers: tuple[str, ...]
+    is_alive: bool
+
+
 class AddressesLearned(NamedTuple):
     """A node can now send overlay traffic to a peer's containers. Emitted by gossip/addresses."""
 
@@ -1176,7 +1209,7 @@ Event = NamedTuple
 #: The events that gossip produces. The digest leaves them out, because some runs do not simulate gossip.
 GOSSIP_EVENTS: frozenset[type] = frozenset(
     (PeerSuspected, PeerDeclaredDead, PeerRecovered, EndpointLearned, EndpointDropped)
-) | {GossipStarted, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
+) | {GossipStarted, PeersListed, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
 
 #: Fields that the digest leaves out, so that adding them changed no digest. The scenario and the other fields
 #: determine them, except for `has_gossip` and `labels`, on which the digest must not depend.
@@ -1187,7 +1220,8 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     StepSent: ("declared", "variant", "replicas"),
     ClientSaid: ("action",),
     ManagerStopped: ("disk_problem",),
-    FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable"),
+    FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable", "groups"),
+    FaultEnded: ("remaining",),
     ObjectChanged: ("encrypted",),
     ServiceChanged: ("has_host_port", "rollback_pace", "labels"),
     TaskNotPlaced: ("lacks", "declined_by", "declined", "never_suitable"),

@@ -151,7 +151,7 @@ class Partitions:
     def __init__(self, trace: Trace | None = None) -> None:
         self.now = NetworkState((), (), ())
         self.changes: list[tuple[Micros, NetworkState]] = [(0, self.now)]
-        self._active: dict[str, FaultyLinks] = {}  # by timeline entry, or by the use of an old address
+        self._active: dict[str, list[FaultyLinks]] = {}  # by timeline entry, or by the use of an old address
         self._hosts: dict[str, None] = {}
         self._managers: set[str] = set()
         if trace is not None:
@@ -187,7 +187,7 @@ class Partitions:
             self._active[e.entry] = _links_of(e, recorded.seq)
             self._record_change(recorded.at)
         elif type(e) is PortBlocked:
-            self._active[e.entry] = self._active[e.entry]._replace(port=e.port)
+            self._active[e.entry] = [links._replace(port=e.port) for links in self._active[e.entry]]
             self._record_change(recorded.at)
         elif type(e) is OldAddressUsed:
             self._on_old_address_used(e, recorded.cause)
@@ -202,7 +202,7 @@ class Partitions:
         for index, (port, peers, inward, outward) in enumerate(uses):
             key, nodes = f"{e.address} {index}", frozenset((e.node,))
             if peers:
-                self._active[key] = FaultyLinks(
+                links = FaultyLinks(
                     seq=seq,
                     nodes=nodes,
                     peers=frozenset(peers),
@@ -212,19 +212,22 @@ class Partitions:
                     port=port,
                     old_address=e.address,
                 )
+                self._active[key] = [links]
             else:
                 self._active.pop(key, None)
 
     def _record_change(self, at: Micros) -> None:
-        self.now = NetworkState(list(self._active.values()), list(self._hosts), self._managers)
+        faults = [links for of_entry in self._active.values() for links in of_entry]
+        self.now = NetworkState(faults, list(self._hosts), self._managers)
         if self.changes[-1][0] == at:
             self.changes.pop()
         self.changes.append((at, self.now))
 
 
-def _links_of(e: FaultStarted, seq: int) -> FaultyLinks:
+def _links_of(e: FaultStarted, seq: int) -> list[FaultyLinks]:
     direction, share = (e.direction, e.share_ppm / ALL_PACKETS) if e.direction else _parse_detail(e)
-    return FaultyLinks(seq, frozenset(e.nodes), frozenset(e.peers), direction != "out", direction != "in", share)
+    inward, outward = direction != "out", direction != "in"
+    return [FaultyLinks(seq, frozenset(nodes), frozenset(peers), inward, outward, share) for nodes, peers in e.sides]
 
 
 def _parse_detail(e: FaultStarted) -> tuple[str, float]:

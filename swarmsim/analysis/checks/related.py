@@ -383,10 +383,11 @@ def _peers_of_a_manager(history: History, disturbance: Disturbance, change: Micr
     if not isinstance(event, events.FaultStarted):
         return ()
     names: tuple[str, ...] = ()
-    if _has_manager(event.peers, history, disturbance, change):
-        names += event.nodes
-    if _has_manager(event.nodes, history, disturbance, change):
-        names += event.peers
+    for nodes, peers in event.sides:
+        if _has_manager(peers, history, disturbance, change):
+            names += nodes
+        if _has_manager(nodes, history, disturbance, change):
+            names += peers
     return names
 
 

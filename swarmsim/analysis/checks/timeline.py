@@ -9,7 +9,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ClientStarted, EntryNotFired, FaultStarted, NodeChanged, StepAnswered, StepSent
+from swarmsim.trace.events import (
+    ClientStarted,
+    EntryNotFired,
+    FaultStarted,
+    NodeChanged,
+    RepairMade,
+    StepAnswered,
+    StepSent,
+)
 from swarmsim.trace.recorder import Recorded
 from .stopped_rounds import StoppedRounds
 from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, EntryToCheck, Handlers, State, Verdict, format_seconds
@@ -33,6 +41,7 @@ class TimelineCheck:
         self.handlers: Handlers = {
             EntryNotFired: self._on_not_fired,
             FaultStarted: self._on_entry_started,
+            RepairMade: self._on_entry_started,
             ClientStarted: self._on_entry_started,
             StepSent: self._on_step_sent,
             StepAnswered: self._on_step_answered,

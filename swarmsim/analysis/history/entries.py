@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
@@ -44,8 +45,11 @@ class EntryHistory:
         self.ended: dict[str, Micros] = {}  # when a fault ended or a step was answered
         self.affected_nodes: dict[str, tuple[str, ...]] = {}
         self.not_fired: dict[str, str] = {}  # the reason why an entry could not start
-        self.actions: list[TimelineAction] = []  # in order
-        self.by_seq: dict[int, TimelineAction] = {}
+        self.repairs: set[str] = set()  # the `recover` and `heal` entries, whose only effect is the end of a fault
+        #: In order. A fault that ends at different times for its nodes is split into an action for each of those.
+        self.actions: list[TimelineAction] = []
+        self.by_seq: dict[int, TimelineAction] = {}  # a fault stays whole here
+        self.parts: dict[int, TimelineAction] = {}  # the parts of split faults, by the seq of their ends
         self._open: dict[str | int, TimelineAction] = {}  # by a fault's entry, a step's seq, or a host's name
         self.steady_at: Micros | None = None
         self.failures_ended_at: Micros | None = None  # in a run with rates
@@ -59,6 +63,7 @@ class EntryHistory:
             events.ClientStarted: self._on_client_started,
             events.FaultStarted: self._on_entry_started,
             events.FaultEnded: self._on_fault_ended,
+            events.RepairMade: self._on_repair,
             events.StepSent: self._on_entry_started,
             events.StepAnswered: self._on_step_answered,
             events.HostCrashed: self._on_host_crashed,
@@ -96,11 +101,34 @@ class EntryHistory:
             self.actions.append(action)
             self.by_seq[recorded.seq] = action
             self.began.setdefault(e.entry, recorded.at)
-            self.affected_nodes[e.entry] = e.nodes
+            self.affected_nodes[e.entry] = e.targets if type(e) is events.FaultStarted else e.nodes
+
+    def _on_repair(self, recorded: Recorded) -> None:
+        e: events.RepairMade = recorded.event
+        self.began[e.entry] = self.ended[e.entry] = recorded.at
+        self.affected_nodes[e.entry] = e.nodes
+        self.repairs.add(e.entry)
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
-        self._close(recorded.event.entry, recorded.at)
-        self._record_end(recorded)
+        e: events.FaultEnded = recorded.event
+        action = self._open.get(e.entry)
+        if action is not None and (e.remaining or action is not self.by_seq[action.seq]):
+            self._split(action, recorded)
+        if not e.remaining:
+            self._close(e.entry, recorded.at)
+            self._record_end(recorded)
+
+    def _split(self, action: TimelineAction, end: Recorded) -> None:
+        """Replace the open part of a fault with one that has ended, and one for any remaining nodes."""
+        fault, index = action.event, self.actions.index(action)
+        assert isinstance(fault, events.FaultStarted), f"{fault} is not a fault"
+        over = fault._replace(nodes=end.event.nodes, duration=end.at - action.at)
+        self.actions[index] = self.parts[end.seq] = replace(action, event=over, ended_at=end.at)
+        if end.event.remaining:
+            self._open[fault.entry] = replace(action, event=fault._replace(nodes=end.event.remaining))
+            self.actions.insert(index + 1, self._open[fault.entry])
+        else:
+            self.by_seq[action.seq].ended_at = end.at
 
     def _on_step_answered(self, recorded: Recorded) -> None:
         self._close(recorded.cause, recorded.at, recorded.event.error)
@@ -133,6 +161,11 @@ def format_targets(target: str, limit: int = MAX_LISTED_TARGETS) -> str:
     """Return a command's targets, with a long list abbreviated as in `w1, w2 and 198 more`."""
     names = target.split(", ")
     return target if len(names) <= limit else f"{', '.join(names[:2])} and {len(names) - 2} more"
+
+
+def format_groups(fault: events.FaultStarted) -> str:
+    """Return a text such as `into [m1, w1], [m2, m3]`."""
+    return "into " + ", ".join(f"[{format_targets(', '.join(group), 6)}]" for group in fault.groups)
 
 
 def describe_command(e: events.ComponentCommand) -> str:

@@ -27,7 +27,10 @@ class NodeFaults:
         self._active: StepFunction[dict[str, Recorded]] = StepFunction({})  # the faults that last, oldest first
         for recorded in history.trace.of(ev.FaultStarted, ev.FaultEnded):
             active = dict(self._active.now)
-            if isinstance(recorded.event, ev.FaultEnded):
+            if type(recorded.event) is ev.FaultEnded and recorded.event.remaining:
+                start = active[recorded.event.entry]
+                active[start.event.entry] = start._replace(event=start.event._replace(nodes=recorded.event.remaining))
+            elif isinstance(recorded.event, ev.FaultEnded):
                 active.pop(recorded.event.entry, None)
             elif not recorded.event.at_once and not recorded.event.tasks:
                 active[recorded.event.entry] = recorded

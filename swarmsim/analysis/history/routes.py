@@ -77,7 +77,8 @@ class ClientRoutes:
         elif kind is events.FaultStarted and _disturbs_running_hosts(e):
             self._host_faults[e.entry] = e.nodes
         elif kind is events.FaultEnded:
-            self._host_faults.pop(e.entry, None)
+            if self._host_faults.pop(e.entry, None) and e.remaining:
+                self._host_faults[e.entry] = e.remaining
         elif kind not in Partitions.EVENTS:
             return ()
 

@@ -176,6 +176,8 @@ class ActiveFaults:
         if fault := self._lasting.pop(e.entry, None):
             kinds = fault.kinds
             self._ended.append((recorded.at, fault.event))
+            if e.remaining:
+                self._lasting[e.entry] = LastingFault(fault.event._replace(nodes=e.remaining), kinds)
         self._note(kinds | Disturbance.NODE_FAULT, recorded.at, e.nodes if e.off else [_ALL])
         if kinds & Disturbance.HELD_MESSAGES:
             self._note(Disturbance.HELD_MESSAGES, recorded.at + MAX_MESSAGE_DELAY)

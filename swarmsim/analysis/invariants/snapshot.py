@@ -213,7 +213,9 @@ class RunSnapshot:
         stale = {self.result.trace[r.cause].event.entry for r in self._stale_uses}
         lasting: dict[str, FaultStarted] = {}
         for event in (r.event for r in self.events(FaultStarted, FaultEnded)):
-            if isinstance(event, FaultEnded):
+            if isinstance(event, FaultEnded) and event.remaining:
+                lasting[event.entry] = lasting[event.entry]._replace(nodes=event.remaining)
+            elif isinstance(event, FaultEnded):
                 lasting.pop(event.entry, None)
             elif not event.tasks and (event.kind != "change_address" or event.entry in stale):
                 lasting[event.entry] = event

@@ -16,7 +16,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.events import ComponentCommand, EntryNotFired, HostCrashed, SteadyReached, StepSent
 from swarmsim.trace.recorder import Trace
 from ..history import History, StepFunction, read
-from ..history.entries import TimelineAction, describe_command, format_step
+from ..history.entries import TimelineAction, describe_command, format_groups, format_step
 from ..history.step_function import running_total
 from . import style
 from .names import list_nodes, short_names
@@ -87,7 +87,9 @@ def _window(action: TimelineAction, end: Micros, names: Mapping[str, str]) -> En
         label = f"{verb} {names.get(event.node, event.node)}: {_CRASH_LABELS[event.how]}"
         return EntryWindow(action.at, until, "fault", label, (event.node,))
     parts = [event.kind, list_nodes(event.tasks or event.nodes, names)]
-    if event.peers and set(event.peers) == set(event.nodes):
+    if event.groups:
+        parts[1] = format_groups(event)
+    elif event.peers and set(event.peers) == set(event.nodes):
         parts.insert(1, "among")
     elif event.peers:
         peers = "all others" if len(event.nodes) + len(event.peers) == len(names) else list_nodes(event.peers, names)

@@ -293,7 +293,8 @@ def component_acts(trace: Trace, since: int = 0) -> Iterable[Json]:
 def _fault_data(e: ev.FaultStarted) -> Json:
     """Return a fault's details. Only a lasting link fault has `peers`; `blocks` has the links that are blocked."""
     peers = {"peers": list(e.peers)} if e.disturbs_links and not e.at_once else {}
-    return {"entry": e.entry, "kind": e.kind, "off": bool(e.off), **peers}
+    groups = {"groups": [list(group) for group in e.groups]} if e.groups else {}
+    return {"entry": e.entry, "kind": e.kind, "off": bool(e.off), **peers, **groups}
 
 
 def _timeline_lines(

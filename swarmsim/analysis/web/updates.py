@@ -100,7 +100,8 @@ class LiveUpdates:
         strings = StringTable()
         kinds = {type(recorded.event) for recorded in events}
         touched = dict.fromkeys(getattr(recorded.event, "task", "") for recorded in events)
-        actions = [action for action in history.entries.actions if max(action.at, action.ended_at or 0) >= since]
+        changed = {action.seq for action in history.entries.actions if max(action.at, action.ended_at or 0) >= since}
+        actions = [action for action in history.entries.actions if action.seq in changed]  # all parts of a split fault
         timeouts = {} if kinds.isdisjoint((ev.BecameCandidate, ev.BecamePreCandidate)) else read_timeouts(trace)
         return {
             "raft": history.is_raft_only,

@@ -38,6 +38,8 @@ _CLASSES = {
     "clock": "clock.Clock",
     "drop_message": "drop_message.DropMessage",
     "eavesdrop": "eavesdrop.Eavesdrop",
+    "recover": "repair.Recover",
+    "heal": "repair.Heal",
 }
 BY_VERB: ActionTable[Fault] = ActionTable(__name__, _CLASSES)
 #: All classes. Using this name imports them.

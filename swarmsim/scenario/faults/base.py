@@ -11,9 +11,9 @@ The Raft, manager and agent code does not depend on faults. A *seq* is the seque
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
-from dataclasses import field
+from dataclasses import field, replace
 from random import Random
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal, Self
 
@@ -56,6 +56,20 @@ class Injection:
     hold_counts: dict[str, int] = field(default_factory=dict)
     start_seq: int = 0  # the seq of the FaultStarted event, once the fault has started
     state: Any = None  # the return value of `Fault.begin`
+    groups: tuple[tuple[str, ...], ...] = ()  # see `FaultStarted.groups`
+    names_peers: bool = False  # the entry chose `peers`, which are otherwise all other nodes
+    released: tuple[str, ...] = ()  # the nodes for which the fault has ended
+
+    @property
+    def held(self) -> tuple[str, ...]:
+        """The nodes, or those of the tasks, for which the fault has not ended."""
+        nodes = self.nodes or dict.fromkeys(node for node, _, _ in self.tasks)
+        return tuple([name for name in nodes if name not in self.released])
+
+    @property
+    def named(self) -> tuple[str, ...]:
+        """The nodes by which a repair can refer to the fault."""
+        return self.held + self.peers if self.names_peers else self.held
 
     @property
     def hang_key(self) -> str:
@@ -83,9 +97,9 @@ AwayUntil = Annotated[
 class Fault(action.Action):
     """Base class of all faults.
 
-    A fault happens to the simulated computers, so the swarm cannot refuse it. Without `for`, it is never undone. Faults
-    may overlap: a node is off as long as any `crash` or `stop_engine` applies to it, and a packet arrives only if no
-    fault drops it.
+    A fault happens to the simulated computers, so the swarm cannot refuse it. Without `for`, it lasts until a
+    `recover` or `heal` ends it. Faults may overlap: a node is off as long as any `crash` or `stop_engine` applies to
+    it, and a packet arrives only if no fault drops it.
     """
 
     example: ClassVar[str]  # the keys of a timeline entry, without `at`, for the reference
@@ -112,6 +126,10 @@ class Fault(action.Action):
         """The value of `for`, or None if the fault is instant or lasts until the end of the run."""
         times: tuple[Micros, Micros] | None = getattr(self, "for_", None)
         return times
+
+    @property
+    def has_end(self) -> bool:
+        return self.duration_range is not None
 
     @property
     def is_instant(self) -> bool:
@@ -152,6 +170,14 @@ class Fault(action.Action):
     def undo(self, cluster: Cluster, injection: Injection, state: Any, cause: int) -> None:
         """Revert the fault."""
 
+    def release(self, cluster: Cluster, injection: Injection, nodes: tuple[str, ...]) -> None:
+        """End the fault for these nodes. Only the faults that `recover` ends can go on for others."""
+        injection.released += nodes
+        ended = FaultEnded(injection.entry, self.verb, nodes, self.crash_kind, injection.held)
+        end_seq = cluster.trace.record(ended, int(cluster.env.now), injection.start_seq)
+        part = replace(injection, nodes=nodes) if len(nodes) < len(injection.nodes) else injection
+        self.undo(cluster, part, injection.state, end_seq)
+
     def active(self, cluster: Cluster, injection: Injection) -> AbstractContextManager[None]:
         """Apply the fault for the duration of a `with` block. If the run ends first, the fault stays active."""
         return _active(self, cluster, injection)
@@ -160,14 +186,12 @@ class Fault(action.Action):
 @contextmanager
 def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[None]:
     trace, env = cluster.trace, cluster.env
-    nodes = injection.nodes or tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
     tasks = tuple(name for _, _, name in injection.tasks)
-    entry = injection.entry
     at_once = fault.is_instant and not fault.is_permanent
     started = FaultStarted(
-        entry=entry,
+        entry=injection.entry,
         kind=fault.verb,
-        nodes=nodes,
+        nodes=injection.held,
         peers=injection.peers,
         duration=injection.duration,
         detail=fault.detail(),
@@ -179,16 +203,33 @@ def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[No
         is_=getattr(fault, "is_", ""),
         pull_delay=fault.pull_delay,
         unmountable=(),
+        groups=injection.groups,
     )
     if isinstance(fault, LinkFault):
         started = started._replace(direction=fault.direction, share_ppm=fault.share_ppm)
     injection.start_seq = trace.record(started, int(env.now), injection.cause)
-    state = injection.state = fault.begin(cluster, injection)
+    injection.state = fault.begin(cluster, injection)
     yield  # no `try`: a finished run closes its processes and must not undo its faults
-    if fault.is_instant:
-        return
-    end_seq = trace.record(FaultEnded(entry, fault.verb, nodes, fault.crash_kind), int(env.now), injection.start_seq)
-    fault.undo(cluster, injection, state, end_seq)
+    if not fault.is_instant:
+        fault.release(cluster, injection, injection.held)
+
+
+class Repair(Fault):
+    """Base class of the entries that end other faults. If it ends none, `Injection.state` has the reason."""
+
+    generated: ClassVar[bool] = False
+    independent_of_gossip: ClassVar[bool] = True
+
+    @property
+    def has_end(self) -> bool:
+        return True
+
+    def nodes_to_release(self, injection: Injection, nodes: Sequence[str]) -> tuple[str, ...]:
+        """Return the nodes for which a repair of `nodes` ends a fault that it `can_end`."""
+        raise NotImplementedError
+
+    def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
+        return str(injection.state)
 
 
 class DataLossFault(Fault):
@@ -207,7 +248,6 @@ class HostOutage:
     """The state of one injection of a `HostFault`."""
 
     effect_count: int = 0  # the number of nodes that the fault turned off, or was the last to keep off
-    is_over: bool = False
 
 
 class HostFault(Fault):
@@ -240,13 +280,12 @@ class HostFault(Fault):
     def why_no_effect(self, cluster: Cluster, injection: Injection) -> str:
         """Count keeping a node off for longer as an effect, even if the node was already off."""
         outage: HostOutage = injection.state
-        is_only_hold = not outage.is_over and any(injection.hold_counts[name] == 1 for name in injection.nodes)
+        is_only_hold = any(injection.hold_counts[name] == 1 for name in injection.held)
         if outage.effect_count or is_only_hold:
             return ""
         return f"{', '.join(injection.nodes)} {'was' if len(injection.nodes) == 1 else 'were'} already off"
 
     def undo(self, cluster: Cluster, injection: Injection, state: HostOutage, cause: int) -> None:
-        state.is_over = True
         for name in injection.nodes:
             injection.hold_counts[name] -= 1
             if not injection.hold_counts[name] and not cluster.hosts[name].up:

@@ -5,6 +5,7 @@ Encrypted networks carry the traffic between containers as ESP, a protocol witho
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
@@ -21,6 +22,10 @@ if TYPE_CHECKING:
 
 class Partition(LinkFault):
     """Silently drop all packets between the nodes and their peers; connections are not reset.
+
+    Two or more lists are groups: `partition: [[m1, w1], [m2, m3], [w2]]` cuts every link between different groups. A
+    node in no group keeps its links, and no node can be in two. With `peers` or `direction`, or beside a plain name,
+    nested lists count as one list.
 
     A TCP connection needs packets in both directions, so either `direction` stops it. Only datagrams (gossip, and data
     between containers) still pass the other way. A cluster with `only: raft` has no connections, so there a server can
@@ -57,10 +62,17 @@ class Partition(LinkFault):
     stops_containers: ClassVar[bool] = True  # a node that reconnects stops the tasks that have been replaced
     independent_of_gossip: ClassVar[bool] = True
 
-    partition: RawSelector = Field(description="The nodes that are cut off.")
+    partition: RawSelector = Field(description="The nodes that are cut off, or a list of groups.")
     port: Literal[2377, 7946, "7946/tcp", "7946/udp", 4789, "esp"] | None = Field(
         None, description="Drop only the packets to this port."
     )
+
+    @property
+    def has_groups(self) -> bool:
+        if self.peers is not None or "direction" in self.model_fields_set:
+            return False
+        parts = self.partition if isinstance(self.partition, list | tuple) else ()
+        return len(parts) > 1 and all(isinstance(part, list | tuple) for part in parts)
 
     def detail(self) -> str:
         blocked = f"port {self.port}" if self.port else ""
@@ -89,7 +101,8 @@ class Partition(LinkFault):
     def make_rule(self, cluster: Cluster, injection: Injection) -> PartitionRule:
         port, _, protocol = str(self.port or 0).partition("/")
         port_number = PORT_DATA if port == "esp" else int(port)
-        return PartitionRule(injection, cluster.names, self.direction, port_number, protocol)
+        kind = GroupsRule if injection.groups else PartitionRule
+        return kind(injection, cluster.names, self.direction, port_number, protocol)
 
 
 class PartitionRule(LinkRule):
@@ -98,3 +111,15 @@ class PartitionRule(LinkRule):
 
     def blocks(self, src: str, dst: str) -> bool:
         return self.applies_to(src, dst)
+
+
+class GroupsRule(PartitionRule):
+    def __init__(self, injection: Injection, names: list[str], direction: str, port: int, protocol: str) -> None:
+        super().__init__(injection, names, direction, port, protocol)
+        self._group_of = {name: number for number, group in enumerate(injection.groups) for name in group}
+
+    def applies_to(self, src: str, dst: str) -> bool:
+        return self.affects((src, dst))
+
+    def affects(self, nodes: Collection[str]) -> bool:
+        return len({self._group_of[name] for name in nodes if name in self._group_of}) > 1

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros, parse_duration, parse_duration_range
-from ..faults.base import Fault
+from ..faults.base import Fault, Repair
 from .problems import Path, ProblemCollector
 from .selectors import NodeNames, flatten, is_static
 from .vocabulary import VERBS
@@ -52,7 +52,7 @@ def parse_rate(verb: str, data: Mapping[Any, Any], path: Path, problems: Problem
 
 def _why_not_possible(verb: str, key: str, data: Mapping[Any, Any]) -> str:
     kind = VERBS[verb]
-    if not issubclass(kind, Fault):
+    if not issubclass(kind, Fault) or issubclass(kind, Repair):
         return f"`{key}` applies only to faults; to repeat `{verb}` at random times, write every: 1d..3d, times: 10"
     if "mtbf" not in data:
         return f"`{key}` requires `mtbf`, the mean time from a repair to the next failure; write mtbf: 30d"

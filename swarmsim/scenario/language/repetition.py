@@ -79,7 +79,7 @@ class EntryDraft:
 
     @property
     def has_end(self) -> bool:
-        return not isinstance(self.action, Fault) or self.action.duration_range is not None
+        return bool(self.action.has_end)
 
 
 def parse_repeat(data: Mapping[Any, Any], path: tuple[Any, ...], problems: ProblemCollector) -> Repeat:
@@ -124,6 +124,9 @@ def expand_batches(draft: EntryDraft, known: KnownNames, problems: ProblemCollec
     if draft.action.selector_fields[draft.verb] != "nodes":
         text = f"`parallel` handles nodes in batches, but `{draft.verb}` does not target nodes; remove `parallel`"
         problems.add(path, text)
+        return [draft]
+    if draft.action.has_groups:
+        problems.add(path, "groups are cut off from each other at once; remove `parallel`, or write one list of nodes")
         return [draft]
     if every is None and not draft.has_end:
         problems.add(path, f"`parallel`: the first batch of `{draft.verb}` never ends; write for: 30s, or every: 1m")

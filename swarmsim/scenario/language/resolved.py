@@ -110,4 +110,4 @@ class TimelineEntry:
 
     @property
     def has_end(self) -> bool:
-        return not isinstance(self.action, Fault) or self.action.duration_range is not None
+        return self.action.has_end

@@ -1,7 +1,7 @@
 """Expands a *runbook*, an entry with `for_each` and `do`, into ordinary entries (docs/scenarios.md#runbooks).
 
 Each step of `do` becomes a repeated entry with one repetition per batch of nodes, named as in `repetition.py`. It is
-anchored to the end of the step before it, or to the start of an instant fault, which has no end. So if one step does
+anchored to the end of the step before it, or to the start of a fault that has no `for`. So if one step does
 not fire, neither do those that wait for it. With `repeat`, all of this is one *round*, and the numbers of the
 repetitions continue in the next.
 
@@ -145,7 +145,11 @@ def _for_nodes(step: EntryDraft, nodes: list[str], labels: Mapping[str, str], pr
 def _replace_each(selector: Any, nodes: list[str], labels: Mapping[str, str], selects_tasks: bool = False) -> Any:
     """Replace `each`, the task `SERVICE.each`, and the `.target` of another step."""
     if isinstance(selector, list | tuple):
-        return [_replace_each(part, nodes, labels, selects_tasks) for part in selector]
+        parts: list[Any] = []
+        for part in selector:  # `each` must not become a nested list, which could be read as a group
+            is_each = part == EACH and not selects_tasks
+            parts += nodes if is_each else [_replace_each(part, nodes, labels, selects_tasks)]
+        return parts
     name, _, suffix = str(selector).rpartition(".")
     if selects_tasks:
         return [f"{name}.{node}" for node in nodes] if name and suffix == EACH else selector

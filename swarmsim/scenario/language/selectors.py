@@ -7,6 +7,7 @@ match. `runner.targets` finds the actual nodes and tasks when the entry fires.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Any, TypeGuard
@@ -422,6 +423,12 @@ def parse_expected_nodes(value: Any, known: KnownNames) -> NodeSelector:
 def is_static(selector: Any) -> TypeGuard[NodeNames | NodeGroup]:
     """Return True for a name, a range or a group whose nodes are known before the run."""
     return isinstance(selector, NodeNames) or (isinstance(selector, NodeGroup) and selector.text != "followers")
+
+
+def why_groups_overlap(groups: Sequence[Sequence[str]]) -> str:
+    """Name a node that is in two groups of a partition, or return ""."""
+    counts = Counter(name for group in groups for name in dict.fromkeys(group))
+    return next((f"`{name}` is in two groups" for name, count in counts.items() if count > 1), "")
 
 
 def flatten(selector: Any) -> list[Any]:

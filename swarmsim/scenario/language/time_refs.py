@@ -153,7 +153,7 @@ class Anchorable(Protocol):
 
     @property
     def has_end(self) -> bool:
-        """True if `.end` can be used: for every step, and for a fault with a `for`."""
+        """True if it ends by itself, as every step does, and a fault with a `for`."""
 
 
 class AnchorResolver:
@@ -232,7 +232,7 @@ class AnchorResolver:
         """Raise `ValueError` if the anchor is unknown or has no end, or if the time is after `duration`."""
         if time_ref.entry is not None:
             entry = self.find(str(time_ref.anchor))
-            if time_ref.at_end and not entry.has_end:
+            if time_ref.at_end and not self._may_end(entry):
                 is_instant = entry.action.is_instant
                 reason = "is instantaneous" if is_instant else "lasts until the end of the run; give it a `for:`"
                 name = entry.label if time_ref.entry in self.runbooks else time_ref.entry
@@ -246,6 +246,10 @@ class AnchorResolver:
             raise ValueError(
                 f"`{time_ref}` is after the end of the run{at}; duration is {format_duration(self.duration)}"
             )
+
+    def _may_end(self, entry: Anchorable) -> bool:
+        """Return False if the entry cannot end. Only the run shows whether a `recover` or `heal` names its nodes."""
+        return entry.has_end or any(other.action.can_end(entry.action) for other in self.entries)
 
     def earliest(self, time_ref: TimeRef, waiting: tuple[str, ...] = ()) -> Micros | None:
         """Return the earliest possible time, or None if an anchor is unknown. Raise `ValueError` for a cycle.

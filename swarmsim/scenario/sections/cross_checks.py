@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, cast
 
 from swarmsim.api.specs import ServiceSpec
@@ -45,8 +45,9 @@ def check_raft_only(
         if data.get(key):
             problems.add((key,), f"`only: raft` runs no services; remove `{key}`")
     for item in expect:
-        if item.subject in ("service", "node"):
-            text = f"`{item.subject}` needs a swarm, which `only: raft` does not have; use leader or leader_changes"
+        if item.subject in ("service", "node") and item.aspect != "caught_up":
+            hint = "use leader, leader_changes or caught_up"
+            text = f"`{item.subject}` needs a swarm, which `only: raft` does not have; {hint}"
             problems.add(("expect", item.index), text)
 
 
@@ -66,6 +67,23 @@ def check_crash_point(timeline: list[TimelineEntry], command: CommandConfig | No
             problems.add(path, "a run can have only one crash point; remove this one, or any repetition")
         elif not entry.has_end or entry.live:
             problems.add(path, "`crash_point` needs a planned entry from which the node returns; write for: 10s")
+
+
+def nested_list_warnings(timeline: list[TimelineEntry]) -> Iterator[str]:
+    """Warn about each fault of links whose nested lists look like groups, but count as one list."""
+    for entry in timeline:
+        if "peers" not in entry.action.selector_fields or "peers" in entry.targets or entry.action.has_groups:
+            continue
+        parts = getattr(entry.action, entry.verb)
+        if len(parts) > 1 and any(isinstance(part, list | tuple) for part in parts) and not entry.repeats:
+            yield (
+                f"the nested lists of `{entry.label}` count as one list, not as groups; for the links between two "
+                f"sides, write {entry.verb}: [{_joined(parts[0])}], peers: [{_joined(parts[1:])}]"
+            )
+
+
+def _joined(selector: Any) -> str:
+    return ", ".join(map(_joined, selector)) if isinstance(selector, list | tuple) else str(selector)
 
 
 def check_disk_faults(timeline: list[TimelineEntry], known: KnownNames, problems: ProblemCollector) -> None:

@@ -20,7 +20,7 @@ from swarmsim.errors import ScenarioError
 from swarmsim.text import closest_match, describe_value
 from ..compose.reader import KeyPath
 from ..deployment.deploys import check_known_stack, stacks
-from ..faults.base import Fault
+from ..faults.base import Fault, Repair
 from ..faults.wipe import Wipe
 from ..language import selectors, time_refs
 from ..language.hints import intended_word
@@ -78,12 +78,13 @@ def _assign_labels(drafts: list[EntryDraft]) -> None:
     """Label each entry with its name, or else with its verb. A verb that several entries use is numbered: `crash 2`."""
     verb_counts = Counter(draft.verb for draft in drafts if not isinstance(draft.name, time_refs.OptionEntryName))
     ordinals: Counter[str] = Counter()
+    names = {draft.name for draft in drafts} | {draft.runbook.name for draft in drafts if draft.runbook}
     for draft in drafts:
         ordinals[draft.verb] += 1
         draft.ordinal = ordinals[draft.verb]
         if draft.name:
             draft.label = draft.name
-        elif verb_counts[draft.verb] > 1:
+        elif verb_counts[draft.verb] > 1 or (draft.verb in names and isinstance(draft.action, Repair)):
             draft.label = f"{draft.verb} {draft.ordinal}"
         else:
             draft.label = draft.verb
@@ -120,8 +121,9 @@ def _read_runbook(index: int, data: Mapping[Any, Any], problems: ProblemCollecto
         return []
     # With `every`, the next node begins at a fixed time, so nothing waits for the last step.
     awaited = steps[:-1] if runbook.repeat.every else steps
-    for step in awaited:
-        if not step.has_end and not step.action.is_instant:
+    for number, step in enumerate(awaited):
+        is_repaired = any(later.action.can_end(step.action) for later in steps[number + 1 :])
+        if not (step.has_end or step.action.is_instant or is_repaired):
             problems.add(step.path, f"`{step.verb}` never ends, so the next step cannot begin; write for: 30s")
     if runbook.when is not None and steps[0].when is not None:  # both would be the condition of one entry
         problems.add((*path, "when"), "`for_each` and its first step cannot both have `when`; write `at` here")
@@ -187,6 +189,8 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
         return None
     if name is None and getattr(action, "crash_point", False):  # so that `after: crash` still means the user's entry
         name = time_refs.OptionEntryName("crash point")
+    if rate is not None and action.has_groups:
+        rate = rate._replace(together=True)
     # The caller sets the ordinal and the label, which depend on the other entries.
     return EntryDraft(
         index=index,
@@ -390,7 +394,7 @@ def _resolve_targets(
     """Parse each field of the entry that names nodes, tasks or an object. An invalid one becomes None."""
     targets: dict[str, Any] = {}
     for key, kind in draft.action.selector_fields.items():
-        value = getattr(draft.action, key)
+        value = "nodes" if draft.action.ends_all else getattr(draft.action, key)
         if isinstance(draft.action, Deploy):
             targets[key] = deploys[draft.label].name if draft.label in deploys else ""
         elif value is not None or key == draft.verb:
@@ -407,6 +411,10 @@ def _check_targets(draft: EntryDraft, targets: dict[str, Any], stacks: list[Any]
         if not awaits_event and TargetOf(NODE_OF_EVENT) in flatten(selector):
             text = f"`{NODE_OF_EVENT}` needs an event; add when: {{event: TaskPlaced}} to this entry"
             problems.add((*path, key), text)
+    if draft.action.has_groups and targets[draft.verb]:
+        fixed = [filter(selectors.is_static, flatten(group)) for group in targets[draft.verb].parts]
+        if reason := selectors.why_groups_overlap([[name for part in parts for name in part.names] for parts in fixed]):
+            problems.add((*path, draft.verb), f"`{draft.verb}`: {reason}; keep it in one of them")
     if isinstance(draft.action, Request) and targets.get("request"):
         specs = [spec for stack in stacks for spec in stack.services]
         reason = draft.action.why_not_applicable(specs, targets["request"], targets.get("from_"))

@@ -134,6 +134,8 @@ def with_failures_written_out(result: Result) -> YamlDict:
         settings = {key: keys[key] for key in keys if key not in ("at", "when", "wait", "name", *RATE_KEYS)}
         targets = fault.tasks or fault.nodes
         settings[fault.kind] = targets[0] if len(targets) == 1 else list(targets)
+        if fault.groups:
+            settings[fault.kind] = [list(group) for group in fault.groups]
         if fault.duration is not None:
             settings["for"] = format_duration(fault.duration)
         timeline.append({"at": format_duration(recorded.at), **settings})

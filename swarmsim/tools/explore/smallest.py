@@ -167,7 +167,8 @@ def _resolved_timeline(data: YamlDict, file: str) -> list[YamlDict]:
         if (recorded := started.get(entry.label)) is not None:
             resolved.pop("when", None)
             resolved["at"] = format_duration(ceil(recorded.at / 1000) * 1000)  # rounded up to a millisecond
-            if entry.action.selector_fields[entry.verb] == "nodes" and len(recorded.event.nodes) == 1:
+            selects_nodes = entry.action.selector_fields[entry.verb] == "nodes" and not entry.action.has_groups
+            if selects_nodes and len(recorded.event.nodes) == 1:
                 resolved[entry.verb] = recorded.event.nodes[0]
         timeline.append(resolved)
     return timeline

@@ -129,6 +129,7 @@ class ConvergenceBound:
         self.disturbed = False  # whether a timeline entry has fired; the setup at 0s does not count
         self.affects_manager = self.affects_node = self.stops_tasks = self.has_fault = self.changes_role = False
         self._longest_fault: Micros = 0  # the longest duration of a fault of nodes or links
+        self._open_since: dict[int, Micros] = {}  # by seq: when each such fault without a known duration began
         self._engine_start: Micros = 0  # the longest time that an engine has taken to start
         self._reconnected_at: Micros = 0  # when the last backoff between two managers ends
         self.updated: dict[str, None] = {}  # the services that a command has updated
@@ -157,7 +158,7 @@ class ConvergenceBound:
             events.ServiceChanged: self._on_service_changed,
             events.NodeChanged: self._on_node_changed,
             events.FaultStarted: self._on_fault_started,
-            events.FaultEnded: self._on_disturbance,
+            events.FaultEnded: self._on_fault_ended,
             events.HostCrashed: self._on_host_crashed,
             events.EngineStarting: self._on_engine_starting,
             events.ConnectionDelayed: self._on_connection_delayed,
@@ -247,6 +248,11 @@ class ConvergenceBound:
         if recorded.event.entry:
             self.disturbed = True
 
+    def _on_fault_ended(self, recorded: Recorded) -> None:
+        self._on_disturbance(recorded)
+        if recorded.cause in self._open_since:
+            self._longest_fault = max(self._longest_fault, recorded.at - self._open_since[recorded.cause])
+
     def _on_fault_started(self, recorded: Recorded) -> None:
         self._on_disturbance(recorded)
         e: events.FaultStarted = recorded.event
@@ -259,6 +265,8 @@ class ConvergenceBound:
         if not e.disturbs.affects_nodes:
             return
         self._longest_fault = max(self._longest_fault, e.duration or 0)
+        if e.duration is None:
+            self._open_since[recorded.seq] = recorded.at
         self.affects_node = True
         self.affects_manager = self.affects_manager or not self._managers.isdisjoint((*e.nodes, *e.peers))
 

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from swarmsim.analysis.checks.convergence.check import describe_loop
 from swarmsim.analysis.checks.verdict import Broken, format_exact, format_seconds
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.entries import describe_command, format_step, format_targets
+from swarmsim.analysis.history.entries import describe_command, format_groups, format_step, format_targets
 from swarmsim.analysis.history.members import gone_members
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import Availability, NodeState, TaskState
@@ -203,10 +203,15 @@ def format_late_answer(group: NoteGroup[LateAnswer], history: History) -> list[s
 def format_fault(group: NoteGroup[FaultNote], history: History) -> list[str]:
     e, draws = group.first
     detail = f": {e.detail}" if e.detail else ""
-    text = f"{e.kind} {fault_targets(e, history)}{_duration_suffix(e)}{detail}{label_suffix(e.entry, e.kind)}"
+    ends_in_parts = any(part.label == e.entry for part in history.entries.parts.values())
+    duration = "" if ends_in_parts else _duration_suffix(e)
+    text = f"{e.kind} {fault_targets(e, history)}{duration}{detail}{label_suffix(e.entry, e.kind)}"
     if e.off and group.at > 0 and not any(history.nodes.by_name[n].on.at(group.at - 1) for n in e.nodes):
         has_power = any(history.nodes.off.has_power(node, group.at - 1) for node in e.nodes)
         text += "; its engine was already off" if has_power and e.off == "power" else "; already off"
+    if e.groups and (others := [name for name in history.nodes.by_name if name not in e.targets]):
+        keep = for_count(len(others), "is in no group and keeps its", "are in no group and keep their")
+        text += f"; {join_and(others, 6)} {keep} links"
     details = _draw_lines(draws)
     if not history.is_raft_only and (history.entries.steady_at is None or group.at < history.entries.steady_at):
         details.append(_before_steady(group, history))
@@ -237,6 +242,8 @@ def _before_steady(group: NoteGroup[FaultNote], history: History) -> str:
 
 
 def fault_targets(e: ev.FaultStarted, history: History) -> str:
+    if e.groups:
+        return format_groups(e)
     nodes = join_commas(e.tasks or e.nodes, 6)
     if not e.peers:
         return nodes
@@ -285,10 +292,14 @@ def _still_listed(history: History, seq: int, at: Micros) -> bool:
 def format_fault_end(group: NoteGroup[ev.FaultEnded], history: History) -> list[str]:
     e = group.first
     name = e.entry if e.entry.startswith(e.kind) else f"{e.kind} ({e.entry})"
+    if e.remaining:
+        name += f" of {join_and(e.nodes)}"
     network = _partition_lines(e, group.notes[0].seq, history)
     if not e.off:
-        recovery = for_count(len(e.nodes), *BY_VERB.get(e.kind, Fault).recovery_text)
-        effect = "" if network else f": {join_and(e.nodes)} {recovery}"
+        start = history.entry_behind(group.notes[0].seq)
+        nodes = start.event.targets if start and isinstance(start.event, ev.FaultStarted) else e.nodes
+        recovery = for_count(len(nodes), *BY_VERB.get(e.kind, Fault).recovery_text)
+        effect = "" if network else f": {join_and(nodes)} {recovery}"
         remaining = [f"still partitioned: {text}" for text in network]
         return [f"{name} ends{effect}{attached_suffix(group, history)}", *remaining]
     starting = {r.event.node: r.event.takes for r in history.trace.of(ev.EngineStarting) if r.at == group.at}

@@ -113,6 +113,7 @@ export function ringLinks(scene, ring, port, onlyFaulty = false) {
 
 /** Return whether a network fault affects the link between two nodes. */
 export function affectsLink(fault, a, b) {
+  if (fault.groups?.some((group) => group.includes(a) && group.includes(b))) return false;
   return (fault.nodes.includes(a) && fault.peers.includes(b)) || (fault.nodes.includes(b) && fault.peers.includes(a));
 }
 
