@@ -95,7 +95,8 @@ class Simulation:
         self.trace = Trace(verbose=verbose)
         if on_event is not None:
             self.trace.listeners.append(on_event)
-        description = replace(describe(scenario), gossip=gossip, **(overrides or {}))
+        description = describe(scenario)
+        description = replace(description, gossip=gossip or description.records_members, **(overrides or {}))
         with infrequent_gc():
             self.cluster = self._create_cluster(description)
         self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)

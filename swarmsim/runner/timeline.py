@@ -460,6 +460,9 @@ class TimelineRunner:
             injection.peers = self._resolve_peers(entry.targets.get("peers"), fault, injection.nodes, draws)
         if fault.duration_range is not None:
             injection.duration = draws.pick_time("for", *fault.duration_range)
+        elif fault.is_instant and hasattr(fault, "for_") and entry.rate is None:
+            planned = (each.entry for each in self.states.values() if not (each.entry.live or each.is_finished))
+            injection.awaits_repair = any(other.action.can_end(fault) for other in planned)
         return injection
 
     def _resolve_peers(self, selector: Any, fault: Fault, nodes: tuple[str, ...], draws: _Draws) -> tuple[str, ...]:
@@ -480,7 +483,7 @@ class TimelineRunner:
         with fault.active(self.cluster, injection):
             state.injection, state.started_seq = injection, injection.start_seq
             self._mark_fired(state)
-            if not fault.is_instant:
+            if not fault.is_instant or injection.awaits_repair:
                 if injection.duration is None:
                     yield state.lifted
                 else:

@@ -5,6 +5,7 @@ Except for the service `loop`, every swarm comes to rest: no container is restar
 
 from __future__ import annotations
 
+import os
 from random import Random
 from typing import Any
 
@@ -16,11 +17,17 @@ SECOND = 1_000_000
 SERVICES = ("web", "db", "agent")
 
 
+def seeds(count: int) -> range:
+    """Return the seeds of a law's cases. To try new cases, set SWARMSIM_FIRST_CASE to a large number."""
+    first = int(os.environ.get("SWARMSIM_FIRST_CASE", "0"))
+    return range(first, first + count)
+
+
 def run(data: Data, **keys: Any) -> swarmsim.Result:
     return swarmsim.run(swarmsim.Scenario(**data | keys), gossip=False)
 
 
-def scenario(rng: Random) -> Data:
+def scenario(rng: Random, repairs: bool = True) -> Data:
     """Return a scenario without expectations, whose first entry is called `first`."""
     managers = rng.choice([1, 1, 3])
     timeline = [{"at": "steady + 5s", "name": "first", **rng.choice([_repeated, _repeated, _update, fault])(rng)}]
@@ -33,7 +40,40 @@ def scenario(rng: Random) -> Data:
         ]
     cluster = {"managers": managers, "workers": 3}
     data: Data = {"seed": rng.randrange(1000), "cluster": cluster, "services": _services(rng), "timeline": timeline}
-    return with_noise(data, Random(data["seed"]))
+    data = with_noise(data, Random(data["seed"]))
+    return with_repairs(data, Random(f"repairs {data['seed']}")) if repairs else data
+
+
+def with_repairs(data: Data, rng: Random) -> Data:
+    """Sometimes add a fault of several nodes or groups, and the entries that end it."""
+    if rng.random() < 0.5:
+        nodes = ["w1", "w2", "w3", *(f"m{n + 1}" for n in range(data["cluster"]["managers"]))]
+        data["timeline"] += repaired_fault(rng, nodes, f"first + {rng.randint(1, 100)}s")
+    return data
+
+
+def groups(rng: Random, nodes: list[str]) -> list[list[str]]:
+    """Divide some or all of the nodes into two or three groups."""
+    count = rng.randint(2, 3)
+    chosen = rng.sample(nodes, rng.randint(count, len(nodes)))
+    return [chosen[n::count] for n in range(count)]
+
+
+def repaired_fault(rng: Random, nodes: list[str], at: str) -> list[Data]:
+    """Return a fault called `open` that has no `for`, followed by its repairs. The last one is called `repair`."""
+    start, length = {"at": at, "name": "open"}, rng.choice([5, 40, 120])
+    end: Data = {"at": f"open + {length}s", "name": "repair"}
+    if rng.random() < 0.2:
+        end["when"] = {"node": "m1", "role": "manager"}
+    if rng.random() < 0.5:
+        sides = groups(rng, nodes)
+        return [start | {"partition": sides}, end | {"heal": rng.choice(["all", sides[0][0], sides[-1][0]])}]
+    early, late = rng.sample(nodes, 2)
+    return [
+        start | {rng.choice(["crash", "stop_engine", "freeze"]): [early, late]},
+        {"at": f"open + {rng.randint(1, length)}s", "recover": early},
+        end | rng.choice([{"recover": late}, {"recover": "open.target"}, {"heal": "all"}]),
+    ]
 
 
 def with_noise(data: Data, rng: Random) -> Data:
@@ -58,7 +98,19 @@ def with_noise(data: Data, rng: Random) -> Data:
 
 
 def anchors(data: Data) -> list[str]:
-    return ["first", "first.end"] if "for" in data["timeline"][0] else ["first"]
+    names = ["first", "first.end"] if "for" in data["timeline"][0] else ["first"]
+    has_repair = any(entry.get("name") == "repair" for entry in data["timeline"])
+    return [*names, "open", "open.end", "repair"] if has_repair else names
+
+
+def node_view(rng: Random) -> Data:
+    """Return a condition on a node's role, gossip or Raft log, which may or may not hold."""
+    choices: list[Data] = [
+        {"node": "w2", "role": rng.choice(["worker", "manager"])},
+        {"node": rng.choice(["w1", "w2", "m1"]), "gossip": rng.choice(["alive", "dead"])},
+        {"node": "m1", "caught_up": rng.choice([True, False])},
+    ]
+    return rng.choice(choices)
 
 
 def conditions(data: Data) -> list[Data]:
@@ -68,6 +120,9 @@ def conditions(data: Data) -> list[Data]:
         {"service": "db", "serving": 1},
         {"service": "agent", "running": 3 + data["cluster"]["managers"]},
         {"node": "w2", "state": "ready"},
+        {"node": "w3", "role": "worker"},
+        {"node": "w2", "gossip": "alive"},
+        {"node": "m1", "caught_up": True},
         {"leader": "any"},
     ]
 

@@ -19,6 +19,7 @@ from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.scenario.options.overrides import Overrides
 from tests.support import nightly
 from tests.support.command import Command
+from . import runbooks
 
 Keys = dict[str, Any]
 FILE = "case.yaml"
@@ -69,9 +70,12 @@ def random_case(random: Random) -> tuple[Keys, Keys]:
         {"service": "web", "running": "1..9", "from": "steady"},
         {"service": "web", random.choice(["restored_within", "reachable_within"]): random.choice(["10s", "60s"])},
         {"node": "w1", "state": "ready"},
+        runbooks.node_view(random) | random.choice([{}, {"at": "40s"}, {"at": "end"}]),
         random.choice([{}, {"service": "other"}]) | {"uptime": random.choice(["50%", "99%", "100%"])},
     ]
     timeline = [random_entry(random) for _ in range(random.randint(1, 3))]
+    if random.random() < 0.4:
+        timeline += runbooks.repaired_fault(random, ["m1", "w1", "w2"], f"steady + {random.randint(1, 25)}s")
     keys = {"cluster": cluster, "timeline": timeline, "expect": random.sample(expectations, random.randint(0, 2))}
     return stack | keys, random.choice([{}, {}, {}, {}, {"crash": "w2@12s+5s"}, {"request": "web@2/s"}])
 
@@ -125,7 +129,7 @@ def cheap_tools(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarmsim.cli.commands.sweep.figure_path", lambda *_: None)
 
 
-@pytest.mark.parametrize("seed", nightly.first(6, range(1, 1001)))
+@pytest.mark.parametrize("seed", nightly.first(6, runbooks.seeds(1001)[1:]))
 def test_every_way_to_run_a_file_agrees(command: Command, seed: int) -> None:
     random = Random(seed)
     keys, options = random_case(random)

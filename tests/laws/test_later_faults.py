@@ -44,17 +44,18 @@ def is_hit_indirectly(service: str | None, label: str, history: History) -> bool
     return any(related.last_related(history, relation, before, loss.at) is None for loss in losses)
 
 
-@pytest.mark.parametrize("seed", nightly.first(8, range(1000)))
+@pytest.mark.parametrize("seed", nightly.first(8, runbooks.seeds(1000)))
 def test_a_later_fault_does_not_change_the_verdict_on_an_outage_that_has_ended(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)
     for number, entry in enumerate(data["timeline"]):
         entry.setdefault("name", f"entry{number}")
-        if entry.keys() & {"crash", "stop_engine", "partition"}:
+        if entry.keys() & {"crash", "stop_engine", "partition"} and entry["name"] != "open":
             entry.setdefault("for", "1m")  # so that the outages end
     data["expect"] = expectations(data, rng)
     # Its period is over before the later fault begins.
     data["expect"].append(runbooks.uptime(Random(seed), uptime="95%", until="first + 1s"))
+    data["expect"].append(runbooks.node_view(rng) | {"at": "first + 1s"})
     alone = runbooks.run(data)
     later = {"at": f"{last_change(alone) // SECOND + rng.choice([2, 20])}s", **runbooks.fault(rng)}
 

@@ -18,7 +18,7 @@ ROUTE_RETURNS_LATE = 3154
 def case(seed: int) -> Data:
     """Most expectations are on the end, because a deadline would keep the run going."""
     rng = Random(seed)
-    data = runbooks.scenario(rng)
+    data = runbooks.scenario(rng, repairs=seed != ROUTE_RETURNS_LATE)
     expect = [
         {"service": "web", "running": 3},
         {"service": "db", "running": 1},
@@ -36,6 +36,9 @@ def case(seed: int) -> Data:
     expect += [item for item in rare if rng.random() < 0.15]
     if (service := data["timeline"][0].get("update")) and rng.random() < 0.5:
         data["timeline"].append({"when": {"service": service, "update": "completed"}, "kill": "db"})
+    if seed != ROUTE_RETURNS_LATE and rng.random() < 0.5:
+        moment = rng.choice(["end", "80s", f"{rng.choice(runbooks.anchors(data))} + 30s"])
+        expect += [runbooks.node_view(rng), rng.choice(runbooks.conditions(data)) | {"at": moment}]
     return data | {"expect": expect, "strict": True}
 
 
@@ -43,7 +46,7 @@ def states(result: swarmsim.Result) -> dict[str, str]:
     return {verdict.name: verdict.state for verdict in result.verdicts}
 
 
-@pytest.mark.parametrize("seed", [*nightly.first(12, range(1000)), ROUTE_RETURNS_LATE])
+@pytest.mark.parametrize("seed", [*nightly.first(12, runbooks.seeds(1000)), ROUTE_RETURNS_LATE])
 def test_a_run_that_ends_by_itself_has_the_verdicts_of_a_much_longer_one(seed: int) -> None:
     data = case(seed)
 
@@ -54,7 +57,7 @@ def test_a_run_that_ends_by_itself_has_the_verdicts_of_a_much_longer_one(seed: i
     assert result.outcome == longer.outcome
 
 
-@pytest.mark.parametrize("seed", nightly.first(8, range(500)))
+@pytest.mark.parametrize("seed", nightly.first(8, runbooks.seeds(500)))
 def test_an_uptime_may_be_unknown_but_never_has_the_opposite_verdict_of_a_much_longer_run(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)

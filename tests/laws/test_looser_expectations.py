@@ -35,6 +35,7 @@ def wider_ranges(data: Data, rng: Random) -> list[list[Data]]:
     """A range that is never left proves nothing about a recovery, so it needs `nothing_happens` to pass."""
     after = {"after": rng.choice(runbooks.anchors(data)), "nothing_happens": True}
     times = [{}, {"from": "first + 40s"}, after | {"within": "45s"}, after | {"reached_within": "45s"}]
+    times.append({"at": rng.choice(["end", "80s", f"{after['after']} + 10s"])})
     counted = [(time, rng.choice(["running", "serving"])) for time in times] + [({"from": "first"}, "started")]
     return [[{"service": "web", key: count} | time for count in (3, "3..4", "2..4", "1..")] for time, key in counted]
 
@@ -58,7 +59,7 @@ def is_exception(e: BoundExpectation, history: History) -> bool:
     return True
 
 
-@pytest.mark.parametrize("seed", nightly.first(8, range(1000)))
+@pytest.mark.parametrize("seed", nightly.first(8, runbooks.seeds(1000)))
 def test_a_looser_expectation_passes_if_a_tighter_one_does(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)

@@ -2,12 +2,15 @@
 
 Each case is written twice, and the long form uses no code of the product. Both must give the same events at the same
 times, and the same verdicts. An expectation with the `after` of a repeated entry stands for one per repetition.
+
+Groups give the verdicts of partitions with `peers`, and a `recover` or `heal` at a fixed time those of a `for`.
 """
 
 from __future__ import annotations
 
 import json
 from dataclasses import dataclass, field
+from itertools import combinations
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -16,6 +19,7 @@ import pytest
 
 import swarmsim
 from tests.support import nightly
+from . import runbooks
 
 Keys = dict[str, Any]
 PERIOD = 1000
@@ -90,6 +94,7 @@ class Case:
                 [{"restored_within": limit, "after": n + end} for n in names],
                 [{"service": "web", "running": "3..", "within": limit, "after": n + end} for n in names],
                 [{"node": f"{n}.target", "state": "ready", "within": limit, "after": n + end} for n in names],
+                [{"service": "web", "running": "3..", "at": f"{n}{end} + {limit}"} for n in names],
             ]
 
     def add_times(self, name: str) -> None:
@@ -190,7 +195,7 @@ def states(result: swarmsim.Result, form: Form) -> list[str]:
     return [*worst, *by_name.values()]
 
 
-@pytest.mark.parametrize("seed", nightly.first(10, range(1000)))
+@pytest.mark.parametrize("seed", nightly.first(10, runbooks.seeds(1000)))
 def test_a_shorthand_means_its_expansion(seed: int, tmp_path: Path) -> None:
     case, file = Case(seed), tmp_path / "case.yaml"
 
@@ -218,3 +223,56 @@ def test_mtbf_and_mttr_mean_a_crash_of_each_node_for_a_year(own: list[Keys], tmp
     file.write_text(json.dumps({**keys, "duration": "365d", "timeline": [*own, entry]}))
 
     assert short.digest == swarmsim.run(file).digest
+
+
+def assert_same_verdicts(random: Random, short: list[Keys], long: list[Keys], anchors: list[tuple[str, str]]) -> None:
+    """Run both timelines. Each pair of anchors names the same time in the short one and in the long one."""
+    data = runbooks.scenario(random, repairs=False) | {"cluster": {"managers": 3, "workers": 3}}
+    other = {"at": f"{random.choice([50, 65, 100, 130])}s", "name": "other", **runbooks.fault(random)}
+    if other.keys() & {"crash", "stop_engine", "partition"}:
+        other.setdefault("for", "1m")  # so that no repair ends it
+    others = random.choice([[], [other]])
+    limit, view = random.choice(["10s", "45s", "2m"]), runbooks.node_view(random)
+    timed = [condition | {"within": limit} for condition in random.sample(runbooks.conditions(data), 4)]
+    timed += [{"restored_within": limit}, {"leader": "any", "restored_within": limit}]
+    verdicts = []
+    for timeline, after in zip((short, long), random.choice(anchors), strict=True):
+        expect = [keys | {"after": after} for keys in timed]
+        expect += [{"leader_changes": 0}, {"service": "web", "uptime": "90%"}, view | {"at": f"{after} + {limit}"}]
+        verdicts.append(runbooks.run(data, timeline=[*others, *timeline], expect=expect).verdicts)
+    for own, expanded in zip(*verdicts, strict=True):
+        assert own.state == expanded.state, f"{others} {short}: {own}; {expanded}"
+
+
+NODES = ["m1", "m2", "m3", "w1", "w2", "w3"]
+
+
+@pytest.mark.parametrize("seed", nightly.first(4, runbooks.seeds(1000)))
+def test_groups_give_the_verdicts_of_partitions_with_peers(seed: int) -> None:
+    random = Random(seed)
+    groups = runbooks.groups(random, NODES)
+    keys = {"at": "60s", "for": random.choice(["5s", "40s", "2m"])}
+    keys |= random.choice([{}, {}, {"port": 2377}, {"port": 7946}])
+    pairs = enumerate(combinations(groups, 2))
+    long = [keys | {"name": f"cut{n}", "partition": nodes, "peers": peers} for n, (nodes, peers) in pairs]
+    short = [keys | {"name": "cut0", "partition": groups}]
+
+    assert_same_verdicts(random, short, long, [("cut0", "cut0"), ("cut0.end", "cut0.end")])
+
+
+@pytest.mark.parametrize("seed", nightly.first(6, runbooks.seeds(1000)))
+def test_an_end_at_a_fixed_time_gives_the_verdicts_of_for(seed: int) -> None:
+    random = Random(seed)
+    verb = random.choice(["crash", "stop_engine", "freeze", "partition"])
+    (early, late), length = sorted(random.sample(NODES, 2)), random.choice([5, 40, 120])
+    fault = {"at": "60s", "name": "a", verb: [early, late]}
+    repair = random.choice([{"heal": "all"}, {"heal": late} if verb == "partition" else {"recover": "a.target"}])
+    short = [fault, {"at": f"{60 + length}s", "name": "repair", **repair}]
+    long = [fault | {"for": f"{length}s"}]
+    anchors = [("a", "a"), ("a.end", "a.end"), ("repair", "a.end")]
+    if verb != "partition" and random.random() < 0.5:
+        short.append({"at": f"{60 + length // 2}s", "name": "part", "recover": early})
+        long = [fault | {"name": "b", verb: early, "for": f"{length // 2}s"}, long[0] | {verb: late}]
+        anchors.append(("part", "b.end"))
+
+    assert_same_verdicts(random, short, long, anchors)

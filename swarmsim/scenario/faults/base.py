@@ -58,6 +58,7 @@ class Injection:
     state: Any = None  # the return value of `Fault.begin`
     groups: tuple[tuple[str, ...], ...] = ()  # see `FaultStarted.groups`
     names_peers: bool = False  # the entry chose `peers`, which are otherwise all other nodes
+    awaits_repair: bool = False  # it stays active although it `is_instant`, as `unhealthy` does for a `heal: all`
     released: tuple[str, ...] = ()  # the nodes for which the fault has ended
 
     @property
@@ -187,7 +188,8 @@ class Fault(action.Action):
 def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[None]:
     trace, env = cluster.trace, cluster.env
     tasks = tuple(name for _, _, name in injection.tasks)
-    at_once = fault.is_instant and not fault.is_permanent
+    is_instant = fault.is_instant and not injection.awaits_repair
+    at_once = is_instant and not fault.is_permanent
     started = FaultStarted(
         entry=injection.entry,
         kind=fault.verb,
@@ -210,7 +212,7 @@ def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[No
     injection.start_seq = trace.record(started, int(env.now), injection.cause)
     injection.state = fault.begin(cluster, injection)
     yield  # no `try`: a finished run closes its processes and must not undo its faults
-    if not fault.is_instant:
+    if not is_instant:
         fault.release(cluster, injection, injection.held)
 
 

@@ -63,7 +63,7 @@ class Heal(Repair):
         return bool(self.heal == "all")
 
     def can_end(self, action: Action) -> bool:
-        is_lasting = isinstance(action, Fault) and not action.is_instant
+        is_lasting = isinstance(action, Fault) and "for_" in type(action).model_fields
         return is_lasting and (self.ends_all or "peers" in action.selector_fields)
 
     def nodes_to_release(self, injection: Injection, nodes: Sequence[str]) -> tuple[str, ...]:

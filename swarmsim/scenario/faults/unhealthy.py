@@ -41,7 +41,7 @@ class Unhealthy(Fault):
 
     @property
     def is_instant(self) -> bool:
-        """True without `for`: the hang then lasts until the container exits, so there is nothing to undo."""
+        """True without `for`: the hang then lasts until the container exits, or until a planned `heal: all`."""
         return self.for_ is None
 
     def begin(self, cluster: Cluster, injection: Injection) -> list[Program]:

@@ -9,7 +9,7 @@ import yaml
 
 import swarmsim
 from swarmsim.scenario.faults import BY_VERB
-from swarmsim.trace.events import FaultStarted, ManagerStopped
+from swarmsim.trace.events import FaultStarted, ManagerStopped, RepairMade
 
 
 def variants(verb: str) -> list[dict[str, Any]]:
@@ -42,7 +42,7 @@ def test_a_fault_can_overlap_or_follow_itself(entry: dict[str, Any]) -> None:
     for length in ({"for": "15s"}, {"for": "2s"}) if lasts else ({},):
         result = run_twice(entry | length)
 
-        started = {recorded.event.entry for recorded in result.trace.of(FaultStarted)}
+        started = {recorded.event.entry for recorded in result.trace.of(FaultStarted, RepairMade)}
         assert "first" in started or "drop_message" in entry  # an idle swarm has no message to drop
 
 
