@@ -14,7 +14,7 @@ import sys
 from dataclasses import dataclass, field
 from importlib.util import find_spec
 from types import FrameType
-from typing import Any
+from typing import Any, NamedTuple
 
 #: The Docker client's message when it cannot reach the engine.
 NO_DAEMON = "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?"
@@ -71,6 +71,14 @@ def import_pandas() -> Any:
     return pandas
 
 
+class LineFix(NamedTuple):
+    """A correction for an editor: `text` replaces the lines from `line` to `end_line`, both from 1 and inclusive."""
+
+    line: int
+    end_line: int
+    text: str
+
+
 @dataclass(frozen=True, order=True)
 class Problem:
     """One mistake in a file, printed as `FILE:LINE: the mistake; how to fix it`.
@@ -83,10 +91,22 @@ class Problem:
     text: str
     #: The keys and list indexes that lead to the wrong value, or None if the mistake is not in a value.
     path: tuple[Any, ...] | None = field(default=None, compare=False, repr=False)
+    #: The corrected entry or an example, on several lines.
+    offer: str = field(default="", compare=False, repr=False)
+    #: The sure corrections of the whole file. They belong together, because one can rename what another refers to.
+    fixes: tuple[LineFix, ...] = field(default=(), compare=False, repr=False)
+
+    @property
+    def message(self) -> str:
+        """The text, followed by the offer."""
+        if not self.offer:
+            return self.text
+        full_stop = "" if self.text.endswith(("?", ".")) else "."
+        return f"{self.text}{full_stop} {self.offer}"
 
     def __str__(self) -> str:
         location = f"{self.file}:{self.line}" if self.line else self.file
-        return f"{location}: {self.text}"
+        return f"{location}: {self.message}"
 
 
 class ScenarioError(InputError):

@@ -7,6 +7,7 @@ software.
 
     language/       the keys that a scenario may have, and its syntax for times and targets
     sections/       reads and checks `cluster`, `timeline`, `expect` and the simple keys
+    corrections/    adds the corrected entry, or an example, to an error
     deployment/     the stacks that a scenario deploys, and where their services fit
     options/        `--set`, variables and the other options that change a run
     files/          finds, recognizes and writes scenario files

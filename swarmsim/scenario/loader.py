@@ -44,6 +44,7 @@ from .sections import creations, cross_checks, entries, top_keys
 from .sections.expectations import parse_expectations, upgraded_expectations
 from .sections.hosts import link_overrides, missing_entries, resolve_hosts, spare_managers
 from .sections.live_entries import LiveEntryReader
+from .sections.manager_conditions import check_manager_conditions
 from .sections.run_size import check_size, heartbeat_warnings
 from .steps.deploy import Deploy
 
@@ -128,11 +129,21 @@ class Scenario:
 
     # -- construction --
     def _build(self, data: Any, file: str, line: LineLookup, text: str, preloaded_stack: Any) -> None:
-        """Set the attributes from `data`, or raise `ScenarioError`. Every scenario is built here, or is a copy.
-
-        An invalid `cluster` or `stack` is None until the end, so that the other sections can still be checked.
-        """
+        """Set the attributes from `data`, or raise `ScenarioError`. Every scenario is built here, or is a copy."""
         problems = ProblemCollector(file, line)
+        self._read(data, text, preloaded_stack, problems)
+        if problems.collected and (text or file == IN_PYTHON):
+            from .corrections.offers import with_offers
+
+            def read_other(other: Any, collector: ProblemCollector) -> None:
+                Scenario.__new__(Scenario)._read(other, "", preloaded_stack, collector)
+
+            problems.collected = with_offers(self.data, text, problems, self.known, read_other)
+        problems.raise_if_any()
+
+    def _read(self, data: Any, text: str, preloaded_stack: Any, problems: ProblemCollector) -> None:
+        """Read all sections. An invalid `cluster` or `stack` is None, so that the others can still be checked."""
+        file, line = problems.file, problems.line
         top_keys.check_keys(data, problems)
         self.file, self.line = file, line
         self.data = dict(data)
@@ -163,15 +174,18 @@ class Scenario:
             self.now, self.earlier_stacks = parse_now(data["now"], self.stack, self.known, problems)
         self._read_timeline_and_expect(drafts, all_parsed, time_limit, env, problems)
         self._check_across_sections(problems)
-        size_warnings = check_size(self.services, self.hosts, self.timeline, time_limit or 0, problems)
+        warnings = check_size(self.services, self.hosts, self.timeline, time_limit or 0, problems)
+        warnings += check_manager_conditions(self.timeline, self.expect, self.known, problems)
         problems.explain_decimal_commas(data)
-        problems.raise_if_any()
+        if problems.collected:
+            return
         assert self.cluster is not None, "a scenario without a cluster passed"
-        size_warnings += heartbeat_warnings(self.cluster, self.managers, self.timeline, time_limit or 0)
+        warnings += heartbeat_warnings(self.cluster, self.managers, self.timeline, time_limit or 0)
         # Collect the stacks' warnings last, because checking `update` entries may have added some.
         self.warnings = [
-            *size_warnings,
+            *warnings,
             *literal_each_warnings(self.timeline),
+            *cross_checks.nested_list_warnings(self.timeline),
             *self._stack_warnings(from_options=preloaded_stack is not None),
         ]
 

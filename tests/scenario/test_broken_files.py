@@ -99,7 +99,7 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
     "did you mean a verb": ("timeline:\n  - {at: 5s, crahs: w1}\n", 5, "did you mean `crash`?"),
     "did you mean a key at the top": ("timelin: []\n", 4, "did you mean `timeline`?"),
     "an unknown key at the top": ("foo: 1\n", 4, "unknown key `foo` in the scenario; valid keys are"),
-    "an unknown verb": ("timeline:\n  - {at: 5s, combust: w1}\n", 5, "unknown verb `combust`; choose from create"),
+    "an unknown verb": ("timeline:\n  - {at: 5s, combust: w1}\n", 5, "unknown verb `combust`; choose from crash"),
     "two verbs": (
         "timeline:\n  - {at: 5s, crash: w1, drain: w2}\n",
         5,
@@ -493,7 +493,7 @@ def error_lines(path: Path, capsys: pytest.CaptureFixture[str]) -> list[str]:
     assert code == 2, f"exit {code}: {out}{err}"
     assert "Traceback" not in err
     assert "a bug in swarmsim" not in err
-    return err.splitlines()
+    return [line for line in err.splitlines() if not line.startswith("  ")]  # without corrections and examples
 
 
 def check(path: Path, line: int, part: str, capsys: pytest.CaptureFixture[str]) -> None:

@@ -132,7 +132,7 @@ def test_typos_are_rejected(text: str) -> None:
 def test_the_schema_has_the_keys_that_the_loader_reads() -> None:
     assert validator().schema["properties"].keys() == set(TOP_KEYS)
     assert STACK_KEYS.keys() == {*stacks._KEYS, "services"}
-    assert {*ENTRY_KEYS, "kill"} == {*entries._entry_keys("kill"), "live"}
+    assert {*ENTRY_KEYS, "kill"} == {*entries.entry_keys("kill"), "live"}
     assert x_sim_keys().keys() == {*SETTINGS, *SURVIVE_KEY_PARSERS, "measured"}
 
 

@@ -1,7 +1,7 @@
 """`swarmsim validate`: check files without running them.
 
 The report of `--json` lists the `files`. Each has its name (`file`), its `state` (PASS or ERROR), its `errors` and its
-`warnings`.
+`warnings`. For editors, it also has `fixes`: each replaces the lines from `line` to `end_line` with `text`.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from swarmsim.errors import ApiError, InputError, ScenarioError, SwarmsimError
+from swarmsim.errors import ApiError, InputError, LineFix, ScenarioError, SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import count_of, last_line, verdict_word
@@ -59,6 +59,7 @@ def validate(
         note_input(path)
 
     records, valid, stack_scenarios = [], {}, []
+    fixes: dict[str, list[LineFix]] = {}
     for file in [*scenarios, *stacks]:
         spec = RunSpec.for_one_of_many_files(file, overrides)
         record = NamedRecord(spec, -1, label="validate", again=spec.command(name="validate"))
@@ -72,6 +73,9 @@ def validate(
                 stack_scenarios.append(scenario)
         except SwarmsimError as error:
             record.state, record.reasons = "ERROR", str(error).splitlines()
+            if isinstance(error, ScenarioError):
+                record.reasons = [str(problem) for problem in error.problems]
+                fixes[file] = sorted({fix for problem in error.problems for fix in problem.fixes})
     if len(valid) == len(records):
         warn_of_unused(overrides, stack_scenarios)
 
@@ -80,7 +84,8 @@ def validate(
     for record in records:
         file = record.file
         summary, warnings = valid.get(file, ("", []))
-        items.append({"file": file, "state": record.state, "errors": record.reasons, "warnings": warnings})
+        item = {"file": file, "state": record.state, "errors": record.reasons, "warnings": warnings}
+        items.append({**item, "fixes": [fix._asdict() for fix in fixes.get(file, ())]})
         if record.error:
             echo(record.error, file=sys.stderr)
         elif not quiet:

@@ -259,5 +259,5 @@ def _error_lines(error: SwarmsimError, file: str) -> list[str]:
     for problem in error.problems[:MAX_PROBLEMS]:
         line_prefix = f"line {problem.line}: " if problem.line else ""
         file_prefix = "" if problem.file == file else f"{problem.file}: "
-        lines.append(f"{file_prefix}{line_prefix}{problem.text}")
+        lines.append(f"{file_prefix}{line_prefix}{problem.message}")
     return lines

@@ -14,10 +14,10 @@ from typing import Any
 from pydantic import BaseModel, ValidationError
 
 from swarmsim.errors import Problem, ScenarioError
-from swarmsim.text import closest_match, describe_value, format_names, key_without_value, quoted_number_error
+from swarmsim.text import closest_match, describe_value, key_without_value, quoted_number_error
 from ..compose.reader import read_text
 from ..compose.yaml_hints import with_yaml_hint
-from .hints import intended_word
+from .hints import intended_word, likely_words
 from .schema import comparison_hint
 from .vocabulary import FUTURE_KEYS
 
@@ -152,7 +152,7 @@ def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Pa
         where = f"`{'.'.join(map(str, loc[:-1]))}` of {where}" if where.startswith("`") else f"`{loc[-2]}`"
     match item["type"]:
         case "extra_forbidden":
-            return unknown_key(key, owner, _allowed_keys(kind, loc[:-1]), where)
+            return unknown_key(key, owner, allowed_keys(kind, loc[:-1]), where)
         case "missing":
             return f"`{key}` is missing in {where}; write {EXAMPLES.get(str(key), f'{key}: …')}"
         case "value_error":
@@ -175,7 +175,7 @@ def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Pa
             return f"`{key}`: {describe_value(item['input'])} is not valid here ({item['msg'].lower()})"
 
 
-def _allowed_keys(kind: type[BaseModel], path: Path) -> list[str]:
+def allowed_keys(kind: type[BaseModel], path: Path = ()) -> list[str]:
     """Return the keys that are allowed in the mapping at `path`."""
     for step in path:
         known = {(f.alias or name): f for name, f in kind.model_fields.items()}
@@ -194,7 +194,7 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
     """Return the message for an unknown key of the mapping `owner`, or "" if an earlier key's message covers it."""
     text = f"unknown key `{key_without_value(key)}` in {where}"
     if not isinstance(key, str):
-        return f"{text}; valid keys are {format_names(known)}"
+        return f"{text}; valid keys are {likely_words(known)}"
     if ":" in key and key.split(":")[0] in known:
         return f"{text}; a space is missing after the colon"
     items = _intended_list(key, owner, known)
@@ -205,7 +205,7 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
     close = intended_word(key, known)
     if close:
         return f"{text}; did you mean `{close}`?"
-    return f"{text}; valid keys are {format_names(known)}"
+    return f"{text}; valid keys are {likely_words(known)}"
 
 
 def _intended_list(key: str, owner: Any, known: Sequence[str]) -> list[str] | None:

@@ -11,7 +11,7 @@ import re
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 from itertools import groupby
 from typing import Any
 
@@ -23,7 +23,7 @@ from ..deployment.deploys import check_known_stack, stacks
 from ..faults.base import Fault, Repair
 from ..faults.wipe import Wipe
 from ..language import selectors, time_refs
-from ..language.hints import intended_word
+from ..language.hints import intended_word, likely_words
 from ..language.problems import ProblemCollector, unknown_key
 from ..language.rates import RATE_KEYS, parse_rate
 from ..language.repetition import REPEAT_KEYS, EntryDraft, Runbook, expand_batches, expand_repetitions, parse_repeat
@@ -39,7 +39,7 @@ from ..steps.request import Request
 from ..steps.update import Update
 from .expectations import parse_condition
 
-_RUNBOOK_EXAMPLE = "for_each: workers, do: [{drain: each}, {wait: 30s, activate: each}]"
+RUNBOOK_EXAMPLE = "for_each: workers, do: [{drain: each}, {wait: 30s, activate: each}]"
 #: The keys that a step of `do` cannot have, and why.
 _NOT_IN_STEPS = {
     **dict.fromkeys(("for_each", "do"), "`for_each` cannot be nested, so write a second entry"),
@@ -95,15 +95,15 @@ def _read_runbook(index: int, data: Mapping[Any, Any], problems: ProblemCollecto
     path, problems_before = ("timeline", index), len(problems.collected)
     for key in data:
         if key in VERBS:
-            problems.add((*path, key), f"`{key}` belongs in a step under `do`; write {_RUNBOOK_EXAMPLE}")
+            problems.add((*path, key), f"`{key}` belongs in a step under `do`; write {RUNBOOK_EXAMPLE}")
             return []
         if key not in RUNBOOK_KEYS and (text := unknown_key(key, data, RUNBOOK_KEYS, "`for_each`")):
             problems.add((*path, key), text)
             return []
     if "for_each" not in data:
-        problems.add((*path, "do"), f"`do` requires `for_each`; write {_RUNBOOK_EXAMPLE}")
+        problems.add((*path, "do"), f"`do` requires `for_each`; write {RUNBOOK_EXAMPLE}")
     if not isinstance(data.get("do"), list | tuple) or not data["do"]:
-        problems.add((*path, "do"), f"`for_each` needs a list of at least one step in `do`; write {_RUNBOOK_EXAMPLE}")
+        problems.add((*path, "do"), f"`for_each` needs a list of at least one step in `do`; write {RUNBOOK_EXAMPLE}")
         return []
     runbook = Runbook(
         nodes=data.get("for_each"),
@@ -181,7 +181,7 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
     _check_unknown_keys(verb, data, path, problems)
     if len(problems.collected) > problems_before:
         # Do not let the model report the unknown keys again. The other keys of `update` are Compose keys, and stay.
-        action_keys = {k: v for k, v in action_keys.items() if k in _entry_keys(verb) or VERBS[verb] is Update}
+        action_keys = {k: v for k, v in action_keys.items() if k in entry_keys(verb) or VERBS[verb] is Update}
     action = problems.validate(VERBS[verb], action_keys, path, f"`{verb}`")
     if at is None and len(problems.collected) == problems_before:  # `update` has let a misspelled `at` pass
         problems.add(path, f"`at` is missing in `{verb}`; write at: 10s, or at: steady + 5s")
@@ -229,7 +229,8 @@ def _parse_wait(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollect
     return problems.check_key((*path, "wait"), parse_duration_range, data["wait"]) or (0, 0)
 
 
-def _entry_keys(verb: str) -> list[str]:
+@cache
+def entry_keys(verb: str) -> list[str]:
     settings = [field.alias or name for name, field in VERBS[verb].model_fields.items() if name != verb]
     rate_keys = RATE_KEYS if issubclass(VERBS[verb], Fault) else ()
     return ["at", "when", "wait", verb, *settings, "name", *REPEAT_KEYS, *rate_keys]
@@ -237,7 +238,7 @@ def _entry_keys(verb: str) -> list[str]:
 
 def _check_unknown_keys(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> None:
     """Report unknown keys. The verb's model cannot do this, because it is not given `at` and `name`."""
-    known = _entry_keys(verb)
+    known = entry_keys(verb)
     for key in data:
         is_patch = VERBS[verb] is Update and _may_be_compose_key(key, data[key])
         if key in known or is_patch:
@@ -257,7 +258,7 @@ def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollecto
     verbs = [key for key in data if key in VERBS]
     # No verb takes a mapping, so in an `update` entry, `deploy: {…}` is a Compose key and not a second verb.
     if "update" in verbs:
-        verbs = [verb for verb in verbs if not isinstance(data[verb], Mapping)]
+        verbs = [verb for verb in verbs if verb == "update" or not isinstance(data[verb], Mapping)]
     if len(verbs) == 1:
         return str(verbs[0])
     if len(verbs) > 1:
@@ -271,7 +272,7 @@ def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollecto
             problems.add((*path, key), f"unknown key `{key}` in {owner}; a space is missing after the colon")
             return None
     # There is no verb. Look for a misspelled one, preferably among the keys that no verb has as a setting.
-    settings = {key for verb in VERBS for key in _entry_keys(verb)}
+    settings = {key for verb in VERBS for key in entry_keys(verb)}
     others = [key for key in data if key not in ("at", "when", "wait", "name", "for", "via")]
     suspects = [key for key in others if key not in settings] or others
     for key in suspects:
@@ -280,9 +281,9 @@ def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollecto
             return None
     unknown_verb = next(iter(suspects), None)
     if unknown_verb is not None:
-        problems.add((*path, unknown_verb), f"unknown verb `{unknown_verb}`; choose from {', '.join(VERBS)}")
+        problems.add((*path, unknown_verb), f"unknown verb `{unknown_verb}`; choose from {likely_words(VERBS)}")
     else:
-        problems.add(path, f"an entry needs a verb; write one of {', '.join(VERBS)}")
+        problems.add(path, f"an entry needs a verb; write one of {likely_words(VERBS)}")
     return None
 
 

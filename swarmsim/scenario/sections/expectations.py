@@ -20,6 +20,7 @@ from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
 from ..language import selectors
 from ..language.expectation import format_spec_field
+from ..language.hints import likely_words
 from ..language.problems import ProblemCollector
 from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS, SUBJECTLESS_KEYS
 from ..language.resolved import EventCondition, Expectation
@@ -31,20 +32,6 @@ from ..language.vocabulary import FUTURE_KEYS
 _OLD_TEST = re.compile(r"(?:#.*\n)*# Played by hand\.\r?\n((?:#.*\n)*)# Saved by swarmsim 0\.6\.0: scenario\.")
 _END = TimeRef("end")
 _PERIOD_KEYS = ("within", "reached_within", "after", "from", "until")
-_RESTORED_HINT = "to check that the replicas are restored, write restored_within: 30s"
-_DEADLINE_HINT = "write reached_within: 30s, after: crash; if it must then last, write within: 30s instead"
-#: Keys that people try, and what to write instead.
-_MISTAKEN_KEYS = {
-    "replicas": f"write `running` to count containers; {_RESTORED_HINT}",
-    "always": "write `from` and `until`; from: steady alone means from then to the end of the run",
-    "never": "write `from` and `until` with the values that are allowed, such as running: 1.., from: steady",
-    "for": "write `from` and `until`, such as from: crash, until: crash + 30s",
-    "eventually": f"{_DEADLINE_HINT}; {_RESTORED_HINT}",
-    "sometime": _DEADLINE_HINT,
-    **dict.fromkeys(("restored", "recovered", "recovered_within", "recovers_within", "recovery"), _RESTORED_HINT),
-    "reachable": "to check that clients get an answer from every replica again, write reachable_within: 30s; "
-    "for the status of a manager, write reachability: reachable",
-}
 
 
 def parse_condition(
@@ -160,8 +147,6 @@ def _parse_expectation(
         text = f"an expectation must be a mapping, not {describe_value(data)}; write - {{service: web, running: 3}}"
         problems.add(path, text)
         return None
-    if _has_mistaken_key(data, path, problems):
-        return None
 
     recovery_key = next((key for key in RECOVERY_KEYS if key in data), "")
     subjectless_key = next((key for key in SUBJECTLESS_KEYS if key in data), "")
@@ -225,14 +210,6 @@ def _parse_expectation(
 def _has_subject(data: Mapping[Any, Any]) -> bool:
     """Return whether a key is a subject, such as `service`, or looks like a misspelled one."""
     return any(closest_match(str(key), SUBJECTS) for key in data)
-
-
-def _has_mistaken_key(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> bool:
-    mistaken = [key for key in data if key in _MISTAKEN_KEYS]
-    for key in mistaken:
-        message = f"`{key}` is reserved but not supported yet" if key in FUTURE_KEYS else f"unknown key `{key}`"
-        problems.add((*path, key), f"{message}; {_MISTAKEN_KEYS[key]}")
-    return bool(mistaken)
 
 
 def _accepts_moment(data: Mapping[Any, Any], subject: str, path: KeyPath, problems: ProblemCollector) -> bool:
@@ -318,7 +295,7 @@ def _find_aspect(model: Any, subject: str, path: KeyPath, problems: ProblemColle
         problems.add((*path, present[1]), f"{quoted} in one expectation; {advice}")
     if "" not in properties and not present:
         error = getattr(model, "error", None)
-        hint = "pending: 1.." if error else f"one of {', '.join(properties)}"
+        hint = "pending: 1.." if error else f"one of {likely_words(properties)}"
         problems.add(path, f"`{subject}` needs a property; write {hint}")
         return ""
     if getattr(model, "error", None) and "pending" not in present:
@@ -362,8 +339,8 @@ def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems
         hint = "to limit the period, set `at` and `for` on the `request` entry"
         problems.add(path, f"`lost` counts the requests of the whole run; {hint}")
     elif within_key in present and "after" not in present:
-        text = f"`{within_key}` needs `after`; write after: 0s, or after: crash"
-        problems.add((*path, within_key), f"{text}; {_RESTORED_HINT}" if aspect in ("running", "serving") else text)
+        text = f"`{within_key}` needs `after`, the time or the entry from which it counts"
+        problems.add((*path, within_key), text)
     elif "after" in present and within_key not in present and aspect not in RECOVERY_KEYS:
         problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
     elif within_key in present and row is not None and row.kind.is_counter:

@@ -1,0 +1,213 @@
+"""Decides what each error shows: the corrected part, a guess that may differ from it, or a general example.
+
+All wrong parts are rewritten and then loaded together, so the time stays linear. A rewrite that does not load is never
+shown, and only a rewrite without a guess becomes a fix for editors.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+from swarmsim.api.grouping import group_by
+from swarmsim.errors import Problem
+from ..compose.reader import KeyPath
+from ..faults.base import Fault
+from ..files.file_kinds import TOP_KEYS
+from ..language.cluster_schema import ClusterConfig
+from ..language.hints import intended_word
+from ..language.problems import MAX_PROBLEMS, ProblemCollector, allowed_keys
+from ..language.selectors import KnownNames
+from ..language.vocabulary import VERBS
+from ..sections.entries import RUNBOOK_EXAMPLE
+from .lines import HIDDEN, line_fixes, part_lines, with_changes
+from .rewrites import Keys, Rewrite, moved, subject_of, verb_of, with_renamed_verbs
+
+_CLUSTER = ("cluster",)
+#: By the subject of an expectation, or by top-level key.
+_EXAMPLES = {
+    "service": "- {service: web, running: 1.., from: steady}",
+    "node": "- {node: w1, state: ready, from: 10s, until: 30s}",
+    "leader": "- {leader: any, restored_within: 1m}",
+    "leader_changes": "- {leader_changes: 0}",
+    "cluster": "cluster: {managers: 3, workers: 3, defaults: {cpus: 2, memory: 4G}}",
+    "timeline": "timeline: [{at: 10s, crash: w1, for: 30s}]",
+    "expect": "expect: [{restored_within: 30s}]",
+}
+
+
+def with_offers(
+    data: Keys, text: str, found: ProblemCollector, known: KnownNames, read: Callable[[Keys, ProblemCollector], None]
+) -> list[Problem]:
+    """Return the problems with their offers. `text` is "" for a scenario from Python, and `read` loads other data."""
+
+    def check(other: Keys) -> list[Problem]:
+        lines: dict[KeyPath, int] = {}  # a line for each part, because equal problems on one line count once
+        collector = ProblemCollector(found.file, lambda path: lines.setdefault(path[:2], len(lines) + 1))
+        read(other, collector)
+        return collector.collected
+
+    own = [problem for problem in found.collected if problem.file == found.file]
+    in_other_files = [problem for problem in found.collected if problem.file != found.file]
+    return [*_Offers(data, own, check).explained(found.file, text, known), *in_other_files]
+
+
+class _Offers:
+    """The corrections for a scenario's `data`. `check` loads other data, and returns its problems."""
+
+    def __init__(self, data: Keys, problems: list[Problem], check: Callable[[Keys], list[Problem]]) -> None:
+        self.data = data
+        self.problems = group_by(sorted(problems), _part_of)
+        self.parts = _parts(data)
+        self.rewrites: dict[KeyPath, Rewrite] = {}
+        self.changes: dict[KeyPath, list[Any]] = {}
+        self._rewrite_parts()
+        self._rewrite_cluster()
+        self.remaining = self._load(check) if self.changes else {}
+
+    def _rewrite_parts(self) -> None:
+        timeline: list[Keys] = []
+        for part, keys in self.parts.items():
+            values, rewrite = [keys], Rewrite(timeline)
+            if part in self.problems and part[0] == "expect":
+                values = rewrite.expectations(keys)
+            elif part in self.problems:
+                values = [rewrite.entry(keys) if part[0] == "timeline" else rewrite.service(keys)]
+            if values != [keys]:
+                self.changes[part], self.rewrites[part] = values, rewrite
+            if part[0] == "timeline":
+                timeline += values
+
+    def _rewrite_cluster(self) -> None:
+        if not isinstance(self.data.get("cluster"), dict):
+            return
+        rewrite = Rewrite([])
+        data = moved(self.data, allowed_keys(ClusterConfig), "cluster")
+        cluster = rewrite.cluster(data["cluster"])
+        if cluster != self.data["cluster"]:
+            self.changes[_CLUSTER], self.rewrites[_CLUSTER] = [cluster], rewrite
+        for key in self.data:
+            if key not in data:
+                rewrite.reasons.append(f"`{key}` belongs under `cluster`")
+                self.changes[key,], self.rewrites[key,] = [], rewrite
+
+    def _load(self, check: Callable[[Keys], list[Problem]]) -> dict[KeyPath, list[Problem]]:
+        """Load all rewrites, and return the problems that remain in each part."""
+        changes = self._with_references(self.changes)
+        origins: dict[KeyPath, KeyPath] = {}  # splitting an expectation shifts the later ones
+        for index in range(len(self.data["expect"]) if isinstance(self.data.get("expect"), list) else 0):
+            for _ in changes.get(("expect", index), [None]):
+                origins["expect", len(origins)] = ("expect", index)
+        problems = check(with_changes(self.data, changes))
+        remaining = group_by(problems, lambda problem: origins.get(_part_of(problem), _part_of(problem)))
+        self._doubt_shared_verbs(changes)
+        if _CLUSTER in remaining:
+            self.changes = {part: values for part, values in self.changes.items() if len(part) > 1}
+        return remaining
+
+    def _doubt_shared_verbs(self, changes: dict[KeyPath, list[Any]]) -> None:
+        """A verb names an entry only while no other entry has it, so renaming one can redirect a reference."""
+        parts = [keys for part, old in self.parts.items() for keys in changes.get(part, [old])]
+        entries = [changes.get(part, [keys])[0] for part, keys in self.parts.items() if part[0] == "timeline"]
+        renamed = group_by(self.rewrites.values(), lambda rewrite: next(iter(rewrite.verbs.values()), ""))
+        for verb, rewrites in renamed.items():
+            is_shared = sum(verb in (verb_of(entry), entry.get("name")) for entry in entries) > 1
+            if verb and is_shared and with_renamed_verbs(parts, {verb: ""}) != parts:
+                for rewrite in rewrites:
+                    rewrite.differences.append(f"several entries then have `{verb}`, so refer to them by a `name`")
+
+    def _with_references(self, changes: dict[KeyPath, list[Any]]) -> dict[KeyPath, list[Any]]:
+        """Add the parts that refer to a verb which these changes rename."""
+        verbs = {old: new for part in changes for old, new in self.rewrites[part].verbs.items()}
+        for keys in self.parts.values():
+            verbs.pop(str(keys.get("name")), None)
+        result = dict(changes)
+        for part, keys in self.parts.items():
+            values = with_renamed_verbs(changes.get(part, [keys]), verbs)
+            if values != [keys] and part[0] != "services":
+                result[part] = values
+        return result
+
+    def explained(self, file: str, text: str, known: KnownNames) -> list[Problem]:
+        loaded = {part: values for part, values in self.changes.items() if part not in self.remaining}
+        sure = self._with_references({part: loaded[part] for part in loaded if self._is_sure(part)})
+        guessed = self._with_references(loaded)
+        result = []
+        for part, problems in list(self.problems.items())[:MAX_PROBLEMS]:
+            if part in loaded:
+                result.append(self._offer(part, sure if self._is_sure(part) else guessed))
+                continue
+            if part in self.changes and (reasons := self.rewrites[part].reasons):
+                problems = [replace(problems[0], text="; ".join([*reasons, self.remaining[part][0].text]))]
+            *others, last = problems
+            result += [*others, replace(last, offer=self._example(part, known))]
+        fixes = line_fixes(text, file, self.data, sure) if text and sure else ()
+        return [replace(problem, fixes=fixes) for problem in result]
+
+    def _is_sure(self, part: KeyPath) -> bool:
+        return not self.rewrites[part].differences and HIDDEN not in "".join(part_lines(part, self.changes[part]))
+
+    def _offer(self, part: KeyPath, changes: dict[KeyPath, list[Any]]) -> Problem:
+        """Merge the problems of a part into one, which shows its rewrite."""
+        rewrite, problems = self.rewrites[part], self.problems[part]
+        shown = part if changes[part] else _CLUSTER
+        lines = ["For example:" if rewrite.differences else "Write:", *part_lines(shown, changes[shown])]
+        lines += [f"Note: {difference}." for difference in rewrite.differences]
+        for old, new in rewrite.verbs.items():
+            if any(with_renamed_verbs(keys, {old: new}) != keys for keys in self.parts.values()):
+                lines.append(f"Also write `{new}` wherever the file refers to `{old}`.")
+        if rewrite.differences:
+            lines.append(_where_to_read(part, changes[shown][0]))
+        reasons = rewrite.reasons or [problem.text for problem in problems]
+        return replace(problems[0], text="; ".join(reasons), offer="\n  ".join(lines))
+
+    def _example(self, part: KeyPath, known: KnownNames) -> str:
+        """Return a valid part of the same kind, with a node and a service of this scenario."""
+        keys = self.changes.get(part, [self.parts.get(part, {})])[0]
+        if len(part) == 1:
+            example = _EXAMPLES.get(intended_word(str(part[0]), TOP_KEYS) or "timeline", "")
+        elif part[:1] == ("timeline",) and "do" in keys:
+            example = f"- {{at: 10s, {RUNBOOK_EXAMPLE}}}"
+        elif part[:1] == ("timeline",):
+            start = "when: {node: w1, state: down}" if "when" in keys else "at: 10s"
+            example = f"- {{{start}, {VERBS[_likely_verb(keys)].example}}}"
+        elif part[:1] == ("expect",):
+            example = _EXAMPLES.get(subject_of(keys)) or _EXAMPLES["service" if known.services else "leader"]
+        else:
+            return ""  # Compose keys get Docker's errors
+        names = {"web": [*known.services, "web"][0], "w1": [*known.workers, *known.managers, "w1"][0]}
+        example = re.sub(r"(?<= )(web|w1)\b", lambda name: names[name[0]], example)
+        return example and f"For example:\n  {example}\n  {_where_to_read(part, keys)}"
+
+
+def _parts(data: Keys) -> dict[KeyPath, Keys]:
+    """Return the entries, the expectations and the services."""
+    parts: dict[KeyPath, Any] = {}
+    for section in ("timeline", "expect"):
+        if isinstance(data.get(section), list):
+            parts |= {(section, index): item for index, item in enumerate(data[section])}
+    if isinstance(data.get("services"), dict):
+        parts |= {("services", name): item for name, item in data["services"].items()}
+    return {part: keys for part, keys in parts.items() if isinstance(keys, dict)}
+
+
+def _part_of(problem: Problem) -> KeyPath:
+    path = problem.path or ()
+    return path[:2] if path[:1] in (("timeline",), ("expect",), ("services",)) else path[:1]
+
+
+def _likely_verb(keys: Keys) -> str:
+    """Return the entry's verb, one that a key resembles, or one in a value such as `docker service scale web=5`."""
+    words = [intended_word(str(key), VERBS) for key in keys]
+    words += [word for value in keys.values() for word in str(value).split()]
+    return verb_of(keys) or next((word for word in words if word in VERBS), "crash")
+
+
+def _where_to_read(part: KeyPath, keys: Keys) -> str:
+    if part[0] != "timeline":
+        return "`swarmsim docs scenario-keys` lists all keys."
+    if verb := verb_of(keys):
+        return f"`swarmsim list {'faults' if issubclass(VERBS[verb], Fault) else 'steps'} {verb}` lists its keys."
+    return "`swarmsim list faults` and `swarmsim list steps` list all verbs."

@@ -1,0 +1,227 @@
+"""Rewrites a wrong part of a scenario. Any rewrite that has to guess says how its result may differ."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+from dataclasses import dataclass, field
+from typing import Any
+
+from ..faults.base import Fault, LinkFault
+from ..language.cluster_schema import ClusterConfig
+from ..language.hints import OtherWords, misspelled_word, other_words
+from ..language.problems import allowed_keys
+from ..language.properties import PROPERTIES, SUBJECTLESS_KEYS
+from ..language.schema import SUBJECTS, as_list
+from ..language.vocabulary import FUTURE_KEYS, VERBS
+from ..sections.entries import entry_keys
+
+Keys = dict[Any, Any]
+
+_TARGET_KEYS = ("service", "node", "nodes", "task", "target", "groups")
+_DEPLOY_KEYS = ("replicas", "mode", "placement", "resources", "restart_policy", "update_config", "rollback_config")
+_TIME_KEYS = ("at", "within", "reached_within", "after", "from", "until")
+
+
+@dataclass
+class Rewrite:
+    """The rewrite of one part. Its methods return new keys, and record why they changed them."""
+
+    timeline: list[Keys]  # the entries before this part, already rewritten
+    reasons: list[str] = field(default_factory=list)  # if there is none, the loader's message stays
+    differences: list[str] = field(default_factory=list)  # if there is one, the result is only an example
+    verbs: dict[str, str] = field(default_factory=dict)  # the user's word -> the verb that has replaced it
+
+    def entry(self, keys: Keys) -> Keys:
+        if isinstance(keys.get("when"), dict) and "event" not in keys["when"]:
+            keys = keys | {"when": self._condition(keys["when"])}
+        if isinstance(keys.get("do"), list):
+            return keys | {"do": [self.entry(step) if isinstance(step, dict) else step for step in keys["do"]]}
+        keys = self._with_verb(keys)
+        verb = verb_of(keys)
+        if not verb:
+            return keys
+        keys = self._lift_arguments(keys, verb)
+        if verb == "update":  # its other keys are Compose keys
+            return self.service(keys)
+        return self._with_our_words(keys, entry_keys(verb))
+
+    def _with_verb(self, keys: Keys) -> Keys:
+        if "pause" in keys and "for" in keys:
+            self.differences.append("`pause` only keeps new tasks off a node, whereas `freeze` suspends its engine")
+            self.reasons.append("`pause` has no `for`")
+            self.verbs["pause"] = "freeze"
+            return _replaced(keys, "pause", {"freeze": keys["pause"]})
+        if verb_of(keys):
+            return keys
+        for word, target in keys.items():
+            if row := other_words(str(word), VERBS):
+                row = other_words(word, self._verbs_for(target))
+            elif verb := misspelled_word(str(word), VERBS):
+                row = OtherWords(word, {verb: ...})
+            if row:
+                self.verbs[word] = row.key
+                return self._apply(row, keys, word)
+        return keys
+
+    def _verbs_for(self, target: Any) -> list[str]:
+        """Leave out `recover` and `heal` unless they would end the last fault on the target: `restart` is ambiguous."""
+        useless = {"recover", "heal"}
+        for entry in reversed(self.timeline):
+            verb = verb_of(entry)
+            if verb and all(node in as_list(entry[verb]) for node in as_list(target)):
+                if "for" not in entry and verb in ("crash", "stop_engine", "freeze"):
+                    useless.remove("recover")
+                elif "for" not in entry and issubclass(VERBS[verb], LinkFault):
+                    useless.remove("heal")
+                break
+        return [verb for verb in VERBS if verb not in useless]
+
+    def _lift_arguments(self, keys: Keys, verb: str) -> Keys:
+        """Rewrite `update: {service: web, image: …}`, `scale: {web: 8}` and `delay: 200ms`."""
+        value, fields = keys[verb], VERBS[verb].model_fields
+        required = [info.alias or name for name, info in fields.items() if info.is_required() and name != verb]
+        kind = VERBS[verb].selector_fields.get(verb)
+        if isinstance(value, dict) and (target := next((key for key in _TARGET_KEYS if key in value), "")):
+            name, settings = value[target], _replaced(value, target, {})
+        elif isinstance(value, dict) and len(value) == 1:
+            [(name, settings)] = value.items()
+            if required and (verb == "label" or not isinstance(settings, dict)):
+                settings = {required[0]: settings}
+        elif kind == "nodes" and required and re.fullmatch(r"[\d.]+(ms|s|%)", str(value)):
+            name, settings = "nodes", {required[0]: value}
+            self.differences.append("`nodes` means all of them")
+        else:
+            return keys
+        if not isinstance(settings, dict) or not keys.keys().isdisjoint(settings.keys() - {verb}):
+            return keys
+        if verb != "update":
+            settings = self._with_our_words(settings, [key for key in entry_keys(verb) if key != verb])
+        if verb in settings:
+            return keys
+        beside = f"`{required[0]}`" if required else "any settings"
+        noun = "service's name" if kind == "service" else kind
+        self.reasons.append(f"`{verb}` takes the {noun}, and {beside} beside it")
+        return _replaced(keys, verb, {verb: name, **settings})
+
+    def expectations(self, keys: Keys) -> list[Keys]:
+        """Return one expectation for each property."""
+        keys = self._with_times(self._condition(keys))
+        rows = PROPERTIES.get(subject_of(keys), {})
+        present = [key for key in keys if key in rows]
+        if len(present) < 2 or not all(rows[key].kind.is_state for key in present):
+            return [keys]
+        if "image" in present:
+            self.differences.append("`image` reads the spec, not the tasks; `update: completed` checks the rollout")
+        if "reached_within" in keys:
+            self.differences.append("each of the two can be reached at another time")
+        return [{key: keys[key] for key in keys if key == kept or key not in present} for kept in present]
+
+    def _condition(self, keys: Keys) -> Keys:
+        if "service" in keys and "node" in keys:
+            keys = _replaced(keys, "node", {"nodes": keys["node"]})
+        if "node" in keys and "tasks" in keys and not any(map(_may_be_fault, self.timeline)):
+            keys = _replaced(keys, "tasks", {"running": keys["tasks"]})  # only a fault parts tasks and containers
+        if keys.keys().isdisjoint(("service", "node")):
+            keys = self._with_our_words(keys, [*SUBJECTS, *SUBJECTLESS_KEYS, *_TIME_KEYS])
+        for key, value in keys.items():
+            if limit := re.fullmatch(r"(min|max)_(running|serving|replicas|available|healthy)", str(key)):
+                counts = f"{value}.." if limit[1] == "min" else f"..{value}"
+                self.reasons.append(f"`{key}` is written as a range")
+                keys = _replaced(keys, key, {limit[2]: counts})
+                if keys.keys().isdisjoint((*_TIME_KEYS, "always", "during")):
+                    self.differences.append("without `from`, only the end of the run is checked")
+                    keys = keys | {"from": "steady"}
+        subject = subject_of(keys)
+        return self._with_our_words(keys, allowed_keys(SUBJECTS[subject])) if subject else keys
+
+    def _with_times(self, keys: Keys) -> Keys:
+        if "during" in keys:
+            self.reasons.append("unknown key `during`; a period has `from` and `until`")
+            self.differences.append("a command ends when it is answered, before any task has changed")
+            return _replaced(keys, "during", {"from": keys["during"], "until": f"{keys['during']}.end"})
+        length = "within" if "leader_changes" in keys else "for"
+        if length in keys and keys.keys() & {"after", "from", "until"} == {"after"}:
+            self.reasons.append(f"a period has `from` and `until`, not `{length}`")
+            period = {"from": keys["after"], "until": f"{keys['after']} + {keys[length]}"}
+            return _replaced(_replaced(keys, length, {}), "after", period)
+        if keys.keys() & set(_TIME_KEYS) in ({"within"}, {"reached_within"}):
+            if not self.timeline:
+                return keys | {"after": "0s"}
+            self.differences.append("`after` can also name an entry; to limit every outage, write restored_within: 30s")
+            return keys | {"after": self.timeline[-1].get("at", "0s")}
+        return keys
+
+    def service(self, keys: Keys) -> Keys:
+        return moved(keys, _DEPLOY_KEYS, "deploy")
+
+    def cluster(self, keys: Keys) -> Keys:
+        known = allowed_keys(ClusterConfig)
+        for section in ("defaults", "network", "swarm"):
+            keys = moved(keys, set(allowed_keys(ClusterConfig, (section,))).difference(known), section)
+        return self._with_our_words(keys, known)
+
+    def _with_our_words(self, keys: Keys, known: Collection[str]) -> Keys:
+        """Replace the keys and values that are in the table of other words, and misspelled keys."""
+        for key, value in keys.items():
+            if row := other_words(f"{key}: {value}", known):
+                self.reasons.append(f"there is no `{key}: {str(value).lower()}`")
+            elif key in known:
+                continue
+            elif (row := other_words(str(key), known)) and row.keys[row.key] is not ...:
+                if key not in FUTURE_KEYS:
+                    self.reasons.append(f"unknown key `{key}`")
+            elif row is None and (word := misspelled_word(str(key), known)):
+                row = OtherWords(key, {word: ...})
+            if row:
+                keys = self._apply(row, keys, key)
+        return keys
+
+    def _apply(self, row: OtherWords, keys: Keys, word: str) -> Keys:
+        if row.difference:
+            self.differences.append(row.difference)
+        new = {key: keys[word] if value is ... else value for key, value in row.keys.items()}
+        # The user's own settings win over those that the row adds.
+        return _replaced(keys, word, {key: new[key] for key in new if key in (row.key, word) or key not in keys})
+
+
+def verb_of(keys: Keys) -> str:
+    return "update" if "update" in keys else next((key for key in keys if key in VERBS), "")
+
+
+def _may_be_fault(entry: Keys) -> bool:
+    return not verb_of(entry) or issubclass(VERBS[verb_of(entry)], Fault)
+
+
+def subject_of(keys: Keys) -> str:
+    return next((key for key in keys if key in SUBJECTS), "")
+
+
+def _replaced(keys: Keys, old: Any, new: Keys) -> Keys:
+    """Put the `new` keys in the place of `old`, unless that would overwrite another key."""
+    if any(key in keys and key != old for key in new):
+        return keys
+    result: Keys = {}
+    for key, value in keys.items():
+        result |= new if key == old else {key: value}
+    return result
+
+
+def moved(keys: Keys, names: Collection[str], section: str) -> Keys:
+    """Move the keys with these names into a section, unless it has them already."""
+    for name in keys:
+        inner = keys.get(section, {})
+        if name in names and isinstance(inner, dict) and name not in inner:
+            keys = _replaced(keys, name, {}) | {section: inner | {name: keys[name]}}
+    return keys
+
+
+def with_renamed_verbs(value: Any, verbs: dict[str, str], key: Any = "") -> Any:
+    """Rename the verbs where a time or a `.target` refers to them."""
+    if isinstance(value, dict):
+        return {name: with_renamed_verbs(item, verbs, name) for name, item in value.items()}
+    if isinstance(value, list):
+        return [with_renamed_verbs(item, verbs, key) for item in value]
+    if isinstance(value, str) and (key in _TIME_KEYS or value.endswith(".target")):
+        return re.sub(r"^\w+(?=(-\d+)?($|[ .+]))", lambda word: verbs.get(word[0], word[0]), value)
+    return value
