@@ -24,6 +24,7 @@ import typer
 
 from swarmsim.errors import InputError, ScenarioError, SwarmsimError
 from swarmsim.files import tracking_inputs
+from swarmsim.scenario.options.typed_command import typed_arguments
 from swarmsim.text import shell_quote
 from .commands.checksums import judging_command
 from .commands.earlier_reports import EarlierReports
@@ -211,6 +212,7 @@ def _dispatch(arguments: list[str]) -> int:
     root = root_command(_needed_commands(arguments))
     earlier_reports = EarlierReports(root, arguments)
     token = judging_command.set(earlier_reports.command)
+    typed_token = typed_arguments.set(arguments)
     try:
         code = _invoke(root, arguments)
     except Exception as error:
@@ -219,6 +221,7 @@ def _dispatch(arguments: list[str]) -> int:
         raise
     finally:
         judging_command.reset(token)
+        typed_arguments.reset(typed_token)
     if code != 0:
         earlier_reports.remove()
     return code

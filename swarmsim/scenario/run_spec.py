@@ -19,10 +19,10 @@ from typing import Any
 
 from swarmsim.api.records import dataclass
 from swarmsim.errors import InputError, Problem, ScenarioError, SwarmsimError
-from swarmsim.text import count_of, shell_path, shell_quote
+from swarmsim.text import count_of, join_and, shell_path, shell_quote
 from . import loader
 from .compose.reader import STANDARD_INPUT, read_text, read_yaml
-from .deployment.deploys import check_stack_name, has_contents
+from .deployment.deploys import check_stack_name, has_contents, stacks
 from .files.discovery import is_stack_file
 from .files.file_kinds import is_stack
 from .files.hidden_values import has_hidden_values
@@ -121,6 +121,30 @@ class RunSpec:
         except ValueError as error:
             raise SwarmsimError(f"--with-component: {error}") from None
         return scenario.copy_with(origin=self._origin)
+
+    def load_for_run(self, strict: bool) -> tuple[RunSpec, Scenario]:
+        """Load as `swarmsim run` does, and also return the spec that was loaded.
+
+        If a stack file does not load as it is, it gets stand-ins, unless they would decide the result. A missing file
+        can hide a dependency, so a run that is strict or has expectations never gets them by default.
+        """
+        try:
+            scenario = self.load()
+        except ScenarioError:
+            with suppress(ScenarioError):
+                if not strict and is_stack_file(self.path):
+                    variables = Variables(self.path, self.overrides)
+                    spec = self.adding(stand_in_env=True) if variables.stand_ins() else self.adding(stand_in=True)
+                    scenario = spec.load()
+                    if not (variables.decisive() or scenario.strict or scenario.data.get("expect")):
+                        return spec, _with_warning_of_missing_files(scenario)
+            raise
+        # Docker's client accepts an empty constraint, but the swarm refuses it. `survive` repeats that with --failure.
+        if _has_empty_constraint(scenario) and is_stack_file(self.path) and not self.overrides.failure:
+            variables = Variables(self.path, self.overrides)
+            if variables.decisive() and not self.overrides.stand_in_env:
+                raise ScenarioError([variables.missing_problem(variables.decisive(), is_stack_file=True)])
+        return self, scenario
 
     def _read_for_components(self, options: Overrides) -> Scenario:
         """Read the scenario. Its expectations may name services that an orchestrator of the options creates."""
@@ -242,6 +266,15 @@ def describe_assumed_cluster(scenario: Scenario, reason: str = "") -> str:
     return f"assumed: {nodes}{reason and f', as {reason}'}; give yours with --managers and --workers, or --nodes"
 
 
+def describe_stand_ins(scenario: Scenario) -> list[str]:
+    """Return `stand-ins for TAG and .env` if the options have made up variables or files, and otherwise nothing."""
+    options = scenario.origin.overrides
+    names = list(Variables(scenario.file, options).stand_ins()) if options.stand_in_env else []
+    if options.stand_in or options.stand_in_env:
+        names += _missing_files(scenario)
+    return [f"stand-ins for {join_and(names)}"] if names else []
+
+
 def script_suffix(script: Sequence[str]) -> str:
     """Format the end of a command line that runs a user's script: ` -- SCRIPT`."""
     return " ".join(["", "--", *map(shell_quote, script)]) if script else ""
@@ -332,6 +365,23 @@ def _read_on_likely_shape(file: str, options: Overrides) -> Scenario:
     return _read_stack_file(file, options).copy_with(shape_reason=guess.reason if guess else "")
 
 
+def _missing_files(scenario: Scenario) -> list[str]:
+    parts = [part for stack in stacks(scenario.stack, scenario.deploys) for part in stack.parts]
+    return [file for part in parts for file in part.missing_files]
+
+
+def _with_warning_of_missing_files(scenario: Scenario) -> Scenario:
+    files = _missing_files(scenario)
+    warning = f"missing files count as empty, which can hide a dependency: {join_and(files, 10)}"
+    return scenario.copy_with(warnings=[warning, *scenario.warnings]) if files else scenario
+
+
+def _has_empty_constraint(scenario: Scenario) -> bool:
+    """Return whether a placement constraint lacks its key, its value or both."""
+    placements = filter(None, (spec.task.placement for spec in scenario.services.values()))
+    return any(re.search(r"^\s*([=!]|$)|=\s*$", text) for placement in placements for text in placement.constraints)
+
+
 def _multiple_cases_warning(scenario: Scenario, cases: Sequence[str]) -> str:
     kind, _, subject = cases[-1].partition(":")
     form = f"{kind}:{'NODE' if subject in scenario.nodes else 'NAME'}"
@@ -350,25 +400,29 @@ def _problems_of(file: str, options: Overrides) -> list[Problem]:
 
 
 def _explain_problems(problems: list[Problem], file: str, options: Overrides) -> list[Problem]:
-    """Replace the problems that unset variables cause by one that lists them all.
+    """Replace the problems that unset variables and a stack file's missing files cause by one that lists them all.
 
     The file is loaded again with stand-in values. That shows which problems the variables cause, and reveals those of
-    later steps, such as missing files.
+    later steps. Of these, the missing files are the ones that `--stand-in` removes.
     """
     variables = Variables(file, options)
-    if not variables.uses:
+    # A scenario takes variables only as settings, which its messages would mention, so its own problems are kept.
+    takes_options = is_stack_file(file)
+    if not (variables.uses or takes_options):
         return problems
     stand_ins = {} if options.stand_in_env else variables.stand_ins()
-    takes_options = is_stack_file(file)
-    if not stand_ins:
-        return [variables.with_empty_defaults(each, takes_options) for each in _blame_variables(problems, variables)]
-    # A scenario takes variables only as settings, which its messages would mention, so its own problems are kept.
-    later = _problems_of(file, options.adding(env=stand_ins)) if takes_options else problems
+    later = _problems_of(file, options.adding(env=stand_ins)) if takes_options and stand_ins else problems
+    others = _problems_of(file, options.adding(env=stand_ins, stand_in=True)) if takes_options and later else later
+    remaining = set(others)
+    files = [problem for problem in later if problem not in remaining]
     lines = {(use.file, use.line) for use in variables.uses if use.name in stand_ins}
-    if later == problems and not any((problem.file, problem.line) in lines for problem in problems):
-        return _blame_variables(problems, variables)
-    others = [problem for problem in later if (problem.file, problem.line) not in lines]
-    return [variables.missing_problem(list(stand_ins), takes_options), *_blame_variables(others, variables)]
+    are_variables_blamed = later != problems or any((problem.file, problem.line) in lines for problem in problems)
+    others = _blame_variables([problem for problem in others if (problem.file, problem.line) not in lines], variables)
+    if not stand_ins:
+        others = [variables.with_empty_defaults(problem, takes_options) for problem in others]
+    if files or are_variables_blamed:
+        return [variables.missing_problem(list(stand_ins), takes_options, files), *others]
+    return others
 
 
 def _blame_variables(problems: list[Problem], variables: Variables) -> list[Problem]:
@@ -459,7 +513,7 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
             check_stack_name(options.stack)
         except ValueError as error:
             raise SwarmsimError(f"--stack: {error}") from None
-    stacks = [_parse_with_stack(options, text, file) for text in options.with_stack]
+    others = [_parse_with_stack(options, text, file) for text in options.with_stack]
     if options.nodes is not None:
         from .docker_import.nodes_file import down_warnings, read_nodes  # slow to import, and rarely needed
     scenario = load_stack_file(
@@ -477,7 +531,7 @@ def _read_stack_file(file: str, options: Overrides) -> Scenario:
         with_registry_auth=options.with_registry_auth,
         timeline=[*options.entries(), *_deploy_entries(options, file)],
         **options.default_keys(),
-        **({"stacks": stacks} if stacks else {}),
+        **({"stacks": others} if others else {}),
         **({"depends_on": "needs"} if options.depends_on_as_needs else {}),
     )
     if options.nodes is not None:

@@ -305,7 +305,7 @@ services:
     )
     options = ["--label", "w1..w2:zone=a", "--env", "TAG=1.27", "--stand-in"]
 
-    assert app.main(["run", "needy.yml", "--out", ""]) == 2
+    assert app.main(["run", "needy.yml", "--out", "", "--strict"]) == 2
     code = app.main(["run", "needy.yml", "--out", "", *options])
 
     out = lines_of(capsys)

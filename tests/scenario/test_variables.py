@@ -53,10 +53,10 @@ def test_missing_files_are_listed_together_with_the_variables() -> None:
         "configs: {site: {file: site.conf}}\n"
     )
 
-    lines = errors(text, with_stack="other.yml")
+    (line,) = errors(text, with_stack="other.yml")
 
     expected = ["other.env", "variable TAG is not set", "b.env", "key.pem", "site.conf"]
-    assert [part for part, line in zip(expected, lines, strict=True) if part in line] == expected
+    assert [part for part in expected if part in line] == expected
     assert len(swarmsim.load("s.yml", with_stack="other.yml", stand_in_env=True).services) == 3
 
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, TextIO
 
 from swarmsim.api.objects import LINUX
 from swarmsim.scenario.compose.origin import has_measured_times
-from swarmsim.scenario.run_spec import describe_assumed_cluster
+from swarmsim.scenario.run_spec import describe_assumed_cluster, describe_stand_ins
 from swarmsim.terminal import Line, print_lines
 from swarmsim.text import align_table, capitalize_first, count_of, join_and, last_line, wrap
 from ..checks.expectations.outage_summary import OutageSummary
@@ -376,9 +376,10 @@ def _service_size(description: str) -> str:
 
 def footer_lines(result: RunResult, figure: str | None, again: Sequence[str] | None = None) -> list[Line]:
     """Return the end of the report. The last line has as many facts as fit, and the others come first."""
+    reservations = [*find_reservations(result).values(), *describe_stand_ins(result.scenario)]
     facts = [
         f"{result.state}: {count_checks(result.verdicts, result.state, [e.text for e in result.scenario.expect])}",
-        *([f"with {join_and(reservations, 4)}"] if (reservations := list(find_reservations(result).values())) else []),
+        *([f"with {join_and(reservations, 4)}"] if reservations else []),
         *describe_harm(result.history),
         f"{_run_length(result)} simulated in {result.took:.2f} s",
         f"digest {result.digest[:12]}",

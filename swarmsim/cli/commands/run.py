@@ -80,7 +80,7 @@ def run(
     spec = RunSpec(
         file, with_script_options(overrides, script, x_sim, allow_daemon, no_copy, controller), script=script
     )
-    scenario = spec.load()
+    spec, scenario = spec.load_for_run(strict)
     warn_of_unused(overrides, [scenario], has_clients=script is not None, has_report=True)
     seed = scenario.seed if seed is None else seed
     if wants_figure:

@@ -117,6 +117,7 @@ class Converter:
         default_factory=lambda: {kind: {} for kind in ("network", "secret", "config")}
     )
     depends_on_as_needs: bool = False  # a service exits while a service that it `depends_on` is not serving
+    missing_files: list[str] = field(default_factory=list)
 
     def services(self) -> tuple[ServiceSpec, ...]:
         return tuple(self.service(name) for name in self.config.services)
@@ -246,6 +247,7 @@ class Converter:
         try:
             return env_file.read_side_file(file)
         except FileNotFoundError as error:
+            self.missing_files.append(str(keys.get("file")))
             if not self.stand_in:
                 self.report(path, f"{error}; {env_file.MISSING_FILE_HINT}")
         except FileTooLarge as error:

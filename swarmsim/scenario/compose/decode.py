@@ -47,6 +47,7 @@ class Decoder:
         self.env = env
         self.stand_in = stand_in
         self.warnings: list[str] = []
+        self.missing_files: list[str] = []
 
     def config(self, data: Mapping[str, Any]) -> ComposeConfig:
         """Decode the whole file."""
@@ -129,6 +130,7 @@ class Decoder:
         try:
             return env_file.parse(env_file.read_side_file(file), self.env)
         except FileNotFoundError as error:
+            self.missing_files.append(name)
             if not self.stand_in:
                 self.report(path, f"{error}; {env_file.MISSING_FILE_HINT}")
         except FileTooLarge as error:

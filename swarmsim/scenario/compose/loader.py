@@ -62,6 +62,8 @@ class Stack:
         self.secrets: tuple[SecretSpec, ...] = converter.secrets()
         self.configs: tuple[ConfigSpec, ...] = converter.configs()
         self.external: dict[str, tuple[str, ...]] = {kind: tuple(names) for kind, names in converter.external.items()}
+        #: The env, secret and config files that count as empty, as the stack file names them.
+        self.missing_files = [*loaded.missing_env_files, *converter.missing_files]
         raise_problems(loaded.sources)
 
     def combined_with(self, others: Sequence[Stack]) -> Stack:
@@ -258,6 +260,7 @@ class LoadedSources:
     unset: dict[str, str] = field(default_factory=dict)  # each unset variable -> ` (FILE:LINE)` of its first use, or ""
     #: The variables that the sources use: with `$`, without a value in `environment` or an env file, or as `~`.
     used_variables: set[str] = field(default_factory=set)
+    missing_env_files: list[str] = field(default_factory=list)
 
     @property
     def watched_env(self) -> Mapping[str, str]:
@@ -321,6 +324,7 @@ def _load(sources: list[Source], env: Mapping[str, str], stand_in: bool) -> Load
         decoder = Decoder(source, loaded.watched_env, stand_in)
         loaded.config = merge(loaded.config, decoder.config(data))
         loaded.client_warnings += decoder.warnings
+        loaded.missing_env_files += decoder.missing_files
         if TIMES_SECTION in data:
             times.append((source, decoder.times(data)))
     for source, by_service in times:

@@ -68,6 +68,22 @@ _RULES = [
     (r"volumes\.\d+(\.source|\.target)?|tmpfs(\.\d+)?|working_dir", r"(^|:)•", "/{name}"),
 ]
 
+#: Where a made-up value would decide the result. The patterns are for the start of the path, and for the key's text.
+_DECISIVE = [
+    (r"services\.deploy\.(?!labels)|services\.(restart|x-sim|ports\.\d+\.mode)", ""),
+    (r"services\.volumes\.\d+$", r"^[^:]*•"),
+    (r"services\.volumes\.\d+\.(source|type)|volumes\.(name|external\.name|driver$|driver_opts\.(type|device))", ""),
+    (r"services\.image", r"/.*•.*/|(^|/)[^/:@]*•[^/]*$"),  # after the registry, and before the tag or digest
+]
+
+
+def is_decisive(use: Use, value: str) -> bool:
+    """Return whether this stand-in decides what runs, where it runs, or how it is restarted and updated."""
+    if use.default == value:
+        return False
+    path = ".".join(map(str, (use.path[0], *use.path[2:])))  # without the name of the service or volume
+    return any(re.match(keys, path) and re.search(context, use.context) for keys, context in _DECISIVE)
+
 
 def stand_in_values(uses: Sequence[Use], env: Mapping[str, str]) -> dict[str, str]:
     """Return a value for each variable that some use needs and `env` lacks, in the order of the files."""

@@ -16,11 +16,12 @@ from swarmsim.errors import Problem, ScenarioError, SwarmsimError, display_path
 from swarmsim.text import describe_value
 from ..compose.interpolation import Use, shell_hint, uses_in
 from ..compose.reader import line_in, parse_yaml, read_text, read_yaml
-from ..compose.stand_ins import stand_in_values
+from ..compose.stand_ins import is_decisive, stand_in_values
 from ..deployment.deploys import files_deployed
 from ..files.hidden_values import hide, placeholder_for
 from ..language.written_entries import written_entries
 from .overrides import Overrides
+from .typed_command import typed_arguments, typed_command_with
 
 #: The keys whose values decide a run, and therefore appear in its reports. They are keys of a service, or of a network,
 #: volume, secret or config. Docker only passes the values of all other keys on.
@@ -65,6 +66,12 @@ class Variables:
         settings = dict.fromkeys(self._set_by_settings(), "set")
         return stand_in_values(self.uses, {**in_scenario, **self.given(), **settings})
 
+    def decisive(self) -> list[str]:
+        """Return the unset variables for which `run` makes up no value by default."""
+        values = self.stand_ins()
+        names = (use.name for use in self.uses if use.name in values and is_decisive(use, values[use.name]))
+        return list(dict.fromkeys(names))
+
     def values(self) -> dict[str, str]:
         """Return the variables with which a stack file is loaded."""
         return self.given() | (self.stand_ins() if self.options.stand_in_env else {})
@@ -90,18 +97,38 @@ class Variables:
             listed = [f"{name}={value}" if name in self.shown else name for name, value in values.items()]
             yield f"unset variables have stand-in values, which can change the result: {', '.join(listed)}"
 
-    def missing_problem(self, names: Sequence[str], is_stack_file: bool) -> Problem:
-        """Return the one problem that lists all these unset variables, the required ones first."""
+    def missing_problem(self, names: Sequence[str], is_stack_file: bool, files: Sequence[Problem] = ()) -> Problem:
+        """Return the one problem that lists these unset variables, the required ones first, and the missing `files`."""
         uses = sorted((use for use in self.uses if use.name in names), key=lambda use: "?" not in use.operator)
-        first, names = uses[0], list(dict.fromkeys(use.name for use in uses))
-        subject = f"variable {names[0]} is" if len(names) == 1 else f"variables {', '.join(names)} are"
-        hint = f"write env: {{{names[0]}: …}}"
+        first, names = (uses or files)[0], list(dict.fromkeys(use.name for use in uses))
+        facts = list(dict.fromkeys(problem.text.partition("; ")[0] for problem in files))  # without their hints
+        if names:
+            subject = f"variable {names[0]} is" if len(names) == 1 else f"variables {', '.join(names)} are"
+            facts.insert(0, f"{subject} not set")
         if is_stack_file:
+            hint = shell_hint(names) + self._options_hint(names, bool(files))
+        else:
+            hint = f"write env: {{{names[0]}: …}}"
+            if shell_hint(names):
+                hint = f"a scenario does not read the shell's variables, so {hint}"
+        return Problem(first.file, first.line, "; ".join([*facts, hint]))
+
+    def _options_hint(self, names: Sequence[str], lacks_files: bool) -> str:
+        """Name the options with which a stack file loads. On the command line, end with the whole command."""
+        hint, options = "check the path, or add --stand-in to treat missing files as empty", ["--stand-in"]
+        if names:
             hint = f"use --env-file FILE or --env {names[0]}=…, or add --stand-in-env to run with stand-in values"
-            hint = shell_hint(names) + hint
-        elif shell_hint(names):
-            hint = f"a scenario does not read the shell's variables, so {hint}"
-        return Problem(first.file, first.line, f"{subject} not set; {hint}")
+            options = ["--stand-in-env"]
+        if not typed_arguments.get():
+            return hint
+        if names and (decisive := self.decisive()):
+            hint = f"the result depends on {', '.join(decisive)}, so use --env-file FILE, or put your own values into"
+            if len(decisive) == len(names) and not lacks_files:
+                options = []
+            for name, value in self.stand_ins().items():
+                if name in decisive:
+                    options += ["--env", f"{name}={value}"]
+        return f"{hint}:\n  {typed_command_with(options, self.shown | set(names))}"
 
     def with_empty_defaults(self, problem: Problem, is_stack_file: bool) -> Problem:
         """Name the variables on the problem's line that are empty because nothing sets them, as in `${OWNER:-}`."""

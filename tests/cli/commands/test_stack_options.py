@@ -22,7 +22,7 @@ def test_a_command_has_all_stack_options(name: str) -> None:
     assert set(FILE_OPTIONS) <= {param.name for param in group.commands[name].params}
 
 
-@pytest.mark.parametrize("line", ["run -q", "validate", "test -j1", "explore --seeds 1 -j1"])
+@pytest.mark.parametrize("line", ["run -q --strict", "validate", "test -j1", "explore --seeds 1 -j1"])
 def test_the_options_reach_the_stack_file(command: Command, line: str) -> None:
     assert command(f"{line} needs-tag.yml").code == 2
     assert command(f"{line} needs-tag.yml --env-file vars --managers 1 --workers 1").code == 0
