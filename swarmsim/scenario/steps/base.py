@@ -189,6 +189,7 @@ class StepContext:
     other_targets: dict[str, tuple[str, ...]] = field(default_factory=dict)  # field -> the targets of its selector
     answer: Any = None  # the result of `send`, or the `ApiError` that it raised
     send: Callable[..., ApiCalls] | None = None  # replaces `Cluster.send` in a run with a crash point
+    joining: set[str] = field(default_factory=set)  # the hosts on which an attempt of this step has started a join
 
 
 class Step(action.Action):
@@ -235,6 +236,10 @@ class Step(action.Action):
         """Return the error text that the operator sees when the command fails."""
         return error.printed
 
+    def is_transient(self, error: str) -> bool:
+        """Return whether `retry` sends the command again after this error of Docker's."""
+        return _TRANSIENT.search(error) is not None
+
     def client_node(self, cluster: Cluster, context: StepContext) -> str:
         """Return the node whose engine the client connects to."""
         return context.via or cluster.first_manager()
@@ -266,7 +271,7 @@ class Step(action.Action):
                 context.answer = yield from self.send(cluster, context)
             except ApiError as error:
                 context.answer, context.error = error, self.format_error(context, error)
-            if env.now + RETRY_INTERVAL > last_start or not _TRANSIENT.search(context.error):
+            if env.now + RETRY_INTERVAL > last_start or not self.is_transient(context.error):
                 break
             if context.error != previous:
                 print_line(cluster, context, f"retrying after: {context.error}")

@@ -20,6 +20,9 @@ class Join(Step):
 
     A host of the cluster that is not in a swarm can join too. It keeps its settings, but the `availability` among them
     applies only the first time. Several hosts join at the same time.
+
+    A join that times out continues in the background. With `retry`, the step keeps waiting for it. If it then fails for
+    lack of a leader, the host is reset, as by `docker swarm leave`, and joins again.
     """
 
     model_config = ConfigDict(populate_by_name=True)
@@ -47,6 +50,11 @@ class Join(Step):
             token = f", token of {self.token}"
         return f"as {self.role}" + ("" if self.availability == "active" else f", {self.availability}") + token
 
+    def is_transient(self, error: str) -> bool:
+        from .daemon.rules import JOIN_TIMED_OUT
+
+        return JOIN_TIMED_OUT in error or super().is_transient(error)
+
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         """Start all joins, and wait up to 20 s for the nodes to be in the swarm."""
         from .daemon.rules import Daemon, await_nodes
@@ -63,9 +71,12 @@ class Join(Step):
         # `token` is the name of an entry that printed a token, or the token itself.
         token = context.sent_specs.printed.get(self.token, self.token) if self.token else ""
         for name in context.targets:
+            if name in context.joining and cluster.nodes[name].in_swarm:
+                continue  # an earlier attempt has succeeded, or has gone on in the background
             if name in cluster.hosts:
                 Daemon(cluster, name).check_not_in_swarm()
             else:
                 cluster.add_host(name, cluster.spec.newcomer)
             cluster.join(name, self.role, remote, context.cause, token, availability)
+            context.joining.add(name)
         yield from await_nodes(cluster, context.targets, context.cause)
