@@ -51,6 +51,16 @@ def reference_sections(page: str) -> dict[str, str]:
     return dict(re.findall(r"(?ms)^##+ `([^`\n]+)`\n\n(.*?)\s*(?=^###? |\Z)", text))
 
 
+def _other_sources(topic: str) -> str:
+    """Return the start of a hint if lessons or notebooks have the topic in their names, and otherwise ""."""
+    lessons = [name for name in reference_sections("lessons") if name[0].isdigit()]
+    sources = [f"`swarmsim learn {name}`" for name in lessons if f"-{topic}" in name]
+    for path in sorted(FOLDER.glob("notebooks/*.ipynb")):
+        if f"-{topic}" in f"-{path.stem}":
+            sources.append(f"the notebook {path.name} (`swarmsim docs notebooks`)")
+    return f"see {' and '.join(sources)}, or " if sources and topic else ""
+
+
 def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as running or reference/faults.")] = "") -> int:
     """Print a page of the manual, or list the pages."""
     audiences = index()
@@ -60,7 +70,9 @@ def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as runni
         name = MOVED[link.name][0] if link.name in MOVED else link.name
         path = paths.get(f"{link.parent.name}/{name}") or paths.get(name) or paths.get(f"reference/{name}")
         if path is None:
-            raise SwarmsimError(f"there is no page `{page}`; choose from {', '.join(sorted(paths))}")
+            raise SwarmsimError(
+                f"there is no page `{page}`; {_other_sources(name)}choose from {', '.join(sorted(paths))}"
+            )
         print(path.read_text(encoding="utf-8"), end="")
         return 0
     width = max(map(len, paths))

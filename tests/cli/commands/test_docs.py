@@ -103,5 +103,17 @@ def test_an_unknown_page_is_an_error(capsys: pytest.CaptureFixture[str]) -> None
     assert "there is no page `conf.py`; choose from architecture," in capsys.readouterr().err
 
 
+def test_a_topic_without_a_page_points_to_its_lesson_and_notebook(capsys: pytest.CaptureFixture[str]) -> None:
+    assert app.main(["docs", "gossip"]) == 2
+
+    assert "see `swarmsim learn 09-gossip` and the notebook gossip.ipynb" in capsys.readouterr().err
+
+
+def test_every_notebook_is_listed() -> None:
+    page = (ROOT / "docs/notebooks.md").read_text(encoding="utf-8")
+
+    assert not [path.name for path in ROOT.glob("notebooks/*.ipynb") if path.name not in page]
+
+
 def test_the_changelog_has_the_current_version() -> None:
     assert f"\n## {swarmsim.__version__}\n" in (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
