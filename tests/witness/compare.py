@@ -23,6 +23,7 @@ from . import counting, judge, outages, promises, triggers
 from .expectations import (
     coincident_expectations,
     expectations,
+    moment_expectations,
     placement_expectations,
     promised_expectations,
     recovery_expectations,
@@ -36,7 +37,7 @@ from .states import FAIL, PASS, UNKNOWN
 from .whole_language import whole_scenario
 
 RECOVERY_FORMS = ("restored_within", "reachable_within")
-FORMS = (*RECOVERY_FORMS, "reached_within", "within")
+FORMS = (*RECOVERY_FORMS, "reached_within", "within", "at")
 
 
 class Answer(NamedTuple):
@@ -62,6 +63,7 @@ def _expectations(spec: Keys, seen: Observed) -> list[Keys]:
         coincident_expectations,
         placement_expectations,
         spec_field_expectations,
+        moment_expectations,
         promised_expectations,
     )
     return [expect for generate in generators for expect in generate(spec, seen)]

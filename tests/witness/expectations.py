@@ -35,6 +35,21 @@ def expectations(spec: Keys, seen: Observed, count: int = 12) -> list[Keys]:
     return results
 
 
+def moment_expectations(spec: Keys, seen: Observed) -> list[Keys]:
+    """Generate expectations with `at`, from a separate stream."""
+    rng = Random(f"moment expectations {spec['seed']}")
+    results = []
+    for _ in range(6):
+        anchor = rng.choice(["steady", *_anchors(spec)])
+        time = time_of(anchor, seen) or 0
+        span = _span(rng, seen, time)
+        condition = condition_in(rng, spec, seen, seen.at(time + span + rng.choice([-1, 0, 1])))
+        at = rng.choice(["end", anchor, f"{time + span}us", *[f"{anchor} + {span}us"] * 3])
+        if not condition.keys() & {"started", "leader_changes"}:
+            results.append(condition | {"at": at})
+    return results
+
+
 def recovery_expectations(spec: Keys, seen: Observed) -> list[Keys]:
     """Generate expectations with `restored_within`, `reached_within` and `nothing_happens` from a separate stream."""
     rng = Random(f"recovery expectations {spec['seed']}")
@@ -195,7 +210,7 @@ def _deadline(rng: Random, spec: Keys, seen: Observed, key: str) -> Keys:
 
 def _anchors(spec: Keys) -> list[str]:
     lasting = ("crash", "stop_engine", "freeze", "partition", "loss", "unhealthy", "unkillable", "fail_tasks", "kill")
-    lasting += ("change_address", "exit", "oom", "registry", "disk", "request")
+    lasting += ("change_address", "exit", "oom", "registry", "disk", "request", "recover", "heal")
     ending = [entry for entry in spec["timeline"] if "for" in entry or not any(verb in entry for verb in lasting)]
     return [entry["name"] for entry in spec["timeline"]] * 2 + [f"{entry['name']}.end" for entry in ending]
 

@@ -7,7 +7,7 @@ right, and make them more precise if they leave the question open. Do not copy s
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import groupby
+from itertools import groupby, permutations, product
 from typing import Any
 
 from . import leaderless, links, restored
@@ -28,7 +28,21 @@ NOT_ABOUT_MANAGERS = ("label", "drain", "pause", "activate", "eavesdrop", *OF_CO
 
 
 def verdict(expect: Keys, seen: Observed) -> str:
+    if "at" in expect:
+        return worst(_at_moments(expect, seen))
     return worst(_verdict(part, seen) for part in _repetitions(expect, seen))
+
+
+def _at_moments(expect: Keys, seen: Observed) -> Iterator[str]:
+    """Yield the verdict of `at` for each repetition of the entry that it names."""
+    anchor = expect["at"].partition(" + ")[0].removesuffix(".end")
+    for name in [name for name, entry in seen.entries.items() if entry.data["name"] == anchor] or [anchor]:
+        time = seen.end if name == "end" else time_of(expect["at"].replace(anchor, name), seen)
+        part = {key: f"{name}.target" if value == f"{anchor}.target" else value for key, value in expect.items()}
+        if time is None or time > seen.end or not _nodes(part.get("node", "nodes"), seen):
+            yield UNKNOWN
+        else:
+            yield PASS if holds(part, seen.at(time), seen) else FAIL
 
 
 def depends_on_recorded_causes(expect: Keys, seen: Observed) -> bool:
@@ -115,7 +129,8 @@ def _later_entries(expect: Keys, seen: Observed, after: int) -> tuple[int, list[
     """Return the last time at which an entry is not later than `after`, and when the later entries began."""
     own = seen.entries.get(expect["after"].partition(" + ")[0].removesuffix(".end"))
     starts = [entry.began for entry in seen.actions()]
-    last = after - 1 if own is not None and own.began < after == own.ended and after in starts else after
+    is_its_end = own is not None and after == own.ended and (own.began < after or own.is_repair)
+    last = after - 1 if is_its_end and after in starts else after
     return last, [start for start in starts if start > last]
 
 
@@ -257,6 +272,8 @@ def holds(expect: Keys, sample: Sample, seen: Observed) -> bool:
         return sample.leader in _nodes(expect["leader"], seen)
     if "node" in expect:
         nodes = _nodes(expect["node"], seen)
+        for key in expect.keys() & {"role", "gossip", "caught_up"}:
+            return all(sample.views[node][key] == expect[key] for node in nodes)
         if "state" in expect:
             return all(sample.store.nodes[node] == expect["state"] for node in nodes)
         return all(_fits([c for c in sample.containers if c.node == node], expect["running"]) for node in nodes)
@@ -340,8 +357,10 @@ def _nodes(selector: str | list[str], seen: Observed) -> list[str]:
 def _excused(expect: Keys, seen: Observed, start: int, end: int) -> bool:
     """Return whether a related entry began, or a related fault ended, after the condition was reached."""
     for entry in seen.actions():
-        for time in (entry.began, entry.ended if _is(entry, *FAULTS) else None):
-            if time is not None and start < time <= end and _counts_as_related(expect, entry, seen, time, end):
+        for time in (entry.began, entry.ended if _is(entry, *FAULTS) else None, *dict(entry.releases)):
+            released = tuple(node for at, node in entry.releases if at == time)
+            part = entry._replace(nodes=released) if released else entry
+            if time is not None and start < time <= end and _counts_as_related(expect, part, seen, time, end):
                 return True
     return False
 
@@ -449,8 +468,12 @@ def _cuts_off(entry: Entry, nodes: list[str], seen: Observed) -> bool:
     """Return whether the entry is a link fault between one of the nodes and a manager."""
     if not _is(entry, *links.LINK_VERBS):
         return False
-    managers, (named, peers) = set(_nodes("managers", seen)), links.sides(entry, seen)
-    return any(side & managers and other.intersection(nodes) for side, other in ((named, peers), (peers, named)))
+    return any(node in nodes and peer in _nodes("managers", seen) for node, peer in _pairs(entry, seen))
+
+
+def _pairs(entry: Entry, seen: Observed) -> Iterator[tuple[str, str]]:
+    for side, other in permutations(links.groups_of(entry) or links.sides(entry, seen), 2):
+        yield from product(side, other)
 
 
 def _names(entry: Entry, nodes: list[str], seen: Observed) -> bool:
@@ -460,8 +483,8 @@ def _names(entry: Entry, nodes: list[str], seen: Observed) -> bool:
 def _named(entry: Entry, seen: Observed) -> set[str]:
     if not _is(entry, *links.LINK_VERBS):
         return set(entry.nodes)
-    targets, peers = links.sides(entry, seen)
-    return targets | peers if len(targets) == len(peers) else min(targets, peers, key=len)
+    *smaller, largest = sorted(links.groups_of(entry) or links.sides(entry, seen), key=len)
+    return set().union(*smaller, largest if len(largest) == len(smaller[-1]) else ())
 
 
 def _is(entry: Entry, *verbs: str) -> bool:

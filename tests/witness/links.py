@@ -6,6 +6,7 @@ The faults are read from the scenario's entries, and not from the simulated netw
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import combinations
 
 from .samples import Entry, Observed
 
@@ -24,7 +25,15 @@ def active(seen: Observed, time: int, *verbs: str) -> list[Entry]:
 
 
 def affected_nodes(seen: Observed, time: int, *verbs: str) -> set[str]:
-    return {node for entry in active(seen, time, *verbs) for node in entry.nodes}
+    nodes: set[str] = set()
+    for entry in active(seen, time, *verbs):
+        nodes |= set(entry.nodes) - {node for since, node in entry.releases if since <= time}
+    return nodes
+
+
+def groups_of(entry: Entry) -> list[set[str]]:
+    """Return the groups of a partition, or [] if it is not written with groups."""
+    return [set(part) for part in entry.data.get("partition", ()) if isinstance(part, list)]
 
 
 def sides(entry: Entry, seen: Observed) -> tuple[set[str], set[str]]:
@@ -51,8 +60,8 @@ def links(faults: Iterable[Entry], seen: Observed) -> set[Link]:
     """Return both directions of each faulty link, because every rule asks whether packets pass both ways."""
     found: set[Link] = set()
     for entry in faults:
-        targets, peers = sides(entry, seen)
-        found |= {link for node in targets for peer in peers - {node} for link in ((node, peer), (peer, node))}
+        for targets, peers in combinations(groups_of(entry) or sides(entry, seen), 2):
+            found |= {link for node in targets for peer in peers - {node} for link in ((node, peer), (peer, node))}
     return found
 
 

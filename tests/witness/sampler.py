@@ -21,6 +21,8 @@ from swarmsim.runner.triggers import Triggers
 from swarmsim.swarm.agent.service_binding import ServiceBinding
 from swarmsim.world.sim.engine import Engine
 from .leaderless import committer
+from .node_views import NodeViews
+from .repairs import apply_repairs
 from .routes import add_routes
 from .samples import Container, Entry, Exit, Gossip, Observed, Sample, Service, Store, Task
 
@@ -28,7 +30,7 @@ SECOND = 1_000_000
 STOPPED = ("shutdown", "remove")
 
 
-def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
+def observe(spec: dict[str, Any], with_views: bool = False) -> tuple[swarmsim.Result, Observed]:
     """Run a scenario whose entries all have names. Return swarmsim's result and the sampler's observations."""
     balanced: dict[str, bool] = {}
 
@@ -74,6 +76,7 @@ def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
     with spy(ServiceBinding.activate, True), spy(ServiceBinding.disable, False), exits, forecast, timeouts:
         simulation = swarmsim.Simulation(swarmsim.Scenario(**spec), live=False, gossip=True)
         sampler = _Sampler(simulation.cluster, balanced)
+        sampler.views = NodeViews(simulation.cluster) if with_views else None
         simulation.env.after_each_microsecond(sampler.after_microsecond)
         result = simulation.run_to_end()
     sampler.stop(result.ended_at)
@@ -85,6 +88,7 @@ def observe(spec: dict[str, Any]) -> tuple[swarmsim.Result, Observed]:
         ended = None if "change_address" in entry else state.ended_at  # the new address stays
         nodes = timeline.targets.get(name, ())
         seen.entries[name] = Entry(entry, state.fired_at, ended, nodes, bool(state.error), state.met_at)
+    apply_repairs(seen)
     add_routes(seen)
     return result, seen
 
@@ -120,6 +124,7 @@ class _Sampler:
         for host in cluster.hosts.values():
             host.restore = partial(self._restore, host.name, host.restore)
         self.gossip = dict.fromkeys(cluster.nodes, Gossip(True, frozenset(), frozenset()))
+        self.views: NodeViews | None = None
         self.is_over = False
         self.listens_at: dict[str, int] = {}  # by task, for every container that has started
         self.terms = {(name, node.raft.term) for name, node in cluster.nodes.items() if name == cluster.leader()}
@@ -136,7 +141,8 @@ class _Sampler:
     def after_microsecond(self) -> None:
         now, next_event = self.cluster.env.now, self.cluster.env.peek()
         self.sample(now)
-        for time in sorted(time for time in self.listens_at.values() if now < time < next_event):
+        timers = [*self.listens_at.values(), *(self.views.due_at.values() if self.views else ())]
+        for time in sorted(time for time in timers if now < time < next_event):
             self.sample(time)
 
     def stop(self, now: int) -> None:
@@ -185,7 +191,8 @@ class _Sampler:
                 self.seen.tasks |= {task.id: task for task in self.store.tasks}
                 self.stopped |= {task.id for task in self.store.tasks if task.desired in STOPPED}
         self.stopped_early |= self.stopped & {container.task for container in containers if container.awaiting_health}
-        sample = Sample(containers, max(leaders)[1] if leaders else None, self.store)
+        views = self.views.sample(now) if self.views else None
+        sample = Sample(containers, max(leaders)[1] if leaders else None, self.store, views)
         seen = self.seen
         if not seen.samples or (sample != seen.samples[-1] and now >= seen.times[-1]):
             seen.times.append(now)

@@ -83,6 +83,7 @@ class Sample(NamedTuple):
     containers: list[Container]  # only the running ones
     leader: str | None
     store: Store
+    views: dict[str, dict[str, Any]] | None = None  # by node and property, if asked for; see `node_views`
 
 
 class Entry(NamedTuple):
@@ -92,6 +93,11 @@ class Entry(NamedTuple):
     nodes: tuple[str, ...]
     refused: bool
     met_at: int | None  # when the runner found its `when` condition true
+    releases: tuple[tuple[int, str], ...] = ()  # when a `recover` released each node; see `repairs`
+
+    @property
+    def is_repair(self) -> bool:
+        return "recover" in self.data or "heal" in self.data
 
 
 @dataclass(eq=False)
@@ -122,8 +128,9 @@ class Observed:
     end: int = 0  # the last microsecond of the run
 
     def actions(self) -> list[Entry]:
-        """Return the faults and commands that began. A client's requests are neither."""
-        return [entry for entry in self.entries.values() if entry.began is not None and "request" not in entry.data]
+        """Return the faults and commands that began. A client's requests, `recover` and `heal` are neither."""
+        begun = (entry for entry in self.entries.values() if entry.began is not None)
+        return [entry for entry in begun if "request" not in entry.data and not entry.is_repair]
 
     def at(self, time: int) -> Sample:
         return self.samples[max(0, bisect_right(self.times, time) - 1)]

@@ -14,7 +14,7 @@ from swarmsim.api.specs import RestartCondition, RestartPolicy
 from swarmsim.scenario.language.properties import PROPERTIES
 from swarmsim.scenario.language.schema import SUBJECTS, AllServices
 from swarmsim.scenario.language.vocabulary import VERBS
-from swarmsim.scenario.sections.entries import _entry_keys
+from swarmsim.scenario.sections.entries import entry_keys
 from swarmsim.swarm.store.recorder import _MODE_NAMES
 from tests.support import nightly
 from .compare import case
@@ -50,6 +50,11 @@ LEFT_OUT = {
         ("when: service image", "when: service labels", "when: node availability", "when: node labels"),
         "test_spec_field_triggers.py gives them to the witness, so that the seeds of rare cases keep their timelines",
     ),
+    **dict.fromkeys(
+        (f"{place}: node {key}" for place in ("expectation", "when") for key in ("role", "gossip", "caught_up")),
+        "test_node_views.py gives them to the witness, in scenarios that also change roles",
+    ),
+    **dict.fromkeys(("verb: recover", "verb: heal"), "test_repairs.py generates them"),
     "expectation: violates": "it inverts the verdict of a check, and reads no replica",
     "expectation: convergence services": "it only limits a waiver to some services; saved tests exercise it",
     **dict.fromkeys(
@@ -76,7 +81,7 @@ def in_the_schema() -> Iterator[str]:
     for subject, rows in PROPERTIES.items():
         yield from (f"when: {subject} {key}".strip() for key, row in rows.items() if row.kind.is_state)
     yield from ("when: event", "when: event count", "when: service nodes", "when: service per")
-    yield from (f"entry: {key}" for key in set(_entry_keys("kill")) - {"kill"})
+    yield from (f"entry: {key}" for key in set(entry_keys("kill")) - {"kill"})
     yield from (f"at: {form}" for form in ("time", "range", "steady", "entry", "end of an entry"))
     yield from (f"verb: {verb}" for verb in VERBS)
     yield from (f"mode: {mode}" for mode in _MODE_NAMES.values())

@@ -160,6 +160,21 @@ def _harmless(fault: Fault) -> Fault:
     return harmless
 
 
+def _never_rejoining(scenario: Scenario) -> Scenario | None:
+    """Let faults outlast their ends. This tests only `gossip` and `caught_up`, whose recovery nothing else breaks."""
+    expect = [e for e in scenario.expect if e.aspect in ("gossip", "caught_up")]
+    return _with_entries(_is_fault, _lasting, scenario.copy_with(expect=expect)) if expect else None
+
+
+def _lasting(fault: Fault) -> Fault:
+    class Lasting(type(fault)):  # type: ignore[misc]
+        def undo(self, *arguments: Any) -> None:
+            """Leave the fault in place."""
+
+    lasting: Fault = Lasting.model_construct(**dict(fault))
+    return lasting
+
+
 def _deploy_mutant(key: str, **settings: Any) -> Mutant:
     return partial(_override_services, {"deploy": {key: settings}})
 
@@ -171,6 +186,7 @@ MUTANTS: dict[str, Mutant] = {
     "slow starts": partial(_override_services, {"x-sim": {"start": "100s"}}),
     "slow stops": partial(_override_services, {"x-sim": {"stop": "100s"}, "stop_grace_period": "100s"}),
     "faults have no effect": partial(_with_entries, _is_fault, _harmless),
+    "nodes never rejoin": _never_rejoining,
     "slow elections": partial(_with_component, TimesOutLate),
     "no elections": partial(_with_component, NeverCampaigns),
     "no placement": partial(_with_component, PlacesNothing),

@@ -89,3 +89,10 @@ def test_a_moment_needs_a_state_and_one_valid_time(expect: dict[str, Any], messa
 def test_a_trigger_has_no_moment() -> None:
     with pytest.raises(ScenarioError, match="`at` is not allowed in `when`"):
         run(WEB, {"when": WEB | {"at": "5s"}, "crash": "w1"})
+
+
+def test_a_moment_follows_every_drawn_failure() -> None:
+    result = run({"node": "w1", "running": 0, "at": "crash"}, {"crash": "w1", "mtbf": "1h", "for": "1m"}, duration="9h")
+
+    assert result.verdicts[0].state == "PASS"
+    assert result.verdicts[0].seen.startswith("each of")

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.duplicates import Duplicate
-from swarmsim.analysis.history.entries import TimelineAction, format_step, format_targets
+from swarmsim.analysis.history.entries import TimelineAction, format_groups, format_step, format_targets
 from swarmsim.analysis.history.leaderless import faults_behind
 from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, outage_causes
 from swarmsim.analysis.history.reasons import Reason, View
@@ -46,6 +46,8 @@ def describe_entry(entry: TimelineAction, in_full: bool = False) -> str:
     facts = []
     if isinstance(event, FaultStarted):
         verb, text = event.kind, f"{event.kind} {format_targets(', '.join(event.tasks or event.nodes), MAX_TARGETS)}"
+        if event.groups:
+            text = f"{verb} {format_groups(event)}"
         if state := event.is_ or event.disk_state:
             text += f": {state}"
         if in_full:
@@ -57,7 +59,7 @@ def describe_entry(entry: TimelineAction, in_full: bool = False) -> str:
 
 
 def _describe_peers(fault: FaultStarted) -> str:
-    if not fault.disturbs_links:
+    if not fault.disturbs_links or fault.groups:
         return ""
     peers = "each other" if set(fault.peers) == set(fault.nodes) else join_and(fault.peers)
     return f"from {peers}" if fault.kind == "partition" else f"on the links to {peers}"

@@ -44,7 +44,8 @@ class LaterEntries:
         self._after = e.after
         #: When the entry that `after` names was over.
         self.own_end = history.entries.ended.get(e.entry, FOREVER)
-        is_after_its_end = e.after == self.own_end > history.entries.began[e.entry]
+        is_repair = e.entry in history.entries.repairs  # it takes no time, but stands for the end of a fault
+        is_after_its_end = e.after == self.own_end and (is_repair or e.after > history.entries.began[e.entry])
         #: The earliest time at which a later entry can begin.
         self.since = e.after if is_after_its_end else e.after + 1
 

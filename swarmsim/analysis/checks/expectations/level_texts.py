@@ -228,6 +228,8 @@ def _node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wo
     def causes(since: Micros, at: Micros) -> list[str]:
         views = history.node_views
         entries = last_entries(history, since, q.relation) + last_entries(history, at, q.relation)
+        if e.property == "role":
+            entries = last_entries(history, at) + entries  # a fault can delay a change of role
         sentences = list(dict.fromkeys(entries or last_entries(history, at)))
         if e.property == "gossip" and q.steps.at(at) != OUTSIDE:
             beliefs = views.beliefs(q.node, at)

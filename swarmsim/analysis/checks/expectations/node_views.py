@@ -56,6 +56,8 @@ def _to_role(name: str, history: History, disturbance: Disturbance, change: Micr
 
 def _to_gossip(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
     """An entry is related if it disturbs the engine or links of the node, or of one whose belief changes just then."""
+    if getattr(disturbance.action.event, "verb", "") in ("promote", "demote"):
+        return False  # gossip belongs to the engine, which keeps running
     before, now = (history.node_views.beliefs(name, at).items() for at in (change - 1, change))
     nodes = {name, *(observer for observer, _ in before ^ now)}
     return disturbance.disturbs.affects_nodes and not nodes.isdisjoint(_involved(disturbance))
