@@ -27,7 +27,6 @@ from swarmsim.analysis.history.manager_status import DELAYED_EVENTS, delayed_cha
 from swarmsim.analysis.history.node_views import MAX_LAG
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
-from swarmsim.scenario.language.properties import NODE_VIEW_KEYS
 from swarmsim.scenario.language.resolved import EventCondition, Expectation, TimelineEntry
 from swarmsim.trace.events import EntriesApplied
 from swarmsim.trace.recorder import Recorded
@@ -62,10 +61,6 @@ class Triggers:
             cluster.trace.listeners.append(self._watch_commits)
         awaited = {entry.when.event for entry in scenario.timeline if isinstance(entry.when, EventCondition)}
         cluster.standstill.skips_elections = awaited.isdisjoint(ELECTION_EVENTS)
-
-    @property
-    def awaits_node_view(self) -> bool:
-        return any(getattr(entry.when, "aspect", "") in NODE_VIEW_KEYS for entry, _ in self.waiting.values())
 
     def on_event(self, recorded: Recorded) -> None:
         self.history.on_event(recorded)

@@ -70,6 +70,7 @@ class RunWatcher:
         self._event_types = {NodeChanged, ServiceChanged, *convergence.event_types}
         self._event_types.update(self._failing.handlers, bound.handlers, self._pending_work.handlers)
         self._overtime = Overtime(cluster.trace, bound)
+        self._awaits_node_view = any(getattr(e.when, "aspect", "") in NODE_VIEW_KEYS for e in scenario.timeline)
         self._rest = RestWatch(cluster, bound)
         self._check_scheduled = False
         self._changed = simpy.Event(self.env)  # wakes `_end_when_decided` after each check
@@ -210,7 +211,7 @@ class RunWatcher:
             return None
         bound = max([self.bound.total, *(e.bound or 0 for e in self.scenario.expect)])
         deadline = self.bound.last_disturbance + bound + 1
-        if self.timeline.triggers is not None and self.timeline.triggers.awaits_node_view:
+        if self._awaits_node_view and self._has_waiting_entries():
             deadline += MAX_WAIT
         if self._pending_work.listening_at > self.bound.last_disturbance and self._has_dependencies():
             deadline = max(deadline, self._pending_work.listening_at + self.bound.total + 1)
