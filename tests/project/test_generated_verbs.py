@@ -20,7 +20,7 @@ def test_generators_cover_every_verb_except_the_listed_ones() -> None:
     generated = {key for data in scenarios for entry in data["timeline"] for key in entry}
 
     raft_only = {"propose", "change_members", "read", "campaign", "set_timer"}
-    harmless = {"eavesdrop", "push", "ca", "drop_message"}
+    harmless = {"eavesdrop", "push", "ca", "drop_message", "recover", "heal"}
     not_generated = {"corrupt", "wipe", "deploy", "remove_stack", "unhealthy", "oom", "memory", "api"}
     not_generated |= {"exit", "storage", "change_address"}
     assert left_out == not_generated | harmless | raft_only
