@@ -185,6 +185,7 @@ class Scenario:
         self.warnings = [
             *warnings,
             *literal_each_warnings(self.timeline),
+            *cross_checks.spared_raft_warnings(self.timeline, self.known),
             *cross_checks.nested_list_warnings(self.timeline),
             *self._stack_warnings(from_options=preloaded_stack is not None),
         ]

@@ -15,7 +15,7 @@ from swarmsim.cli.app import main
 from swarmsim.errors import Problem, ScenarioError
 from swarmsim.scenario.compose.reader import line_in, parse_yaml
 from swarmsim.scenario.files.writer import as_file
-from swarmsim.scenario.language.hints import OTHER_WORDS
+from swarmsim.scenario.language.hints import SYNONYMS
 from swarmsim.scenario.loader import Scenario
 from tests.support.nightly import size
 
@@ -50,6 +50,7 @@ def fixed(text: str) -> str:
         (ENTRY, "at: 9s, update: web, replicas: 2", "at: 9s, update: web, deploy: {replicas: 2}"),
         (ENTRY, "at: 9s, latency: {node: m2, delay: 2s}, duration: 1m", "at: 9s, delay: m2, by: 2s, for: 1m"),
         (ENTRY, "time: 9s, drian: w2", "at: 9s, drain: w2"),
+        (ENTRY, "at: 9s, freeze: all", "at: 9s, freeze: nodes"),
         (ENTRY, "at: 9s, restart: w1", "at: 9s, recover: w1"),
         (ENTRY, "when: {node: w1, status: down}, drain: w1", "when: {node: w1, state: down}, drain: w1"),
         (ENTRY, "at: 9s, for_each: w2, do: [{cordon: each}]", "at: 9s, for_each: w2, do: [{pause: each}]"),
@@ -82,6 +83,10 @@ def test_a_sure_correction_is_shown_and_is_a_fix(start: str, wrong: str, right: 
         (ENTRY, "at: 9s, scale: web, replicas: 2, via: w1, refused: true", "not a swarm manager"),
         (ENTRY, "at: 9s, scale: {wbe: 8}", "did you mean `web`?"),
         (ENTRY, "at: 9s, docker: service scale web=5", "scale: web, replicas:"),
+        (ENTRY, "at: 9s, disk_full: leader", "disk: leader, is:"),
+        (ENTRY, "at: 9s, disk: leader", "full"),
+        (ENTRY, "at: 9s, force_new_cluster: m3", "init_swarm: m1, force_new_cluster: true"),
+        (ENTRY, "at: 9s, rotate_token: worker", "join_token: worker, rotate: true"),
         (ENTRY, "at: 9s, combust: w1", "`swarmsim list faults`"),
         (EXPECT, "quorum: true", "not quite a quorum"),
         (EXPECT, "service: web, image: nginx, running: 1", "reads the spec, not the tasks"),
@@ -171,6 +176,15 @@ def test_all_wrong_entries_are_loaded_together(monkeypatch: pytest.MonkeyPatch) 
     assert (len(problems), len(problems[0].fixes), len(loads)) == (10, 30, 2)
 
 
+@pytest.mark.parametrize(("peers", "warnings"), [({}, 1), ({"peers": "managers"}, 0)])
+def test_a_delay_of_all_managers_that_spares_raft_gets_a_warning(peers: dict[str, str], warnings: int) -> None:
+    delay = {"at": "1s", "delay": "managers", "by": "1s", **peers}
+
+    scenario = Scenario(cluster={"managers": 3, "workers": 1}, timeline=[delay])
+
+    assert sum("add peers: managers" in text for text in scenario.warnings) == warnings
+
+
 VALID = """\
 cluster: {managers: 3, workers: 2, network: {latency: 1ms}}
 services: {web: {image: nginx, deploy: {replicas: 2}}}
@@ -186,7 +200,7 @@ expect:
   - {node: partition.target, state: ready, at: end}
   - {leader: any, from: steady}
 """
-WORDS = sorted({word.partition(":")[0] for row in OTHER_WORDS for word in row.words.split(", ")})
+WORDS = sorted({word.partition(":")[0] for row in SYNONYMS for word in row.spellings.split(", ")})
 VALUES = [None, True, 3, 1.5, "w1", "web", "9s", [], {}, [["w1"]], {"web": 2}, {"node": {}}, {1: None}]
 
 

@@ -21,7 +21,6 @@ from ..language.hints import intended_word
 from ..language.problems import MAX_PROBLEMS, ProblemCollector, allowed_keys
 from ..language.selectors import KnownNames
 from ..language.vocabulary import VERBS
-from ..sections.entries import RUNBOOK_EXAMPLE
 from .lines import HIDDEN, line_fixes, part_lines, with_changes
 from .rewrites import Keys, Rewrite, moved, subject_of, verb_of, with_renamed_verbs
 
@@ -39,19 +38,19 @@ _EXAMPLES = {
 
 
 def with_offers(
-    data: Keys, text: str, found: ProblemCollector, known: KnownNames, read: Callable[[Keys, ProblemCollector], None]
+    data: Keys, text: str, problems: ProblemCollector, known: KnownNames, read: Callable[[Keys, ProblemCollector], None]
 ) -> list[Problem]:
     """Return the problems with their offers. `text` is "" for a scenario from Python, and `read` loads other data."""
 
     def check(other: Keys) -> list[Problem]:
         lines: dict[KeyPath, int] = {}  # a line for each part, because equal problems on one line count once
-        collector = ProblemCollector(found.file, lambda path: lines.setdefault(path[:2], len(lines) + 1))
+        collector = ProblemCollector(problems.file, lambda path: lines.setdefault(path[:2], len(lines) + 1))
         read(other, collector)
         return collector.collected
 
-    own = [problem for problem in found.collected if problem.file == found.file]
-    in_other_files = [problem for problem in found.collected if problem.file != found.file]
-    return [*_Offers(data, own, check).explained(found.file, text, known), *in_other_files]
+    own = [problem for problem in problems.collected if problem.file == problems.file]
+    in_other_files = [problem for problem in problems.collected if problem.file != problems.file]
+    return [*_Offers(data, own, check).explained(problems.file, text, known), *in_other_files]
 
 
 class _Offers:
@@ -169,10 +168,11 @@ class _Offers:
         if len(part) == 1:
             example = _EXAMPLES.get(intended_word(str(part[0]), TOP_KEYS) or "timeline", "")
         elif part[:1] == ("timeline",) and "do" in keys:
-            example = f"- {{at: 10s, {RUNBOOK_EXAMPLE}}}"
+            example = "- {at: 10s, for_each: nodes, do: [{when: {node: each, state: ready}, crash: each, for: 1m}]}"
         elif part[:1] == ("timeline",):
+            action: Any = VERBS[_likely_verb(keys)]
             start = "when: {node: w1, state: down}" if "when" in keys else "at: 10s"
-            example = f"- {{{start}, {VERBS[_likely_verb(keys)].example}}}"
+            example = f"- {{{start}, {action.example}}}"
         elif part[:1] == ("expect",):
             example = _EXAMPLES.get(subject_of(keys)) or _EXAMPLES["service" if known.services else "leader"]
         else:
@@ -199,10 +199,15 @@ def _part_of(problem: Problem) -> KeyPath:
 
 
 def _likely_verb(keys: Keys) -> str:
-    """Return the entry's verb, one that a key resembles, or one in a value such as `docker service scale web=5`."""
-    words = [intended_word(str(key), VERBS) for key in keys]
-    words += [word for value in keys.values() for word in str(value).split()]
-    return verb_of(keys) or next((word for word in words if word in VERBS), "crash")
+    """Return the entry's verb, or the one whose name and settings it mentions most, as `disk_full` mentions `disk`."""
+    mentioned = {*re.findall(r"[a-z]+", str(keys)), *(intended_word(str(key), VERBS) for key in keys)}
+
+    def score(verb: str) -> int:
+        in_name = verb in mentioned or verb.rsplit("_", maxsplit=1)[-1] in mentioned
+        in_settings = sum(2 if name in keys else name in mentioned for name in VERBS[verb].model_fields)
+        return in_name + in_settings
+
+    return verb_of(keys) or max(["crash", "partition", *VERBS], key=score)
 
 
 def _where_to_read(part: KeyPath, keys: Keys) -> str:

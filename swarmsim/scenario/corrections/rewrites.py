@@ -9,7 +9,7 @@ from typing import Any
 
 from ..faults.base import Fault, LinkFault
 from ..language.cluster_schema import ClusterConfig
-from ..language.hints import OtherWords, misspelled_word, other_words
+from ..language.hints import Synonym, find_synonym, misspelled_word
 from ..language.problems import allowed_keys
 from ..language.properties import PROPERTIES, SUBJECTLESS_KEYS
 from ..language.schema import SUBJECTS, as_list
@@ -42,9 +42,11 @@ class Rewrite:
         if not verb:
             return keys
         keys = self._lift_arguments(keys, verb)
+        if verb != "heal" and keys[verb] == "all" and VERBS[verb].selector_fields[verb] == "nodes":
+            keys = keys | {verb: "nodes"}
         if verb == "update":  # its other keys are Compose keys
             return self.service(keys)
-        return self._with_our_words(keys, entry_keys(verb))
+        return self._with_known_keys(keys, entry_keys(verb))
 
     def _with_verb(self, keys: Keys) -> Keys:
         if "pause" in keys and "for" in keys:
@@ -55,10 +57,10 @@ class Rewrite:
         if verb_of(keys):
             return keys
         for word, target in keys.items():
-            if row := other_words(str(word), VERBS):
-                row = other_words(word, self._verbs_for(target))
+            if row := find_synonym(str(word), VERBS):
+                row = find_synonym(word, self._verbs_for(target))
             elif verb := misspelled_word(str(word), VERBS):
-                row = OtherWords(word, {verb: ...})
+                row = Synonym(word, {verb: ...})
             if row:
                 self.verbs[word] = row.key
                 return self._apply(row, keys, word)
@@ -79,6 +81,7 @@ class Rewrite:
 
     def _lift_arguments(self, keys: Keys, verb: str) -> Keys:
         """Rewrite `update: {service: web, image: …}`, `scale: {web: 8}` and `delay: 200ms`."""
+        settings: Any
         value, fields = keys[verb], VERBS[verb].model_fields
         required = [info.alias or name for name, info in fields.items() if info.is_required() and name != verb]
         kind = VERBS[verb].selector_fields.get(verb)
@@ -96,7 +99,7 @@ class Rewrite:
         if not isinstance(settings, dict) or not keys.keys().isdisjoint(settings.keys() - {verb}):
             return keys
         if verb != "update":
-            settings = self._with_our_words(settings, [key for key in entry_keys(verb) if key != verb])
+            settings = self._with_known_keys(settings, [key for key in entry_keys(verb) if key != verb])
         if verb in settings:
             return keys
         beside = f"`{required[0]}`" if required else "any settings"
@@ -123,7 +126,7 @@ class Rewrite:
         if "node" in keys and "tasks" in keys and not any(map(_may_be_fault, self.timeline)):
             keys = _replaced(keys, "tasks", {"running": keys["tasks"]})  # only a fault parts tasks and containers
         if keys.keys().isdisjoint(("service", "node")):
-            keys = self._with_our_words(keys, [*SUBJECTS, *SUBJECTLESS_KEYS, *_TIME_KEYS])
+            keys = self._with_known_keys(keys, [*SUBJECTS, *SUBJECTLESS_KEYS, *_TIME_KEYS])
         for key, value in keys.items():
             if limit := re.fullmatch(r"(min|max)_(running|serving|replicas|available|healthy)", str(key)):
                 counts = f"{value}.." if limit[1] == "min" else f"..{value}"
@@ -133,7 +136,7 @@ class Rewrite:
                     self.differences.append("without `from`, only the end of the run is checked")
                     keys = keys | {"from": "steady"}
         subject = subject_of(keys)
-        return self._with_our_words(keys, allowed_keys(SUBJECTS[subject])) if subject else keys
+        return self._with_known_keys(keys, allowed_keys(SUBJECTS[subject])) if subject else keys
 
     def _with_times(self, keys: Keys) -> Keys:
         if "during" in keys:
@@ -159,25 +162,25 @@ class Rewrite:
         known = allowed_keys(ClusterConfig)
         for section in ("defaults", "network", "swarm"):
             keys = moved(keys, set(allowed_keys(ClusterConfig, (section,))).difference(known), section)
-        return self._with_our_words(keys, known)
+        return self._with_known_keys(keys, known)
 
-    def _with_our_words(self, keys: Keys, known: Collection[str]) -> Keys:
+    def _with_known_keys(self, keys: Keys, known: Collection[str]) -> Keys:
         """Replace the keys and values that are in the table of other words, and misspelled keys."""
         for key, value in keys.items():
-            if row := other_words(f"{key}: {value}", known):
+            if row := find_synonym(f"{key}: {value}", known):
                 self.reasons.append(f"there is no `{key}: {str(value).lower()}`")
             elif key in known:
                 continue
-            elif (row := other_words(str(key), known)) and row.keys[row.key] is not ...:
+            elif (row := find_synonym(str(key), known)) and row.keys[row.key] is not ...:
                 if key not in FUTURE_KEYS:
                     self.reasons.append(f"unknown key `{key}`")
             elif row is None and (word := misspelled_word(str(key), known)):
-                row = OtherWords(key, {word: ...})
+                row = Synonym(key, {word: ...})
             if row:
                 keys = self._apply(row, keys, key)
         return keys
 
-    def _apply(self, row: OtherWords, keys: Keys, word: str) -> Keys:
+    def _apply(self, row: Synonym, keys: Keys, word: str) -> Keys:
         if row.difference:
             self.differences.append(row.difference)
         new = {key: keys[word] if value is ... else value for key, value in row.keys.items()}

@@ -9,13 +9,13 @@ from typing import Any, NamedTuple
 
 from swarmsim.text import closest_match
 
-MAX_WORDS = 8
+MAX_LISTED = 8
 
 
-class OtherWords(NamedTuple):
+class Synonym(NamedTuple):
     """Words that people try, and what the language has instead. None of them is accepted in a file."""
 
-    words: str  # separated by commas; each is a key, or `key: value` if only that value is meant
+    spellings: str  # separated by commas; each is a key, or `key: value` if only that value is meant
     keys: dict[str, Any]  # their replacement, in which `...` stands for the user's value
     difference: str = ""  # how the replacement may differ from what was meant, or "" if it cannot
 
@@ -29,100 +29,105 @@ _REFUSED = "`refused` takes a part of the error, here that of a worker; run with
 _LEADERS = "`leader` asks who leads the highest term, and does not count the managers that believe that they lead"
 
 #: The first row whose replacement is allowed in the word's place applies.
-OTHER_WORDS = (
+SYNONYMS = (
     # sections
-    OtherWords("events, faults, steps", {"timeline": ...}),
-    OtherWords("expectations, assert, assertions", {"expect": ...}),
-    OtherWords("resources", {"defaults": ...}, "`defaults` gives the size of each node, including the managers"),
+    Synonym("events, faults, steps", {"timeline": ...}),
+    Synonym("expectations, assert, assertions", {"expect": ...}),
+    Synonym("resources", {"defaults": ...}, "`defaults` gives the size of each node, including the managers"),
     # verbs
-    OtherWords("isolate, disconnect, split", {"partition": ...}),
-    OtherWords("poweroff, power_off", {"crash": ...}),
-    OtherWords("fail, down", {"crash": ...}, "`crash` cuts a node's power, and `kill` ends a container"),
-    OtherWords("start, restart, restore, revive, unfreeze", {"recover": ...}),
-    OtherWords("reconnect, restore", {"heal": ...}),
-    OtherWords("heal: true, heal: partition, heal: network", {"heal": "all"}, "`heal: all` also ends crashes"),
-    OtherWords("reboot, restart", {"stop_engine": ..., "for": "1m"}, "`for` says how long the node is away"),
-    OtherWords("shutdown, stop", {"stop_engine": ...}, "`stop_engine` stops Docker, and `crash` cuts the power"),
-    OtherWords("cordon", {"pause": ...}),
-    OtherWords("uncordon, undrain, unpause", {"activate": ...}),
-    OtherWords("upgrade", {"update": ...}),
-    OtherWords("packet_loss", {"loss": ...}),
+    Synonym("isolate, disconnect, split", {"partition": ...}),
+    Synonym("poweroff, power_off", {"crash": ...}),
+    Synonym("fail, down", {"crash": ...}, "`crash` cuts a node's power, and `kill` ends a container"),
+    Synonym("start, restart, restore, revive, unfreeze", {"recover": ...}),
+    Synonym("reconnect, restore", {"heal": ...}),
+    Synonym("heal: true, heal: partition, heal: network", {"heal": "all"}, "`heal: all` also ends crashes"),
+    Synonym("reboot, restart", {"stop_engine": ..., "for": "1m"}, "`for` says how long the node is away"),
+    Synonym("shutdown, stop", {"stop_engine": ...}, "`stop_engine` stops Docker, and `crash` cuts the power"),
+    Synonym("cordon", {"pause": ...}),
+    Synonym("uncordon, undrain, unpause", {"activate": ...}),
+    Synonym("upgrade", {"update": ...}),
+    Synonym("block, firewall", {"partition": ...}, "`partition` blocks all ports, unless you add `port`"),
+    Synonym("crash: random", {"crash": "one of nodes"}, "`one of workers` spares the managers"),
+    Synonym("packet_loss", {"loss": ...}),
     # settings of verbs
-    OtherWords("latency, delay", {"by": ...}),
-    OtherWords("latency", {"delay": ...}),
-    OtherWords("rate, percent, loss", {"share": ...}),
-    OtherWords("to, count", {"replicas": ...}),
-    OtherWords("time", {"at": ...}),
-    OtherWords("duration", {"for": ...}),
-    OtherWords("role", {"as": ...}),
-    OtherWords("on, from", {"via": ...}, "`via` is the node that receives the command"),
-    OtherWords("from, to", {"peers": ...}, "`peers` affects both directions, unless you add `direction`"),
-    OtherWords("refused: true", {"refused": "not a swarm manager"}, _REFUSED),
-    OtherWords("mttf", {"mtbf": ...}),
-    OtherWords("retries", {"retry": ...}, "`retry` is a duration, not a number of attempts"),
-    OtherWords("repeat", {"every": ...}, "`every` is the interval, and `times` the number of repetitions"),
+    Synonym("latency, delay", {"by": ...}),
+    Synonym("latency", {"delay": ...}),
+    Synonym("rate, percent, loss", {"share": ...}),
+    Synonym("to, count", {"replicas": ...}),
+    Synonym("time", {"at": ...}),
+    Synonym("duration", {"for": ...}),
+    Synonym("role", {"as": ...}),
+    Synonym("on, from", {"via": ...}, "`via` is the node that receives the command"),
+    Synonym("from, to", {"peers": ...}, "`peers` affects both directions, unless you add `direction`"),
+    Synonym("refused: true", {"refused": "not a swarm manager"}, _REFUSED),
+    Synonym("mttf", {"mtbf": ...}),
+    Synonym("retries", {"retry": ...}, "`retry` is a duration, not a number of attempts"),
+    Synonym("repeat", {"every": ...}, "`every` is the interval, and `times` the number of repetitions"),
     # expectations
-    OtherWords("leader: elected, leader: true, leader: exists", {"leader": "any"}),
-    OtherWords("leader: changed, leader: new", {"leader_changes": "1.."}, "it also counts a re-elected leader"),
-    OtherWords("quorum: false, quorum: lost", {"leader": "none"}, _QUORUM),
-    OtherWords("quorum", {"leader": "any"}, _QUORUM),
-    OtherWords("leaders: 0", {"leader": "none"}, _LEADERS),
-    OtherWords("leaders", {"leader": "any"}, _LEADERS),
-    OtherWords("managers", {"node": "managers", "role": "manager"}, "list each node that must be one"),
-    OtherWords("gossip: converged", {"node": "nodes", "gossip": "alive"}, "`gossip` is about nodes, not about tasks"),
-    OtherWords("raft", {"node": "managers", "caught_up": True}, "`caught_up` leaves out the last second's entries"),
-    OtherWords("status: drain, status: active, state: drain, state: active", {"availability": ...}),
-    OtherWords("manager_status, status: reachable, status: unreachable", {"reachability": ...}),
-    OtherWords("update_status, update_state", {"update": ...}),
-    OtherWords("status", {"state": ...}),
-    OtherWords("replicas, tasks", {"running": ...}, "`running` counts real containers, unlike `docker service ls`"),
-    OtherWords("healthy, available, ready", {"serving": ...}, "`serving` also needs a route from another node"),
-    OtherWords("always: true", {"from": "steady"}),
-    OtherWords("never", {"running": "1..", "from": "steady"}, "state what must always hold, with `from` and `until`"),
-    OtherWords("downtime, max_downtime, down", {"uptime": "100%"}, "`uptime` is a share of the run, not a duration"),
-    OtherWords("eventually, sometime", {"reached_within": "30s"}, "it needs a deadline; if it must then last, write `within`"),
-    OtherWords("recovered_within, recovers_within", {"restored_within": ...}),
-    OtherWords("restored, recovered, recovery", {"restored_within": "30s"}, "it limits the length of every outage"),
-    OtherWords("reachable", {"reachable_within": "30s"}, "it limits how long clients get no answer from a replica"),
-    OtherWords("reachable", {"reachability": "reachable"}, "it is a manager's status, which can be `unreachable`"),
+    Synonym("leader: elected, leader: true, leader: exists", {"leader": "any"}),
+    Synonym("leader: changed, leader: new", {"leader_changes": "1.."}, "it also counts a re-elected leader"),
+    Synonym("quorum: false, quorum: lost", {"leader": "none"}, _QUORUM),
+    Synonym("quorum", {"leader": "any"}, _QUORUM),
+    Synonym("leaders: 0", {"leader": "none"}, _LEADERS),
+    Synonym("leaders", {"leader": "any"}, _LEADERS),
+    Synonym("managers", {"node": "managers", "role": "manager"}, "list each node that must be one"),
+    Synonym("gossip: converged", {"node": "nodes", "gossip": "alive"}, "`gossip` is about nodes, not about tasks"),
+    Synonym("raft", {"node": "managers", "caught_up": True}, "`caught_up` leaves out the last second's entries"),
+    Synonym("status: drain, status: active, state: drain, state: active", {"availability": ...}),
+    Synonym("manager_status, status: reachable, status: unreachable", {"reachability": ...}),
+    Synonym("update_status, update_state", {"update": ...}),
+    Synonym("status", {"state": ...}),
+    Synonym("replicas, tasks", {"running": ...}, "`running` counts real containers, unlike `docker service ls`"),
+    Synonym("healthy, available, ready", {"serving": ...}, "`serving` also needs a route from another node"),
+    Synonym("on", {"nodes": ...}),
+    Synonym("always: true", {"from": "steady"}),
+    Synonym("never", {"running": "1..", "from": "steady"}, "state what must always hold, with `from` and `until`"),
+    Synonym("downtime, max_downtime, down", {"uptime": "100%"}, "`uptime` is a share of the run, not a duration"),
+    Synonym(
+        "eventually, sometime", {"reached_within": "30s"}, "if it must then last, write `within`"
+    ),
+    Synonym("recovered_within, recovers_within", {"restored_within": ...}),
+    Synonym("restored, recovered, recovery", {"restored_within": "30s"}, "it limits the length of every outage"),
+    Synonym("reachable", {"reachable_within": "30s"}, "it limits how long clients get no answer from a replica"),
+    Synonym("reachable", {"reachability": "reachable"}, "it is a manager's status, which can be `unreachable`"),
 )
 
 #: The words that an error lists first.
-_COMMON_WORDS = (
+_COMMON_KEYS = (
     "cluster", "services", "timeline", "expect", "duration", "crash", "partition", "recover", "heal", "scale",
     "running", "restored_within", "serving", "update", "drain", "kill", "state", "role", "within", "after", "at", "for",
 )  # fmt: skip
 
 
-def other_words(word: str, known: Collection[str]) -> OtherWords | None:
+def find_synonym(word: str, known: Collection[str]) -> Synonym | None:
     """Return the row for a key, or for `key: value`, in a place that allows the `known` keys."""
-    return next((row for row in OTHER_WORDS if row.key in known and word.lower() in row.words.split(", ")), None)
+    return next((row for row in SYNONYMS if row.key in known and word.lower() in row.spellings.split(", ")), None)
 
 
 def intended_word(word: str, known: Collection[str]) -> str:
     """Return the known word of which this is a synonym, a misspelling, or a longer or shorter form. Else return ""."""
-    if row := other_words(word, known):
-        is_ambiguous = other_words(word, set(known) - {row.key})
+    if row := find_synonym(word, known):
+        is_ambiguous = find_synonym(word, set(known) - {row.key})
         return "" if is_ambiguous else row.key
-    return closest_match(word.lower(), _similar_words(word.lower(), tuple(known)))
+    return closest_match(word.lower(), _similar_keys(word.lower(), tuple(known)))
 
 
 def misspelled_word(word: str, known: Collection[str]) -> str:
     """Return the known word of which this can only be a misspelling, or "". `fail` need not mean `fail_tasks`."""
-    similar = [name for name in _similar_words(word.lower(), tuple(known)) if abs(len(name) - len(word)) <= 1]
+    similar = [name for name in _similar_keys(word.lower(), tuple(known)) if abs(len(name) - len(word)) <= 1]
     return similar[0] if len(similar) == 1 and len(similar[0]) > 3 else ""
 
 
-def likely_words(known: Collection[str]) -> str:
+def likely_keys(known: Collection[str]) -> str:
     """List the known words, or the commonest ones if there are too many."""
-    if len(known) <= MAX_WORDS:
+    if len(known) <= MAX_LISTED:
         return ", ".join(known)
-    words = dict.fromkeys(word for word in (*_COMMON_WORDS, *known) if word in known)
-    return f"{', '.join(list(words)[:MAX_WORDS])} and others"
+    keys = dict.fromkeys(word for word in (*_COMMON_KEYS, *known) if word in known)
+    return f"{', '.join(list(keys)[:MAX_LISTED])} and others"
 
 
 @lru_cache(maxsize=256)
-def _similar_words(word: str, known: tuple[str, ...]) -> list[str]:
+def _similar_keys(word: str, known: tuple[str, ...]) -> list[str]:
     return [name for name in known if _is_form_of(word, name.lower())]
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
-from typing import Any
+from typing import Any, get_args
 
 from pydantic import BaseModel, ValidationError
 
@@ -17,7 +17,7 @@ from swarmsim.errors import Problem, ScenarioError
 from swarmsim.text import closest_match, describe_value, key_without_value, quoted_number_error
 from ..compose.reader import read_text
 from ..compose.yaml_hints import with_yaml_hint
-from .hints import intended_word, likely_words
+from .hints import intended_word, likely_keys
 from .schema import comparison_hint
 from .vocabulary import FUTURE_KEYS
 
@@ -30,7 +30,6 @@ MAX_PROBLEMS = 10
 #: The example to suggest when a key is missing.
 EXAMPLES = {
     "by": "by: 200ms",
-    "is": "is: slow, or another state that docs/reference/faults.md lists",
     "share": "share: 30%",
     "at": "at: 10s",
     "replicas": "replicas: 6",
@@ -153,6 +152,9 @@ def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Pa
     match item["type"]:
         case "extra_forbidden":
             return unknown_key(key, owner, allowed_keys(kind, loc[:-1]), where)
+        case "missing" if key == "is":
+            states = get_args(kind.model_fields["is_"].annotation)
+            return f"`is` is missing in {where}; write one of {', '.join(states)}"
         case "missing":
             return f"`{key}` is missing in {where}; write {EXAMPLES.get(str(key), f'{key}: …')}"
         case "value_error":
@@ -194,7 +196,7 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
     """Return the message for an unknown key of the mapping `owner`, or "" if an earlier key's message covers it."""
     text = f"unknown key `{key_without_value(key)}` in {where}"
     if not isinstance(key, str):
-        return f"{text}; valid keys are {likely_words(known)}"
+        return f"{text}; valid keys are {likely_keys(known)}"
     if ":" in key and key.split(":")[0] in known:
         return f"{text}; a space is missing after the colon"
     items = _intended_list(key, owner, known)
@@ -205,7 +207,7 @@ def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:
     close = intended_word(key, known)
     if close:
         return f"{text}; did you mean `{close}`?"
-    return f"{text}; valid keys are {likely_words(known)}"
+    return f"{text}; valid keys are {likely_keys(known)}"
 
 
 def _intended_list(key: str, owner: Any, known: Sequence[str]) -> list[str] | None:

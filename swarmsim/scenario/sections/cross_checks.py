@@ -82,6 +82,15 @@ def nested_list_warnings(timeline: list[TimelineEntry]) -> Iterator[str]:
             )
 
 
+def spared_raft_warnings(timeline: list[TimelineEntry], known: KnownNames) -> Iterator[str]:
+    """Warn about `delay: managers` and the like, which look like a test of Raft but do not touch its links."""
+    for entry in timeline:
+        if entry.verb not in ("delay", "loss", "duplicate", "reorder") or "peers" in entry.targets or entry.repeats:
+            continue
+        if getattr(entry.action, entry.verb) == "managers" and len(known.managers) > 1 and known.workers:
+            yield f"`{entry.label}` affects only links to workers; for those between managers, add peers: managers"
+
+
 def _joined(selector: Any) -> str:
     return ", ".join(map(_joined, selector)) if isinstance(selector, list | tuple) else str(selector)
 

@@ -23,7 +23,7 @@ from ..deployment.deploys import check_known_stack, stacks
 from ..faults.base import Fault, Repair
 from ..faults.wipe import Wipe
 from ..language import selectors, time_refs
-from ..language.hints import intended_word, likely_words
+from ..language.hints import intended_word, likely_keys
 from ..language.problems import ProblemCollector, unknown_key
 from ..language.rates import RATE_KEYS, parse_rate
 from ..language.repetition import REPEAT_KEYS, EntryDraft, Runbook, expand_batches, expand_repetitions, parse_repeat
@@ -39,7 +39,7 @@ from ..steps.request import Request
 from ..steps.update import Update
 from .expectations import parse_condition
 
-RUNBOOK_EXAMPLE = "for_each: workers, do: [{drain: each}, {wait: 30s, activate: each}]"
+_RUNBOOK_EXAMPLE = "for_each: workers, do: [{drain: each}, {wait: 30s, activate: each}]"
 #: The keys that a step of `do` cannot have, and why.
 _NOT_IN_STEPS = {
     **dict.fromkeys(("for_each", "do"), "`for_each` cannot be nested, so write a second entry"),
@@ -95,15 +95,15 @@ def _read_runbook(index: int, data: Mapping[Any, Any], problems: ProblemCollecto
     path, problems_before = ("timeline", index), len(problems.collected)
     for key in data:
         if key in VERBS:
-            problems.add((*path, key), f"`{key}` belongs in a step under `do`; write {RUNBOOK_EXAMPLE}")
+            problems.add((*path, key), f"`{key}` belongs in a step under `do`; write {_RUNBOOK_EXAMPLE}")
             return []
         if key not in RUNBOOK_KEYS and (text := unknown_key(key, data, RUNBOOK_KEYS, "`for_each`")):
             problems.add((*path, key), text)
             return []
     if "for_each" not in data:
-        problems.add((*path, "do"), f"`do` requires `for_each`; write {RUNBOOK_EXAMPLE}")
+        problems.add((*path, "do"), f"`do` requires `for_each`; write {_RUNBOOK_EXAMPLE}")
     if not isinstance(data.get("do"), list | tuple) or not data["do"]:
-        problems.add((*path, "do"), f"`for_each` needs a list of at least one step in `do`; write {RUNBOOK_EXAMPLE}")
+        problems.add((*path, "do"), f"`for_each` needs a list of at least one step in `do`; write {_RUNBOOK_EXAMPLE}")
         return []
     runbook = Runbook(
         nodes=data.get("for_each"),
@@ -281,9 +281,9 @@ def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollecto
             return None
     unknown_verb = next(iter(suspects), None)
     if unknown_verb is not None:
-        problems.add((*path, unknown_verb), f"unknown verb `{unknown_verb}`; choose from {likely_words(VERBS)}")
+        problems.add((*path, unknown_verb), f"unknown verb `{unknown_verb}`; choose from {likely_keys(VERBS)}")
     else:
-        problems.add(path, f"an entry needs a verb; write one of {likely_words(VERBS)}")
+        problems.add(path, f"an entry needs a verb; write one of {likely_keys(VERBS)}")
     return None
 
 

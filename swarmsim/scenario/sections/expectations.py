@@ -20,7 +20,7 @@ from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
 from ..language import selectors
 from ..language.expectation import format_spec_field
-from ..language.hints import likely_words
+from ..language.hints import likely_keys
 from ..language.problems import ProblemCollector
 from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS, SUBJECTLESS_KEYS
 from ..language.resolved import EventCondition, Expectation
@@ -295,7 +295,7 @@ def _find_aspect(model: Any, subject: str, path: KeyPath, problems: ProblemColle
         problems.add((*path, present[1]), f"{quoted} in one expectation; {advice}")
     if "" not in properties and not present:
         error = getattr(model, "error", None)
-        hint = "pending: 1.." if error else f"one of {likely_words(properties)}"
+        hint = "pending: 1.." if error else f"one of {likely_keys(properties)}"
         problems.add(path, f"`{subject}` needs a property; write {hint}")
         return ""
     if getattr(model, "error", None) and "pending" not in present:
