@@ -72,10 +72,9 @@ def validate(
             if file in stacks:
                 stack_scenarios.append(scenario)
         except SwarmsimError as error:
-            record.state, record.reasons = "ERROR", str(error).splitlines()
-            if isinstance(error, ScenarioError):
-                record.reasons = [str(problem) for problem in error.problems]
-                fixes[file] = sorted({fix for problem in error.problems for fix in problem.fixes})
+            problems = error.problems if isinstance(error, ScenarioError) else []
+            record.state, record.reasons = "ERROR", list(map(str, problems)) or str(error).splitlines()
+            fixes[file] = sorted({fix for problem in problems for fix in problem.fixes})
     if len(valid) == len(records):
         warn_of_unused(overrides, stack_scenarios)
 

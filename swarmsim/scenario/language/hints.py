@@ -48,6 +48,7 @@ SYNONYMS = (
     Synonym("upgrade", {"update": ...}),
     Synonym("block, firewall", {"partition": ...}, "`partition` blocks all ports, unless you add `port`"),
     Synonym("crash: random", {"crash": "one of nodes"}, "`one of workers` spares the managers"),
+    Synonym("slow_disk, disk_slow", {"disk": ..., "is": "slow"}),
     Synonym("packet_loss", {"loss": ...}),
     # settings of verbs
     Synonym("latency, delay", {"by": ...}),
@@ -60,6 +61,7 @@ SYNONYMS = (
     Synonym("on, from", {"via": ...}, "`via` is the node that receives the command"),
     Synonym("from, to", {"peers": ...}, "`peers` affects both directions, unless you add `direction`"),
     Synonym("refused: true", {"refused": "not a swarm manager"}, _REFUSED),
+    Synonym("oneway: true, one_way: true", {"direction": "out"}, "`in` drops the packets to the nodes instead"),
     Synonym("mttf", {"mtbf": ...}),
     Synonym("retries", {"retry": ...}, "`retry` is a duration, not a number of attempts"),
     Synonym("repeat", {"every": ...}, "`every` is the interval, and `times` the number of repetitions"),
