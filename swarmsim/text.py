@@ -1,4 +1,4 @@
-"""Formats text for messages and reports: escaping, spelling suggestions, lists of names, and tables."""
+"""Formats text for messages and reports: escaping, spelling suggestions, durations, lists of names, and tables."""
 
 from __future__ import annotations
 
@@ -138,6 +138,66 @@ def last_line(summary: str, *facts: str | None, code: int) -> str:
 def verdict_word(code: int) -> str:
     """Return the verdict of a command that is never undecided."""
     return "FAIL" if code else "PASS"
+
+
+_MINUTE, _HOUR, _DAY = 60_000_000, 3_600_000_000, 86_400_000_000  # in microseconds
+
+
+def format_seconds(us: int) -> str:
+    """Format a time for reports, such as `20 ms`, `11.1 s` or, from an hour up, `3 d 2 h 11.1 s`."""
+    if us >= _HOUR:
+        return format_exact(round(us, -5))
+    if 0 < us < 50_000:
+        return f"{max(1, round(us / 1000))} ms"
+    return f"{us / 1e6:.1f} s"
+
+
+def format_timestamp(us: int, unit: str = "") -> str:
+    """Format a time for a column: `11.100` followed by `unit` or, from an hour up, `3d02h00m11.100s`."""
+    if us < _HOUR:
+        return f"{us / 1e6:.3f}{unit}"
+    minutes, rest = divmod(round(us, -3), _MINUTE)
+    hours = f"{minutes // 1440}d{minutes // 60 % 24:02}h".removeprefix("0d")
+    return f"{hours}{minutes % 60:02}m{rest / 1e6:06.3f}s"
+
+
+def format_length(us: int) -> str:
+    """Format a measured duration: `47.6 s`, or from ten minutes up in whole seconds, such as `1 h 30 min 2 s`."""
+    return format_seconds(us) if us < 600_000_000 else format_exact(us - us % 1_000_000)
+
+
+def format_rough(us: int) -> str:
+    """Format a duration of a long run, rounded down to two units: `47.6 s`, `1 h 54 min` or `2 d 3 h`."""
+    if us < _HOUR:
+        return format_length(us)
+    return format_exact(us - us % (_MINUTE if us < _DAY else _HOUR))
+
+
+def format_day(us: int) -> str:
+    """Format a time of a long run, such as `day 131, 21:54`. A run begins on day 0."""
+    minutes = us // _MINUTE
+    return f"day {minutes // 1440}, {minutes // 60 % 24:02}:{minutes % 60:02}"
+
+
+def format_run_time(us: int) -> str:
+    """Format a duration that is often a round number: `60 s`, `47.6 s` or `1 h 30 min`."""
+    return format_length(us).replace(".0 s", " s")
+
+
+def format_exact(us: int) -> str:
+    """Format a configured duration, such as `30 s` or `1 h 30 min`. From 10 ms up, it is rounded to milliseconds."""
+    us = us if us < 10_000 else round(us, -3)
+    if 0 < us < 1_000_000:
+        return f"{us} us" if us < 1000 else f"{us / 1000:g} ms"
+    parts = []
+    if us >= 10 * _MINUTE:
+        for unit, length in ("d", _DAY), ("h", _HOUR), ("min", _MINUTE):
+            count, us = divmod(us, length)
+            if count:
+                parts.append(f"{count} {unit}")
+    if us or not parts:
+        parts.append(f"{us / 1e6:g} s")
+    return " ".join(parts)
 
 
 def time_unit(seconds: float) -> tuple[str, int]:

@@ -20,7 +20,6 @@ from typing import TYPE_CHECKING
 from swarmsim.analysis.checks import BoundExpectation, ScenarioBinding, Verdict
 from swarmsim.analysis.checks.expectations.counters import why_requests_prove_nothing
 from swarmsim.analysis.checks.expectations.recoveries import REACHABLE_WITHIN
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.checks.warnings import CONDITION, EXPECTATION, TARGET, Unused
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.entries import TimelineAction
@@ -29,7 +28,7 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.time_refs import STEADY
-from swarmsim.text import join_and
+from swarmsim.text import format_seconds, join_and
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import ClientStarted, FaultStarted, StepSent
 

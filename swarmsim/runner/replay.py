@@ -25,7 +25,6 @@ from contextlib import suppress
 from typing import Any
 
 from swarmsim.analysis.checks import FAIL, UNKNOWN, Applications, Convergence, TimelineCheck
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import ApiError, SwarmsimError
 from swarmsim.scenario.language.resolved import TimelineEntry
@@ -34,6 +33,7 @@ from swarmsim.scenario.sections.entries import is_live
 from swarmsim.scenario.steps.api_references import OUT_OF_SEQUENCE, References
 from swarmsim.scenario.steps.api_request import ApiRequest
 from swarmsim.scenario.steps.daemon.rules import Daemon
+from swarmsim.text import format_seconds
 from swarmsim.trace.events import EntryNotFired, FaultStarted, ServiceChanged, StepAnswered
 from .live import Simulation
 from .result import COMMAND_VERDICT, Result

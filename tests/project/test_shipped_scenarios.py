@@ -21,7 +21,6 @@ from matplotlib.colors import to_hex
 
 import swarmsim
 from swarmsim.analysis.checks.convergence.leadership import LeaderTracker
-from swarmsim.analysis.checks.verdict import format_length as duration
 from swarmsim.analysis.history.step_function import joint_spans
 from swarmsim.analysis.plots import lanes, replicas
 from swarmsim.analysis.plots.replicas import UNREACHABLE_FILL, choose_services
@@ -36,6 +35,7 @@ from swarmsim.cli.commands.times import parse_time
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.terminal import Line
+from swarmsim.text import format_length as duration
 from swarmsim.tools.suite.mutants import MUTANTS
 from swarmsim.tools.suite.mutate import mutate
 from swarmsim.tools.sweep.grid import run_grid

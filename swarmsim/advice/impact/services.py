@@ -12,7 +12,6 @@ from dataclasses import dataclass, field
 from functools import cache, partial
 
 from swarmsim.analysis.checks import ConvergenceWatch
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.constraints import explain_for_service
 from swarmsim.analysis.history.downtime import MIN_UPTIME
@@ -25,7 +24,7 @@ from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.docker_import.error_text import safe_simulated_error
 from swarmsim.scenario.workload.facts import LONG_DELAY
-from swarmsim.text import format_range
+from swarmsim.text import format_range, format_seconds
 from swarmsim.trace.events import StepAnswered, TaskChanged
 
 

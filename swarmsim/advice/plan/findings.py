@@ -9,7 +9,6 @@ from dataclasses import replace
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import LEVELS, Basis, Finding, Fix, Level, worst_first
 from swarmsim.advice.impact.services import Impact
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.present import CURRENT
 from swarmsim.api.specs import NO_RESOURCES, FailureAction, Replicated, UpdateOrder, monitor_period
 from swarmsim.api.values import format_duration
@@ -20,7 +19,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, describe_nodes
-from swarmsim.text import Predicate, capitalize_first, join_and, shell_quote
+from swarmsim.text import Predicate, capitalize_first, format_seconds, join_and, shell_quote
 from .already_broken import as_dropped_task, as_repeated_failure, present_findings
 from .changes import Action
 from .data import data_findings

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from functools import partial
 
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history.writers import TwoWriters
 from swarmsim.api.specs import UpdateOrder
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -15,7 +14,7 @@ from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, label_of
 from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
-from swarmsim.text import Predicate
+from swarmsim.text import Predicate, format_seconds
 from .changes import Action
 from .data import describe_sources
 from .data_use import risk_of_version

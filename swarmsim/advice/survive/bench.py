@@ -15,11 +15,11 @@ from tempfile import TemporaryDirectory
 from swarmsim.advice.findings.finding import Setting
 from swarmsim.advice.impact.services import Impact
 from swarmsim.advice.plan.planner import Plan
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, default_cases, kind_of
+from swarmsim.text import format_seconds
 from .experiment import FixExperiment
 from .findings import Survey, Surveyor, Symptom
 from .fixes import Candidate

@@ -16,14 +16,13 @@ from swarmsim.advice.findings.folding import folded_errors
 from swarmsim.advice.findings.grouping import MAX_NAMES
 from swarmsim.advice.findings.ranking import Harm
 from swarmsim.advice.findings.text import in_full
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.shapes import Shape
-from swarmsim.text import count_of, join_and, natural_key
+from swarmsim.text import count_of, format_seconds, join_and, natural_key
 from .findings import SurveyFinding, Symptom
 from .fixes import Candidate
 from .remedies import Remedy

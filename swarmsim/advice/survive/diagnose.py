@@ -24,7 +24,6 @@ from functools import cached_property
 from swarmsim.advice.impact.quorums import without_quorum
 from swarmsim.advice.impact.services import Impact, desired_tasks, rejection_error
 from swarmsim.advice.impact.unrouted import unrouted
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history.members import Membership
 from swarmsim.analysis.history.missing import final_statuses, main_phase
 from swarmsim.analysis.history.reasons import Reason
@@ -54,7 +53,7 @@ from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
 from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
-from swarmsim.text import Predicate, join_and
+from swarmsim.text import Predicate, format_seconds, join_and
 from swarmsim.trace.events import ContainerExited, ContainerFailing
 from swarmsim.world.sim.shutdown import EXIT_KILLED
 from .already_broken import already_broken

@@ -7,11 +7,10 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from swarmsim.advice.impact.services import Impact
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import kind_of
-from swarmsim.text import join_and
+from swarmsim.text import format_seconds, join_and
 from .findings import Survey, Symptom
 from .fixes import Candidate
 from .fixes.fix import as_manual

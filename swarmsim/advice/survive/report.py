@@ -14,7 +14,6 @@ from swarmsim.advice.findings.excerpts import as_mapping
 from swarmsim.advice.findings.finding import Setting
 from swarmsim.advice.impact.request_counts import describe_assumed_needs
 from swarmsim.advice.impact.services import Impact
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.specs import RestartCondition
 from swarmsim.runner.batch.record import exit_code
@@ -29,7 +28,7 @@ from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, de
 from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_service
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
-from swarmsim.text import count_of, join_and, join_commas
+from swarmsim.text import count_of, format_seconds, join_and, join_commas
 from swarmsim.trace.application import EntryPoint, PathStep
 from . import sensitivity
 from .assumptions import assumptions

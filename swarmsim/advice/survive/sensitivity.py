@@ -6,7 +6,6 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from swarmsim.advice.impact.services import Impact, impacts
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history.writers import two_writers
 from swarmsim.api.behaviour import NEVER
 from swarmsim.api.health import Health, first_verdict, health_check
@@ -18,6 +17,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import cases_by_name
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
+from swarmsim.text import format_seconds
 from .findings import Survey
 from .runs import is_unjudged_job, run_until_settled
 

@@ -8,14 +8,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from swarmsim.advice.impact.services import Impact
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.text import Predicate, capitalize_first, join_and
+from swarmsim.text import Predicate, capitalize_first, format_seconds, join_and
 from .findings import Symptom
 from .fixes import Candidate
 from .remedies import Remedy

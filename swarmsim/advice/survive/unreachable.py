@@ -12,11 +12,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from swarmsim.advice.impact.services import Impact
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.grouping import group_by
 from swarmsim.scenario.compose.findings import Category
 from swarmsim.scenario.survival.failure_cases import kind_of
-from swarmsim.text import join_and
+from swarmsim.text import format_seconds, join_and
 from .findings import Symptom
 from .remedies import Remedy
 from .report import Report, time_unreachable

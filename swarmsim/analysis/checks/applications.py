@@ -10,11 +10,12 @@ from collections.abc import Sequence
 
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState, UpdateState
 from swarmsim.api.values import Micros, format_duration
+from swarmsim.text import format_seconds
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .convergence.bound import ConvergenceBound
 from .convergence.problems import MAX_REASONS
-from .verdict import FAIL, PASS, UNKNOWN, Broken, EntryToCheck, Handlers, Verdict, format_seconds, merge_handlers
+from .verdict import FAIL, PASS, UNKNOWN, Broken, EntryToCheck, Handlers, Verdict, merge_handlers
 from .violation import Violation, violation
 
 

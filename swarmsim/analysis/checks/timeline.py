@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros
+from swarmsim.text import format_seconds
 from swarmsim.trace.events import (
     ClientStarted,
     EntryNotFired,
@@ -20,7 +21,7 @@ from swarmsim.trace.events import (
 )
 from swarmsim.trace.recorder import Recorded
 from .stopped_rounds import StoppedRounds
-from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, EntryToCheck, Handlers, State, Verdict, format_seconds
+from .verdict import FAIL, NOTHING_SEEN, PASS, UNKNOWN, EntryToCheck, Handlers, State, Verdict
 from .violation import Violation, violation
 
 

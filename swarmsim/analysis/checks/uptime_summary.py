@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import ceil
 
-from swarmsim.text import count_of, join_and
+from swarmsim.text import count_of, format_day, format_rough, format_seconds, join_and
 from swarmsim.trace.application import PathStep, RequestPath
 from ..history import History, View
 from ..history.down_causes import causes_in, main_cause, shares, time_by_cause, time_by_entry
@@ -17,7 +17,6 @@ from ..history.paths import service_down
 from ..history.reasons import Reason
 from ..history.step_function import FOREVER, Period
 from ..history.uptime import LEADER, Subject, Uptime, count_starts_without_data, format_uptime, services_of
-from .verdict import format_day, format_rough, format_seconds
 
 #: Has parentheses, because a service may be named `leader`.
 LEADER_LABEL = "(leader)"

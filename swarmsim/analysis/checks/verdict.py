@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import field
 from enum import StrEnum
@@ -13,8 +12,8 @@ from typing import Any, NamedTuple
 
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.records import dataclass
-from swarmsim.api.values import UNITS, Micros, format_duration
-from swarmsim.text import count_of
+from swarmsim.api.values import Micros
+from swarmsim.text import count_of, format_seconds, format_timestamp
 from swarmsim.trace.recorder import Recorded
 from .violation import Violation
 
@@ -219,54 +218,6 @@ def count_checks(verdicts: Sequence[Verdict], state: str, expected: Collection[s
     count = sum(verdict.state == state for verdict in verdicts)
     ending = {"PASS": "", "FAIL": " failed", "UNKNOWN": " undecided"}[state]
     return f"{count} of {count_of(len(verdicts), 'check')}{ending}"
-
-
-def format_seconds(us: Micros) -> str:
-    """Format a time for reports, such as `20 ms`, `11.1 s` or, from an hour up, `3 d 2 h 11.1 s`."""
-    if us >= UNITS["h"]:
-        return format_exact(round(us, -5))
-    if 0 < us < 50_000:
-        return f"{max(1, round(us / 1000))} ms"
-    return f"{us / 1e6:.1f} s"
-
-
-def format_timestamp(us: Micros, unit: str = "") -> str:
-    """Format a time for a column: `11.100` followed by `unit` or, from an hour up, `3d02h00m11.100s`."""
-    if us < UNITS["h"]:
-        return f"{us / 1e6:.3f}{unit}"
-    minutes, rest = divmod(round(us, -3), UNITS["m"])
-    hours = f"{minutes // 1440}d{minutes // 60 % 24:02}h".removeprefix("0d")
-    return f"{hours}{minutes % 60:02}m{rest / 1e6:06.3f}s"
-
-
-def format_length(us: Micros) -> str:
-    """Format a measured duration: `47.6 s`, or from ten minutes up in whole seconds, such as `1 h 30 min 2 s`."""
-    return format_seconds(us) if us < 600_000_000 else format_exact(us - us % 1_000_000)
-
-
-def format_rough(us: Micros) -> str:
-    """Format a duration of a long run, rounded down to two units: `47.6 s`, `1 h 54 min` or `2 d 3 h`."""
-    if us < UNITS["h"]:
-        return format_length(us)
-    return format_exact(us - us % UNITS["m" if us < UNITS["d"] else "h"])
-
-
-def format_day(us: Micros) -> str:
-    """Format a time of a long run, such as `day 131, 21:54`. A run begins on day 0."""
-    minutes = us // UNITS["m"]
-    return f"day {minutes // 1440}, {minutes // 60 % 24:02}:{minutes % 60:02}"
-
-
-def format_run_time(us: Micros) -> str:
-    """Format a duration that is often a round number: `60 s`, `47.6 s` or `1 h 30 min`."""
-    return format_length(us).replace(".0 s", " s")
-
-
-def format_exact(us: Micros) -> str:
-    """Format a configured duration, such as `30 s` or `1 h 30 min`. From 10 ms up, it is rounded to milliseconds."""
-    us = us if us < 10_000 else round(us, -3)
-    parts = re.findall(r"([\d.]+)([a-z]+)", format_duration(us))  # `1h30m` gives (1, h) and (30, m)
-    return " ".join(f"{number} {'min' if unit == 'm' else unit}" for number, unit in parts)
 
 
 def format_counts(counts: Counts) -> str:

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
+from swarmsim.text import format_seconds
 from swarmsim.trace.events import StepSent, TaskChanged
 from ..checks import PASS, UNKNOWN, TimelineCheck, Verdict
 from ..checks.convergence import slots
@@ -18,7 +19,6 @@ from ..checks.convergence.activity import services_left_at_zero
 from ..checks.convergence.limits import MAX_COMPONENT_WAIT
 from ..checks.convergence.roles import MANAGER_NOT_MEMBER, WRONG_ROLE
 from ..checks.outcome import Outcome
-from ..checks.verdict import format_seconds
 from ..checks.violation import Violation, violation
 from ..invariants.end_conditions import NODE_DOWN, absent_nodes, end_problems, is_healed
 from ..invariants.interference import is_own_disturbance, unavailable_nodes

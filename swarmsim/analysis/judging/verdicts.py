@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from swarmsim.text import format_seconds
 from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
 from ..checks.convergence.problems import first_reasons
 from ..checks.expectations.cause_texts import because_of
 from ..checks.expectations.caveats import UNDECIDED, UNREACHABLE
 from ..checks.outcome import EXPECTED, Outcome
-from ..checks.verdict import INVARIANTS, STRICT, Broken, format_seconds
+from ..checks.verdict import INVARIANTS, STRICT, Broken
 from ..checks.violation import Violation, violation
 from ..checks.warnings import MISSED, NORMAL_IF_GENERATED
 from ..history import View

@@ -14,10 +14,9 @@ from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
 
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of
+from swarmsim.text import count_of, format_length
 from swarmsim.trace.recorder import Trace
 from ..checks.expectations.outage_summary import OutageSummary
-from ..checks.verdict import format_length
 from ..history import History, ServiceOutage, StepFunction, read
 from ..history.downtime import Downtime, read_downtime
 from ..history.services import ServiceHistory

@@ -12,10 +12,10 @@ from matplotlib.axes import Axes
 from matplotlib.transforms import ScaledTranslation
 
 from swarmsim.api.values import Micros
+from swarmsim.text import format_seconds
 from swarmsim.trace.recorder import Trace
 from ..checks.heading import Heading, make_heading
 from ..checks.result import RunResult
-from ..checks.verdict import format_seconds
 from ..history import History, read
 from ..history.long_runs import LONG_RUN, is_long
 from . import style

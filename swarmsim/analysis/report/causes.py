@@ -13,13 +13,22 @@ from swarmsim.api.values import Micros
 from swarmsim.blocks import block_lines
 from swarmsim.errors import SwarmsimError
 from swarmsim.swarm.agent.session import BACKOFF_MAX, RPC_TIMEOUT
-from swarmsim.text import count_of, format_names, join_and, suggest, wrap
+from swarmsim.text import (
+    count_of,
+    format_exact,
+    format_names,
+    format_seconds,
+    format_timestamp,
+    join_and,
+    suggest,
+    wrap,
+)
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import ConvergenceWatch, FailingContainers, dispatch_events
 from ..checks.expectations.cause_texts import because_of, describe_duplicates_at
 from ..checks.expectations.outage_texts import explain_outage
-from ..checks.verdict import INVARIANTS, Verdict, format_exact, format_seconds, format_timestamp
+from ..checks.verdict import INVARIANTS, Verdict
 from ..history import History, View
 from ..history.downtime import outage_periods
 from ..history.leaderless import faults_behind

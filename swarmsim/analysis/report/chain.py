@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
+from swarmsim.text import format_seconds
 from swarmsim.trace.events import (
     ComponentCommand,
     HeartbeatExpired,
@@ -22,7 +23,6 @@ from swarmsim.trace.events import (
     TaskChanged,
 )
 from swarmsim.trace.recorder import Recorded
-from ..checks.verdict import format_seconds
 from ..history import History
 from ..history.elections import Timeout
 from .partitions import explain_partitions

@@ -16,9 +16,8 @@ from swarmsim.api.states import NodeState
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.scenario.language.selectors import NodeNames, SelectorList
 from swarmsim.terminal import Line
-from swarmsim.text import align_table, wrap
+from swarmsim.text import align_table, format_timestamp, wrap
 from swarmsim.trace.events import FaultStarted
-from ..checks.verdict import format_timestamp
 from ..history import History
 from ..history.nodes import RaftRole
 

@@ -14,10 +14,9 @@ from math import isnan
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.text import align_table, wrap
+from swarmsim.text import align_table, format_seconds, format_timestamp, wrap
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded, Trace, to_json_value
-from ..checks.verdict import format_seconds, format_timestamp
 from ..history import History, View
 from ..history.metrics import METRICS, UPTIME, Reading
 from .chain import chain

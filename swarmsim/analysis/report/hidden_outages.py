@@ -17,10 +17,9 @@ from typing import NamedTuple
 
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.text import join_and
+from swarmsim.text import format_seconds, join_and
 from swarmsim.trace.events import ContainerExited, ContainerHealthChanged
 from swarmsim.trace.routes import Obstacle
-from ..checks.verdict import format_seconds
 from ..history import History, View
 from ..history.downtime import outage_periods
 from ..history.reasons import Reason, Status, TaskRecord

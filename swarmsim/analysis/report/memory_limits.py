@@ -13,10 +13,9 @@ from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.values import format_size
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.steps.update import Update
-from swarmsim.text import join_and
+from swarmsim.text import format_seconds, join_and
 from swarmsim.trace.events import ContainerExited, ContainerStarted, StepSent
 from swarmsim.trace.recorder import Trace
-from ..checks.verdict import format_seconds
 
 
 def overcommitted(scenario: Any, trace: Trace) -> list[str]:

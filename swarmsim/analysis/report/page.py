@@ -15,13 +15,22 @@ from swarmsim.api.objects import LINUX
 from swarmsim.scenario.compose.origin import has_measured_times
 from swarmsim.scenario.run_spec import describe_assumed_cluster, describe_stand_ins
 from swarmsim.terminal import Line, print_lines
-from swarmsim.text import align_table, capitalize_first, count_of, join_and, last_line, wrap
+from swarmsim.text import (
+    align_table,
+    capitalize_first,
+    count_of,
+    format_rough,
+    format_run_time,
+    join_and,
+    last_line,
+    wrap,
+)
 from ..checks.expectations.outage_summary import OutageSummary
 from ..checks.outcome import Outcome
 from ..checks.reservations import find_reservations
 from ..checks.result import RunResult
 from ..checks.uptime_summary import describe_lowest
-from ..checks.verdict import count_checks, format_rough, format_run_time
+from ..checks.verdict import count_checks
 from ..history import History
 from ..history.constraints import explain_unplaced_services
 from ..history.long_runs import is_long

@@ -6,8 +6,8 @@ import re
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros
+from swarmsim.text import format_seconds
 from swarmsim.trace.events import ComponentCommand, FaultEnded, FaultStarted, StepSent
-from ..checks.verdict import format_seconds
 from ..history import History
 
 

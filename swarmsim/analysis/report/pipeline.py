@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import format_names, natural_key, suggest, wrap
-from ..checks.verdict import format_timestamp
+from swarmsim.text import format_names, format_timestamp, natural_key, suggest, wrap
 from ..history import History
 from ..history.tasks import TaskHistory
 from .columns import WIDTH

@@ -7,9 +7,8 @@ from typing import NamedTuple
 
 from swarmsim.api.values import format_duration
 from swarmsim.terminal import Line
-from swarmsim.text import count_of
+from swarmsim.text import count_of, format_seconds
 from swarmsim.trace.events import ClientStarted
-from ..checks.verdict import format_seconds
 from ..history import History
 from ..history.requests import ClientRequests
 from ..history.step_function import Period

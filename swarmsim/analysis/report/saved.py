@@ -9,6 +9,7 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
+from swarmsim.text import format_seconds
 from swarmsim.trace.application import Application
 from swarmsim.trace.recorder import Trace
 from swarmsim.trace.saved import SavedTrace, file_lines
@@ -19,7 +20,7 @@ from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
 from ..checks.safety.raft_safety import RaftSafety
 from ..checks.safety.task_transitions import TaskTransitions
-from ..checks.verdict import FAIL, UNKNOWN, Broken, Explanation, State, Verdict, format_seconds
+from ..checks.verdict import FAIL, UNKNOWN, Broken, Explanation, State, Verdict
 from ..checks.violation import Violation
 from ..history.long_runs import is_long
 from .lost_data import find_missing_data

@@ -15,8 +15,8 @@ from functools import cache
 from typing import Any, get_type_hints
 
 from swarmsim.api.values import Micros
+from swarmsim.text import format_seconds
 from swarmsim.trace import events as ev
-from ..checks.verdict import format_seconds
 from ..history.stages import StageAction, StoreChange
 
 SENTENCES: dict[type, str] = {

@@ -12,10 +12,9 @@ from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.terminal import Line
-from swarmsim.text import count_of, join_and, join_commas, wrap
+from swarmsim.text import count_of, format_length, format_seconds, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
 from ..checks.expectations.cause_texts import describe_duplicate
-from ..checks.verdict import format_length, format_seconds
 from ..history import Downtime, History
 from ..history.missing import describe_missing, outage_phases, shortfall
 from ..history.nodes import NodeHistory

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros
-from ..checks.verdict import format_seconds
+from swarmsim.text import format_seconds
 from ..history import History
 from ..history.downtime import MIN_UPTIME
 from ..history.missing import main_obstacle

@@ -14,11 +14,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from swarmsim.blocks import block_lines
-from swarmsim.text import count_of
+from swarmsim.text import count_of, format_timestamp
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced
 from swarmsim.trace.recorder import Recorded, Trace
 from ..checks.expectations.evaluation import EXPECTATION
-from ..checks.verdict import Explanation, Verdict, format_timestamp
+from ..checks.verdict import Explanation, Verdict
 from ..history import History
 from ..history.constraints import explain_for_service, explain_for_task
 from ..history.missing import shortfall

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from swarmsim.text import count_of, join_and
+from swarmsim.text import count_of, format_seconds, join_and
 from ..checks.outcome import Finding
-from ..checks.verdict import Verdict, format_seconds
+from ..checks.verdict import Verdict
 from ..history import History
 from ..report.end_states import end_states
 from ..report.requests import describe_lost_requests

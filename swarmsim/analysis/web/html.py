@@ -22,14 +22,14 @@ from importlib.resources import files
 from string import Template
 from typing import Any, NamedTuple
 
-from swarmsim.text import capitalize_first, natural_key
+from swarmsim.text import capitalize_first, format_run_time, format_timestamp, natural_key
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
 from ..checks.explanations import explain_all
 from ..checks.outcome import Finding
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
-from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict, format_run_time, format_timestamp
+from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict
 from ..history import History
 from ..history.long_runs import is_long
 from ..report.columns import format_cell, short_names

@@ -11,8 +11,8 @@ from html import escape
 
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import UNITS, Micros
+from swarmsim.text import format_day, format_rough
 from ..checks.uptime_summary import describe_cause, describe_lowest, describe_uptime, name_of, notes
-from ..checks.verdict import format_day, format_rough
 from ..history import History
 from ..history.down_causes import causes_in, main_cause
 from ..history.long_runs import entry_points_by_downtime, mark_height, measured_uptime, services_by_downtime

@@ -60,7 +60,7 @@ def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | 
     if not sys.stderr.isatty():
         yield None
         return
-    from swarmsim.analysis.checks.verdict import format_length, format_run_time
+    from swarmsim.text import format_length, format_run_time
 
     at = 0  # the simulated time of the latest event
     started = time.perf_counter()

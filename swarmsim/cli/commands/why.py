@@ -94,12 +94,12 @@ def _explain_swarm(dump: list[str], subject: str | None, json_: str | None, forc
 
 
 def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str | None, seed: int | None) -> None:
-    from swarmsim.analysis.checks.verdict import format_seconds
     from swarmsim.analysis.history import History
     from swarmsim.analysis.report.columns import wrap_each
     from swarmsim.analysis.report.why import full_name
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.swarm.manager.scheduler.obstacles import explain_pending
+    from swarmsim.text import format_seconds
     from swarmsim.tools.judged_run import run
     from swarmsim.trace.reader import is_trace_file
     from .explanations import explain_subject

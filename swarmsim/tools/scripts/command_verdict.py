@@ -21,12 +21,12 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.analysis.judging.generated_text import Patterns, generalize
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.schema import CommandConfig
+from swarmsim.text import format_seconds
 from ..serve.write_log import SentWrite
 from .deployments import Problem
 from .records import FinishedCommand

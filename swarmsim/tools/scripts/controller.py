@@ -9,14 +9,14 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict, format_seconds
+from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import violation
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.scenario.loader import Scenario
-from swarmsim.text import count_of
+from swarmsim.text import count_of, format_seconds
 from .records import FinishedCommand, last_lines
 
 #: Without `duration`, a controller has this long to react after the last entry and the last deadline.

@@ -15,7 +15,7 @@ from dataclasses import replace
 from math import ceil
 from typing import Any
 
-from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict, format_exact
+from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import violation
 from swarmsim.analysis.judging.commits import OBJECT, Commit
 from swarmsim.analysis.judging.end_state import PROGRAM, Program
@@ -30,6 +30,7 @@ from swarmsim.api.values import UNITS, Micros, format_duration, format_times
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.scenario.language.schema import ProgramCrashPoint
 from swarmsim.scenario.loader import Scenario
+from swarmsim.text import format_exact
 from swarmsim.trace.events import FaultEnded, StepSent
 from ..serve.write_log import SentWrite, select_write
 from .read_points import ReadPoints, describe_read, is_at_read

@@ -12,12 +12,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import Global, Replicated, ReplicatedJob
 from swarmsim.api.states import UPDATE_PAUSED, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
+from swarmsim.text import format_seconds
 from swarmsim.trace.events import ContainerExited, ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..serve.write_log import WriteLog

@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from swarmsim.analysis.checks import Applications, Convergence
-from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict, format_seconds
+from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.runner.run import run
 from swarmsim.runner.unused import unused_images
-from swarmsim.text import join_commas
+from swarmsim.text import format_seconds, join_commas
 from .command_verdict import Judge
 from .controller import with_controller
 from .records import CommandRun

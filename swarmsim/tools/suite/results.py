@@ -13,12 +13,11 @@ from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.checks.reservations import CAVEAT, WARNING
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.checks.warnings import EXPECTATION, Unused, unused_in_all
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
-from swarmsim.text import count_of, join_and
+from swarmsim.text import count_of, format_seconds, join_and
 
 if TYPE_CHECKING:
     from .crash_point_report import CrashPoints

@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from swarmsim.analysis.checks.uptime_summary import SCOPE, describe_shares
-from swarmsim.analysis.checks.verdict import format_rough
 from swarmsim.api.grouping import group_by
 from swarmsim.api.values import format_duration
 from swarmsim.blocks import paragraph
 from swarmsim.scenario.language.schema import TEN_YEARS
-from swarmsim.text import count_of, join_and
+from swarmsim.text import count_of, format_rough, join_and
 from .dense_runs import MIN_UNSEEN
 from .formatting import format_estimate, format_number, format_time, format_time_estimate
 from .grid_results import MIN_MTBFS, SweepGrid, Variant

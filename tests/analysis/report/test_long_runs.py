@@ -10,13 +10,13 @@ from matplotlib.colors import to_rgb
 from matplotlib.image import imread
 
 import swarmsim
-from swarmsim.analysis.checks.verdict import format_seconds, format_timestamp
 from swarmsim.analysis.plots import status
 from swarmsim.analysis.plots.sweep import Dimension
 from swarmsim.analysis.plots.yearly_downtime import Bar, downtime_figure
 from swarmsim.analysis.report.page import full_lines, report_lines
 from swarmsim.cli.commands.times import parse_time
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.text import format_seconds, format_timestamp
 from swarmsim.tools.suite.results import FileReport
 from swarmsim.tools.suite.runs import run_one
 from tests.analysis.plots.test_every_run import cut_off, overlaps, texts

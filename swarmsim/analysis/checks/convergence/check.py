@@ -30,22 +30,11 @@ from swarmsim.api import task_state
 from swarmsim.api.constraints import ConstraintError, matches, parse_constraints
 from swarmsim.api.states import UPDATE_IN_PROGRESS, Availability, NodeState
 from swarmsim.api.values import Micros
+from swarmsim.text import format_length, format_seconds
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .. import related
-from ..verdict import (
-    FAIL,
-    PASS,
-    UNKNOWN,
-    BoundExpectation,
-    Explanation,
-    Handlers,
-    State,
-    Verdict,
-    format_length,
-    format_seconds,
-    merge_handlers,
-)
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, Handlers, State, Verdict, merge_handlers
 from ..violation import SlotKey, Violation, violation
 from .activity import MAX_ACTIVE_TIME
 from .bound import SECOND, ConvergenceBound

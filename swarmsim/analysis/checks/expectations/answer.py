@@ -10,17 +10,9 @@ from swarmsim.analysis.history.nodes import NodeHistory
 from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES
+from swarmsim.text import format_run_time, format_seconds
 from ..related import Disturbance
-from ..verdict import (
-    UNKNOWN,
-    BoundExpectation,
-    Counts,
-    Explanation,
-    State,
-    format_counts,
-    format_run_time,
-    format_seconds,
-)
+from ..verdict import UNKNOWN, BoundExpectation, Counts, Explanation, State, format_counts
 from .recoveries import RecoveryPeriod
 
 

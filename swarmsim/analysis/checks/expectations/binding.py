@@ -14,7 +14,8 @@ from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.time_refs import TimeRef
-from ..verdict import Batch, BoundExpectation, EntryToCheck, format_seconds
+from swarmsim.text import format_seconds
+from ..verdict import Batch, BoundExpectation, EntryToCheck
 
 _NEED_ROUTES = ("reachable_within", "serving", "lost")
 #: Routes and requests are computed from the trace, which has the faults but not the settings of the network.

@@ -13,9 +13,8 @@ from swarmsim.analysis.history.reasons import Reason, View
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.analysis.history.unsuitable import describe_unsuitable
 from swarmsim.api.values import Micros
-from swarmsim.text import join_and
+from swarmsim.text import format_length, format_run_time, format_seconds, join_and
 from swarmsim.trace.events import ContainerExited, ContainerFailing, FaultStarted, HostCrashed, StateRestored
-from ..verdict import format_length, format_run_time, format_seconds
 
 #: The reasons whose own text does not complete "a replica was ...".
 _STATES = {

@@ -7,9 +7,9 @@ from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.analysis.history.traffic import SERVED, service_of
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of, join_and
+from swarmsim.text import count_of, format_length, format_seconds, join_and
 from swarmsim.trace.events import ContainerStarted, EndpointDropped
-from ..verdict import BoundExpectation, Explanation, format_length, format_seconds
+from ..verdict import BoundExpectation, Explanation
 from .answer import counts_of, describe_timing, describe_wanted
 from .outage_texts import explain_outage
 from .state_texts import (

@@ -9,9 +9,9 @@ from swarmsim.analysis.history.requests import ClientRequests
 from swarmsim.analysis.history.step_function import FOREVER, Period, merge_periods, period_at
 from swarmsim.analysis.history.traffic import SERVED
 from swarmsim.api.values import Micros
-from swarmsim.text import capitalize_first
+from swarmsim.text import capitalize_first, format_seconds
 from swarmsim.trace.disturbs import Disturbs
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds, in_counts
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, in_counts
 from .answer import Answer, Property, counts_of, empty_period, service_in
 from .cause_texts import describe_ignored_faults
 from .caveats import UNREACHABLE

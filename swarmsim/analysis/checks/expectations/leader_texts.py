@@ -10,9 +10,8 @@ from swarmsim.analysis.history.members import quorum_size
 from swarmsim.analysis.history.nodes import RaftRole
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.values import Micros
-from swarmsim.text import capitalize_first, join_and, natural_key
+from swarmsim.text import capitalize_first, format_length, format_seconds, join_and, natural_key
 from swarmsim.trace.events import ConnectionDelayed, NodeLeft, NodeStopped
-from ..verdict import format_length, format_seconds
 from .cause_texts import because_of
 
 #: The time from the return of a quorum to a leader gets a sentence if it is longer than this.

@@ -15,9 +15,9 @@ from swarmsim.api.grouping import group_by
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
-from swarmsim.text import capitalize_first, count_of, join_and
+from swarmsim.text import capitalize_first, count_of, format_length, format_seconds, join_and
 from ..convergence.bound import SECOND
-from ..verdict import BoundExpectation, Explanation, format_length, format_seconds
+from ..verdict import BoundExpectation, Explanation
 from .answer import Answer, counts_of, describe_timing, describe_wanted, outage_view, service_in
 from .cause_texts import MAX_TARGETS, describe_duplicates_at
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans, worst_value

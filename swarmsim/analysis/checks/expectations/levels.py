@@ -33,9 +33,9 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.crash_loops import TimedContainer
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.values import Micros
-from swarmsim.text import join_and
+from swarmsim.text import format_seconds, join_and
 from .. import related
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation
 from .answer import Answer, Property, empty_period
 from .hidden_effects import entries_hiding_span
 from .later_entries import LaterEntries

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from swarmsim.analysis.history import History, ServiceOutage, View
 from swarmsim.analysis.history.downtime import time_at_lowest
 from swarmsim.api.values import Micros
-from ..verdict import format_length
+from swarmsim.text import format_length
 
 
 class OutageSummary(NamedTuple):

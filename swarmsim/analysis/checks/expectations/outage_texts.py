@@ -17,7 +17,7 @@ from swarmsim.analysis.history.step_function import Period, joint_spans, period_
 from swarmsim.analysis.history.unsuitable import Unsuitability
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_size
-from swarmsim.text import capitalize_first, join_and
+from swarmsim.text import capitalize_first, format_length, format_seconds, join_and
 from swarmsim.trace.events import (
     ContainerExited,
     ContainerFailing,
@@ -28,7 +28,6 @@ from swarmsim.trace.events import (
     TaskNotPlaced,
 )
 from swarmsim.trace.recorder import Recorded
-from ..verdict import format_length, format_seconds
 from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss, shorten_error
 from .leader_texts import explain_quorum
 from .outage_summary import OutageSummary

@@ -19,11 +19,11 @@ from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.states import Availability
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PER_NODE
-from swarmsim.text import join_and
+from swarmsim.text import format_seconds, join_and
 from swarmsim.trace.events import TaskPlaced
 from swarmsim.trace.recorder import Recorded
 from .. import related
-from ..verdict import FAIL, BoundExpectation, format_seconds
+from ..verdict import FAIL, BoundExpectation
 from .answer import Answer, counts_of, describe_wanted, outage_view
 from .levels import LevelProperty, is_counted
 from .quantity import Quantity, Wording

@@ -9,8 +9,8 @@ from swarmsim.analysis.history.downtime import outage_periods
 from swarmsim.analysis.history.outage_causes import outage_causes
 from swarmsim.analysis.history.step_function import FOREVER, Period, period_at
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of, join_and
-from ..verdict import BoundExpectation, Explanation, format_length, format_run_time, format_seconds
+from swarmsim.text import count_of, format_length, format_run_time, format_seconds, join_and
+from ..verdict import BoundExpectation, Explanation
 from .answer import Answer
 from .cause_texts import describe_fault_end
 from .caveats import loses_requests

@@ -28,10 +28,10 @@ from swarmsim.analysis.history.outage_causes import event_behind
 from swarmsim.analysis.history.starts import MAX_DISPATCH_TIME
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans
 from swarmsim.api.values import Micros
-from swarmsim.text import join_and
+from swarmsim.text import format_seconds, join_and
 from swarmsim.trace.events import StoreTurnedBack
 from .. import related
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_seconds
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation
 from .answer import Answer, Property, empty_period
 from .cause_texts import describe_fault_end, describe_further_causes
 from .caveats import (

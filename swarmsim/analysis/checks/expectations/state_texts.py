@@ -10,7 +10,7 @@ from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.states import NodeState, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of
+from swarmsim.text import count_of, format_length, format_run_time, format_seconds
 from swarmsim.trace.events import (
     HeartbeatExpired,
     RestartRefused,
@@ -18,7 +18,6 @@ from swarmsim.trace.events import (
     TaskNotPlaced,
 )
 from .. import related
-from ..verdict import format_length, format_run_time, format_seconds
 from .cause_texts import describe_entry, shorten_error
 from .leader_texts import explain_leaderless
 from .outage_texts import explain_outage, explain_shortage

@@ -31,10 +31,10 @@ from swarmsim.analysis.history.uptime import (
 )
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.values import UNITS, Micros
-from swarmsim.text import count_of, join_and
+from swarmsim.text import count_of, format_rough, format_seconds, join_and
 from swarmsim.trace.application import PathStep, RequestPath
 from ..uptime_summary import describe_guesses, describe_longest, describe_lost_data, describe_with_stores, name_of
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, State, format_rough, format_seconds
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, State
 from .answer import Answer, Property, empty_period
 from .caveats import NO_DATA, NOT_DESIRED, OTHER_SERVICE_DOWN, UNDECIDED, UNREACHABLE
 

@@ -12,9 +12,9 @@ from collections.abc import Callable, Sequence
 from itertools import groupby, pairwise
 from typing import Any
 
-from swarmsim.analysis.checks.verdict import Broken, format_seconds
+from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of, join_and
+from swarmsim.text import count_of, format_seconds, join_and
 from swarmsim.trace import events as ev
 from .lines import NoteGroup
 from .notes import FaultNote, StepNote

@@ -11,10 +11,10 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
-from swarmsim.analysis.checks.verdict import Broken, format_seconds
+from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.analysis.history.long_runs import LONG_RUN
 from swarmsim.api.values import Micros
-from swarmsim.text import join_and, natural_key
+from swarmsim.text import format_seconds, join_and, natural_key
 from swarmsim.trace import events as ev
 from .notes import (
     FaultNote,

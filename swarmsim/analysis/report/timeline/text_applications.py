@@ -8,10 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from swarmsim.analysis.checks.verdict import format_exact
 from swarmsim.analysis.history import History
 from swarmsim.api.values import format_size
-from swarmsim.text import join_and
+from swarmsim.text import format_exact, join_and
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..phrases import for_count

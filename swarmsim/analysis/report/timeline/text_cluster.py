@@ -9,7 +9,6 @@ from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 
-from swarmsim.analysis.checks.verdict import format_exact, format_seconds
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
 from swarmsim.analysis.history.members import gone_members
@@ -17,7 +16,7 @@ from swarmsim.analysis.history.nodes import RaftRole
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.text import join_and, join_commas, natural_key
+from swarmsim.text import format_exact, format_seconds, join_and, join_commas, natural_key
 from swarmsim.trace import events as ev
 from ..phrases import for_count, format_range, format_times
 from .lines import NoteGroup, last_suffix

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.analysis.checks.convergence.check import describe_loop
-from swarmsim.analysis.checks.verdict import Broken, format_exact, format_seconds
+from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.entries import describe_command, format_groups, format_step, format_targets
 from swarmsim.analysis.history.members import gone_members
@@ -16,7 +16,7 @@ from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB, Fault
-from swarmsim.text import count_of, join_and, join_commas
+from swarmsim.text import count_of, format_exact, format_seconds, join_and, join_commas
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..images import describe_digest_changes

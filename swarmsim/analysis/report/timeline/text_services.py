@@ -8,13 +8,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from swarmsim.analysis.checks.verdict import format_seconds
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.services import ReplicaLevel
 from swarmsim.analysis.history.tasks import TaskHistory
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.text import join_and, join_commas, natural_key
+from swarmsim.text import format_seconds, join_and, join_commas, natural_key
 from swarmsim.trace.events import ClientSaid, ComponentCommand, ContainerExited, ContainerStarted, StepSent, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..phrases import cause_name, for_count, format_range

@@ -9,7 +9,6 @@ import re
 from collections import Counter
 from collections.abc import Sequence
 
-from swarmsim.analysis.checks.verdict import format_exact
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.constraints import explain_for_task
 from swarmsim.analysis.history.expired_waits import ExpiredWait
@@ -17,7 +16,7 @@ from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.text import join_and, join_commas, natural_key
+from swarmsim.text import format_exact, join_and, join_commas, natural_key
 from swarmsim.trace.events import RestartRefused, RestartScheduled, TaskNotAllocated, TaskNotPlaced, TaskPlaced
 from ..lost_data import MissingData
 from ..phrases import ONE_MINUTE_LIMIT, for_count, with_short_digests
