@@ -50,9 +50,10 @@ class Shortfall(NamedTuple):
 
 
 class Phase(NamedTuple):
-    name: str
+    name: str  # a code, such as `detection`
     reason: Reason
     length: Micros
+    phrase: str  # for a reader, such as `noticing that w1 was off`
 
 
 def shortfall(history: History, name: str, at: Micros, view: View = View.AVAILABLE) -> Shortfall | None:
@@ -114,11 +115,17 @@ def outage_phases(history: History, name: str, outage: ServiceOutage) -> list[Ph
     phases: dict[str, Phase] = {}
     may_move = history.services.by_name[name].mode != "global"
     for period, status in outage_statuses(history, name, Period(outage.since, outage.until)):
-        # A leader replaces such a task as soon as it notices that the node is off.
-        is_unnoticed = status.reason is Reason.NODE_OFF and may_move and not _lacks_leader(history, period.since)
-        label = "detection" if is_unnoticed else status.phase
-        phase = phases.get(label) or Phase(label, status.reason, 0)
-        phases[phase.name] = phase._replace(length=phase.length + period.length)
+        label, phrase = status.phase, status.with_names(status.reason.phrase)
+        # A leader replaces the task of a lost node as soon as it notices the loss.
+        if may_move and not _lacks_leader(history, period.since):
+            if status.reason is Reason.NODE_OFF:
+                label, phrase = "detection", f"noticing that {status.event.event.node} was off"
+            elif status.reason is Reason.CUT_OFF:
+                phrase = "noticing that a node was cut off"
+        phase = phases.get(label) or Phase(label, status.reason, 0, phrase)
+        if phrase != phase.phrase:
+            phrase = "noticing the failures" if label == "detection" else status.reason.phrase
+        phases[label] = phase._replace(length=phase.length + period.length, phrase=phrase)
     return list(phases.values())
 
 

@@ -14,46 +14,59 @@ from .step_function import StepFunction
 
 
 class Reason(Enum):
-    """The state of a replica. `phase` names it as a part of an outage, and `text` follows a number of replicas."""
+    """The state of a replica.
+
+    `phase` is its code as a part of an outage, for JSON. `text` follows a number of replicas. `phrase` says how the
+    time was spent, and follows a duration or the word "mostly"; it defaults to `text`.
+    """
 
     # These four are available, and are listed best first.
-    SERVING = "brief recoveries", "serving"
-    FINISHED = "brief recoveries", "finished"
-    SOME_ROUTES = "no route", "unreachable from some nodes"
-    NO_ROUTE = "no route", "unreachable"
+    SERVING = "brief recoveries", "serving", "running briefly between failures"
+    FINISHED = "brief recoveries", "finished", "running briefly between failures"
+    SOME_ROUTES = "no route", "unreachable from some nodes", "waiting for a network route"
+    NO_ROUTE = "no route", "unreachable", "waiting for a network route"
 
-    NODE_OFF = "node off", "on a node that is off"
-    CUT_OFF = "partition", "on a node that is cut off"
-    FROZEN = "node frozen", "on a node that is frozen"
-    EXITED = "detection", "exited"
-    FAILED = "detection", "failed"
-    REJECTED = "rejected tasks", "rejected"
-    STOPPING = "stop", "shutting down"
-    NOT_RESTARTED = "not restarted", "not restarted"
-    NO_NODE = "no eligible node", "without a node that it may run on"
-    NODE_DOWN = "rejoin", "waiting for its node to rejoin the swarm"
-    NODE_PAUSED = "node paused", "waiting for its paused node"
+    NODE_OFF = "node off", "on a node that is off", "waiting for a node that was off"
+    CUT_OFF = "partition", "on a node that is cut off", "waiting for the partition to end"
+    FROZEN = "node frozen", "on a node that is frozen", "waiting for a frozen node"
+    EXITED = "detection", "exited", "noticing that the container had exited"
+    FAILED = "detection", "failed", "noticing that the task had failed"
+    REJECTED = "rejected tasks", "rejected", "retrying tasks that a node rejected"
+    STOPPING = "stop", "shutting down", "stopping the old container"
+    NOT_RESTARTED = "not restarted", "not restarted", "without a replacement for the task"
+    NO_NODE = "no eligible node", "without a node that it may run on", "waiting for a node that it may run on"
+    NODE_DOWN = "rejoin", "waiting for its node to rejoin the swarm", "waiting for a node to rejoin the swarm"
+    NODE_PAUSED = "node paused", "waiting for its paused node", "waiting for a paused node"
     NO_LEADER = "no leader", "waiting for a leader"
-    NO_TASK = "scheduling", "without a task"
-    SCHEDULING = "scheduling", "not yet accepted by a node"
-    NO_ADDRESS = "no address", "not allocated"
-    PENDING = "pending", "pending"
+    NO_TASK = "scheduling", "without a task", "scheduling the task"
+    SCHEDULING = "scheduling", "not yet accepted by a node", "scheduling the task"
+    NO_ADDRESS = "no address", "not allocated", "waiting for an IP address"
+    PENDING = "pending", "pending", "waiting for a suitable node"
     RESTART_DELAY = "restart delay", "waiting for the restart delay"
-    FAILED_START = "restart delay after failed starts", "waiting for the restart delay"
-    OLD_TASK = "stop", "waiting for the old task to stop"
-    NETWORK_SYNC = "network sync with {peer}", "waiting for its node to join an overlay network"
-    PULLING = "pull", "pulling its image"
-    NO_REGISTRY = "pull during a registry fault", "pulling its image during a registry fault"
-    STARTING = "start", "starting"
-    NOT_LISTENING = "startup", "not accepting connections yet"
-    NOT_HEALTHY = "health check", "not healthy"
-    HANGING = "hang", "running but failing"
-    FAILING_SPEC = "failing spec", "running but failing"
-    NEED_UNMET = "waiting for {needs}", "running but failing"
+    FAILED_START = "restart delay after failed starts", "waiting for the restart delay", "retrying after failed starts"
+    OLD_TASK = "stop", "waiting for the old task to stop", "stopping the old container"
+    NETWORK_SYNC = (
+        "network sync with {peer}",
+        "waiting for its node to join an overlay network",
+        "waiting for a network sync with {peer}",
+    )
+    PULLING = "pull", "pulling its image", "pulling the image"
+    NO_REGISTRY = (
+        "pull during a registry fault",
+        "pulling its image during a registry fault",
+        "waiting for the registry",
+    )
+    STARTING = "start", "starting", "starting the container"
+    NOT_LISTENING = "startup", "not accepting connections yet", "waiting for the program to accept connections"
+    NOT_HEALTHY = "health check", "not healthy", "waiting for the health check to pass"
+    HANGING = "hang", "running but failing", "running a container that hung"
+    FAILING_SPEC = "failing spec", "running but failing", "running a version that fails"
+    NEED_UNMET = "waiting for {needs}", "running but failing", "waiting for {needs}"
 
-    def __init__(self, phase: str, text: str) -> None:
+    def __init__(self, phase: str, text: str, phrase: str = "") -> None:
         self.phase = phase
         self.text = text
+        self.phrase = phrase or text
 
 
 class View(Enum):
@@ -78,8 +91,11 @@ class Status(NamedTuple):
 
     @property
     def phase(self) -> str:
+        return self.with_names(self.reason.phase)
+
+    def with_names(self, template: str) -> str:
         event = self.event.event
-        return self.reason.phase.format(needs=getattr(event, "needs", ""), peer=getattr(event, "peer", ""))
+        return template.format(needs=getattr(event, "needs", ""), peer=getattr(event, "peer", ""))
 
 
 class TaskRecord:
