@@ -28,7 +28,7 @@
 
 # %%
 import swarmsim
-from swarmsim.trace.events import ContainerStarted, TaskChanged
+from swarmsim.trace.events import TaskChanged
 
 
 def start_web(latency="1ms", replicas=3):
@@ -71,34 +71,12 @@ for recorded in swarm.trace.of(TaskChanged):
 # **Predict:** we make every message 50 times slower, from 1 ms to 50 ms. Does the startup take 50 times as long?
 
 # %%
+from swarmsim.analysis import plots
 
-from swarmsim.analysis.plots.style import BLUE, GREEN, ORANGE, PURPLE, Picture
-
-PHASES = {"API and orchestrator": BLUE, "allocator": PURPLE, "scheduler": ORANGE, "dispatcher and agent": GREEN}
-
-
-def milestones(swarm):
-    """Return when web.1 became NEW, PENDING and ASSIGNED, and when its container started, in seconds."""
-    first = {}
-    for recorded in swarm.trace.of(TaskChanged):
-        if recorded.event.name == "web.1":
-            first.setdefault(recorded.event.now.name, recorded.at / 1e6)
-    started = next(start.at / 1e6 for start in swarm.trace.of(ContainerStarted) if start.event.name == "web.1")
-    return [first["NEW"], first["PENDING"], first["ASSIGNED"], started]
-
-
-runs = {latency: milestones(start_web(latency)) for latency in ("1ms", "10ms", "50ms")}
-for latency, times in runs.items():
-    print(f"latency {latency:>4}: assigned after {times[2]:.3f} s, running after {times[3]:.3f} s")
-
-figure = Picture(figsize=(7, 2.4), layout="constrained")
-axes = figure.subplots()
-for i, (phase, colour) in enumerate(PHASES.items()):
-    begins = [times[i - 1] if i else 0 for times in runs.values()]
-    lengths = [times[i] - begin for times, begin in zip(runs.values(), begins, strict=True)]
-    axes.barh(list(runs), lengths, left=begins, color=colour, label=phase)
-axes.set(xlabel="seconds after the command", ylabel="latency")
-figure.legend(loc="outside upper center", ncols=4, frameon=False)
+figure = plots.Picture(figsize=(7, 4.8), layout="constrained")
+for axes, latency in zip(figure.subplots(2, sharex=True), ("1ms", "50ms"), strict=True):
+    plots.stages(start_web(latency).trace, axes, task="web.1")
+    axes.set_ylabel(f"latency {latency}")
 figure
 
 # %% [markdown]

@@ -27,6 +27,7 @@ from .lanes import lanes
 from .logs import logs
 from .replicas import replicas
 from .run_figure import run_figure, save_run_figure
+from .stages import stages
 from .style import Picture
 from .tasks_by_node import tasks_by_node
 from .topology import topology
@@ -38,6 +39,7 @@ FIGURES: dict[str, Callable[..., Any]] = {
     "lanes": lanes,
     "logs": logs,
     "replicas": replicas,
+    "stages": stages,
     "tasks-by-node": tasks_by_node,
     "topology": topology,
 }
@@ -52,6 +54,7 @@ __all__ = [
     "replicas",
     "run_figure",
     "save_run_figure",
+    "stages",
     "tasks_by_node",
     "topology",
 ]

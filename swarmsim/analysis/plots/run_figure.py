@@ -23,6 +23,8 @@ from .entries import MARKERS, EntryWindow, draw_strip, entries, entry_windows, s
 from .lanes import lanes, lanes_height, raft_members
 from .logs import lay_out_logs, logs, logs_height
 from .replicas import replicas, replicas_height
+from .stages import HEIGHT as STAGES_HEIGHT
+from .stages import created_task, find_task, stages
 from .style import INK, LARGE, LEFT, NORMAL, RIGHT, SMALL, SOFT, WIDTH, Picture, styled, text_width, truncate, wrap_text
 from .tasks_by_node import build_rows, tasks_by_node, tasks_height
 from .time_axis import format_time, plot_end
@@ -52,9 +54,15 @@ def save_run_figure(result: RunResult, path: str | PathLike[str] | None = None) 
 
 
 @styled
-def run_figure(trace: Trace | History, heading: Heading | None = None, end: float | None = None) -> Picture:
-    """Plot the whole run on one time axis: faults, managers, services and nodes, or the logs of a Raft-only cluster."""
+def run_figure(
+    trace: Trace | History, heading: Heading | None = None, end: float | None = None, task: str = ""
+) -> Picture:
+    """Plot the whole run on one time axis: faults, managers, services and nodes, or the logs of a Raft-only cluster.
+
+    A further panel has the stages of `task`, or else of the first task that a `create` in the timeline led to.
+    """
     history = read(trace)
+    task = find_task(history, task) if task else created_task(history)
     heading = heading or Heading(facts=(f"digest {history.trace.digest()[:12]}",))
     until = plot_end(history, end)
     labels = heading.deadline_labels or [f"deadline {format_seconds(round(at * 1e6))}" for at in heading.deadlines]
@@ -70,6 +78,8 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
     total = top + sum(HEADER_HEIGHT + panel.height for panel in panels) + FOOTER_HEIGHT
     if partitioned:
         total += HEADER_HEIGHT + TOPOLOGY_HEIGHT
+    if task:
+        total += HEADER_HEIGHT + STAGES_HEIGHT + FOOTER_HEIGHT
     figure.set_size_inches(WIDTH, total)
     figure.alt_text = _alt_text(heading, until)
     y = total - top
@@ -81,6 +91,10 @@ def run_figure(trace: Trace | History, heading: Heading | None = None, end: floa
             for mark in marks:
                 color = MARKERS[mark.kind].color
                 axes.axvline(mark.start / 1e6, color=color, linewidth=1.0, zorder=2.8, clip_on=False)  # below the texts
+    if task:
+        y -= FOOTER_HEIGHT + HEADER_HEIGHT + STAGES_HEIGHT
+        box = (LEFT / WIDTH, y / total, 1 - (LEFT + RIGHT) / WIDTH, STAGES_HEIGHT / total)
+        stages(history, figure.add_axes(box), until / 1e6, task)
     if partitioned:
         box = (LEFT / WIDTH, 0, 1 - (LEFT + RIGHT) / WIDTH, TOPOLOGY_HEIGHT / total)
         topology(history, figure.add_axes(box), until / 1e6)

@@ -28,8 +28,8 @@ _PROGRAM = f"import sys; sys.path[:] = sys.argv[1:]; from {__name__} import serv
 
 
 @contextmanager
-def figure_drawer(in_parallel: bool) -> Iterator[Callable[[RunResult, str], bytes]]:
-    """Yield a function that returns the figure of a result in a format such as `svg`."""
+def figure_drawer(in_parallel: bool, task: str = "") -> Iterator[Callable[[RunResult, str], bytes]]:
+    """Yield a function that returns the figure of a result in a format such as `svg`, with the stages of `task`."""
     process = _start() if in_parallel and _is_worth_a_process() else None
 
     def draw(result: RunResult, file_format: str) -> bytes:
@@ -39,7 +39,12 @@ def figure_drawer(in_parallel: bool) -> Iterator[Callable[[RunResult, str], byte
         from swarmsim.analysis.history.long_runs import is_long
         from swarmsim.trace.application import Application
 
-        arguments = (make_heading(result), result.ended_at / 1e6, file_format)
+        name = task
+        if task:
+            from swarmsim.analysis.report.why import full_name
+
+            name = full_name(result.history, result.scenario.stack.name, task)
+        arguments = (make_heading(result), result.ended_at / 1e6, file_format, name)
         if process is not None and len(result.trace) <= MAX_EVENTS:
             application = result.history.application if is_long(result.history) else Application()
             picture, _ = process.communicate(pickle.dumps((result.trace.events, application, *arguments)))
@@ -102,10 +107,10 @@ def _import_plots() -> None:
         artist.kwdoc = kwdoc
 
 
-def _draw(history: History, heading: Heading, end: float, file_format: str) -> bytes:
+def _draw(history: History, heading: Heading, end: float, file_format: str, task: str = "") -> bytes:
     _import_plots()
     from swarmsim.analysis.plots import run_figure
 
     picture = io.BytesIO()
-    run_figure(history, heading, end=end).savefig(picture, format=file_format)
+    run_figure(history, heading, end=end, task=task).savefig(picture, format=file_format)
     return picture.getvalue()

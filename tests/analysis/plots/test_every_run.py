@@ -102,7 +102,7 @@ def test_panel_can_be_drawn_alone(story: Callable[[], Trace], name: str) -> None
     assert not overlaps(texts(figure))
 
 
-@pytest.mark.parametrize("name", [name for name in PANELS if name != "topology"])  # topology has no time axis
+@pytest.mark.parametrize("name", [name for name in PANELS if name not in ("topology", "stages")])  # other axes
 def test_panel_can_be_drawn_into_existing_axes(name: str) -> None:
     figure = Figure(figsize=(5, 3))
     existing = figure.add_subplot()
