@@ -37,7 +37,7 @@ from ..history.reasons import Reason
 from ..history.stages import Stage
 from ..history.step_function import Period, period_at
 from ..history.traffic import service_of
-from .chain import chain
+from .chain import chain, without_loops
 from .columns import WIDTH, wrap_each
 from .hidden_outages import describe_hidden_outage_at
 from .old_addresses import explain_old_addresses
@@ -115,7 +115,7 @@ def explain_causes(history: History, verdicts: Iterable[Verdict], subject: str, 
 
 
 def _chain_lines(history: History, subject: str, recorded: Recorded, at: Micros) -> list[str]:
-    first, *earlier = chain(history, recorded.seq)
+    first, *earlier = without_loops(chain(history, recorded.seq), history)
     lines = [f"{subject} at {format_seconds(at)}: {first.text} (at {format_seconds(first.at)})"]
     width = max(9, len(format_timestamp(first.at)))
     for cause in earlier:

@@ -7,7 +7,11 @@ shown with its effect: which nodes are cut off, and which managers keep the quor
 
 from __future__ import annotations
 
+import re
+from collections import Counter
 from collections.abc import Iterator
+from itertools import groupby
+from statistics import median_high
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
@@ -28,6 +32,7 @@ from ..history.elections import Timeout
 from .partitions import explain_partitions
 from .sentences import describe
 
+MIN_FOLDED_ROUNDS = 3
 MAX_REACTION_TIME: Micros = 1_000_000
 #: The recorded cause can be about another node: the last of several that were written together, or the last dead
 #: manager that an agent tried. For these kinds of effect and cause, the node's own last event of a kind replaces it.
@@ -57,6 +62,24 @@ def chain(history: History, seq: int) -> list[ChainLink]:
         if type(recorded.event) is ComponentCommand and not _is_reaction(history, recorded):
             break
     return links
+
+
+def without_loops(links: list[ChainLink], history: History) -> list[ChainLink]:
+    """Show each loop once, with its count. Its rounds may differ in their nodes and numbers."""
+
+    def pattern(link: ChainLink) -> str:
+        return re.sub(r"\d+", "", " ".join(word for word in link.text.split() if word not in history.nodes.by_name))
+
+    first = {pattern(link): link for link in reversed(links)}
+    shown: list[ChainLink] = []
+    for is_new, group in groupby(links, lambda link: first[pattern(link)] is link or link is links[-1]):
+        steps = list(group)
+        rounds = median_high(Counter(map(pattern, steps)).values())  # the first round may be incomplete
+        if is_new or rounds < MIN_FOLDED_ROUNDS:
+            shown += steps
+        else:
+            shown.append(ChainLink(steps[0].at, f"steps like those above had already happened {rounds} times"))
+    return shown
 
 
 def _causes(history: History, seq: int) -> Iterator[Recorded]:
