@@ -201,7 +201,8 @@ def _with_leader_caveat(convergence: Verdict, history: History, end: int) -> Ver
 def _judge_violates(e: BoundExpectation, verdict: Verdict) -> Verdict:
     """Judge a `violates` expectation, which passes if the named check failed."""
     if verdict.state is FAIL:
-        return Verdict(e.text, PASS, verdict.seen, e.line)
+        sentence = f"the check `{verdict.name}` was violated, as expected"
+        return Verdict(e.text, PASS, verdict.seen, e.line, sentence=sentence)
     if verdict.state is PASS:
         message = "it was not violated" if verdict.seen == NOTHING_SEEN else f"it passed: {verdict.seen}"
         problem = violation("expected-violation-missing", "{wanted}: {seen}", wanted=e.text, seen=message)

@@ -55,7 +55,7 @@ def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Ver
 
 
 def _refer_to(verdict: Verdict) -> str:
-    return f"The causes are the same as for the check `{verdict.name}`."
+    return f"For the causes, see the failure of `{verdict.name}`."
 
 
 def _describe_repetitions(history: History) -> str:

@@ -64,6 +64,7 @@ class Explanation(NamedTuple):
     headline: str  # what was expected and what happened, without a full stop
     facts: tuple[str, ...] = ()  # sentences with more on what happened
     causes: tuple[str, ...] = ()  # sentences on why. Two explanations whose first causes are equal have one origin
+    summary: str = ""  # the measure and the limit, if the headline does not have both
 
     @property
     def sentences(self) -> tuple[str, ...]:
@@ -105,6 +106,7 @@ class Verdict:
     #: For UNKNOWN: the expectation fails if no entry begins from this time on.
     hidden_from: Micros | None = field(default=None, repr=False)
     note: str = field(default="", repr=False)  # a part of `seen` for which `test` shows even a PASS of a controller
+    sentence: str = field(default="", repr=False)  # for an expectation that passed: the measure and the limit
 
     @property
     def text(self) -> str:

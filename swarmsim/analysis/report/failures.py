@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from itertools import islice
 from typing import Any, NamedTuple
 
@@ -18,6 +18,7 @@ from ..checks.verdict import STRICT, Explanation, Verdict
 from ..history.constraints import explain_unplaced_services
 from .phrases import strip_error, with_short_digests
 from .stopped_managers import stopped_managers
+from .time_spent import explain_probe_wait
 
 MAX_BLOCKS = 4  # without `--all`
 MAX_SHARED_CAUSES = 2  # of each kind
@@ -35,6 +36,10 @@ class Failure(NamedTuple):
         texts = (self.explanation.headline, *self.explanation.sentences)
         headline, *sentences = (with_short_digests(strip_error(text)) for text in texts)
         return block_lines(f"{self.verdict.state}: {headline}", self.excerpts, sentences)
+
+    def without(self, sentences: Collection[str]) -> Failure:
+        causes = tuple(cause for cause in self.explanation.causes if cause not in sentences)
+        return self._replace(explanation=self.explanation._replace(causes=causes))
 
     def to_json(self) -> dict[str, Any]:
         texts = {"headline": self.explanation.headline, "sentences": list(self.explanation.sentences)}
@@ -54,6 +59,8 @@ def find_failures(result: RunResult) -> list[Failure]:
         own = tuple(finding for finding in left if _explains(finding, verdict))
         left = [finding for finding in left if finding not in own]
         causes = [*explanation.causes, *_describe_findings(own, explanation)]
+        for problem in verdict.violations[:1]:
+            causes += explain_probe_wait(result.history, problem.service, result.container_specs)
         if verdict.name == STRICT:
             caveats = (other.caveat for other in result.verdicts if other.caveat not in explanation.text)
             causes = [*(f"{capitalize_first(caveat)}." for caveat in islice(caveats, 1)), *causes]

@@ -11,20 +11,26 @@ from ..checks.verdict import Verdict
 
 #: The maximum number of problems that a report lists for one limitation or reason.
 MAX_EXAMPLES = 3
+_BRIEF_LABELS = {Outcome.UNSATISFIABLE: "the desired state cannot be reached"}
 
 
 def outcome_lines(
     judgement: Judgement, verdicts: Sequence[Verdict], examples: int = MAX_EXAMPLES, in_blocks: Collection[Finding] = ()
 ) -> list[str]:
-    """Return the outcome, then each reason with the problems it explains. The verdicts show the other problems."""
+    """Return the outcome, then each reason with the problems it explains. The verdicts show the other problems.
+
+    With fewer `examples`, the outcome has no line of its own.
+    """
+    is_brief = examples < MAX_EXAMPLES
     allowed = (finding for finding in judgement.findings if finding.outcome is not Outcome.VIOLATION)
     listed = (finding for finding in allowed if finding.problem.kind != EXPECTATION and finding not in in_blocks)
     explained = group_by(listed, lambda finding: (finding.outcome, finding.name, finding.reason))
-    lines = [f"outcome: {judgement.summary}"]
+    lines = [] if is_brief else [f"outcome: {judgement.summary}"]
     for (outcome, name, reason), findings in explained.items():
         hint = f" (swarmsim list limitations {name})" if outcome is Outcome.LIMITATION else ""
         texts = list(dict.fromkeys(finding.problem.text for finding in findings))
-        lines += [f"  {name}: {reason}{hint}", *(f"    {text}" for text in texts[:examples])]
+        heading = f"{_BRIEF_LABELS.get(outcome, outcome.label)} ({name})" if is_brief else f"  {name}"
+        lines += [f"{heading}: {reason}{hint}", *(f"    {text}" for text in texts[:examples])]
         if len(texts) > examples > 0:
             lines[-1] += f" (and {len(texts) - examples} more)"
     # Name the component responsible for the first violation, unless the table of verdicts already does.

@@ -26,16 +26,23 @@ from swarmsim.text import (
     wrap,
 )
 from ..checks.expectations.outage_summary import OutageSummary
-from ..checks.outcome import Outcome
 from ..checks.reservations import find_reservations
 from ..checks.result import RunResult
 from ..checks.uptime_summary import describe_lowest
-from ..checks.verdict import count_checks
 from ..history import History
 from ..history.constraints import explain_unplaced_services
 from ..history.long_runs import is_long
 from ..history.missing import main_phase
 from .columns import WIDTH, fill_lines, wrap_each
+from .conclusion import (
+    describe_not_back,
+    describe_verdict,
+    expectation_lines,
+    expectations_of,
+    offer_fault,
+    sole_verdict,
+    sum_up,
+)
 from .end_states import describe_finished
 from .requests import describe_lost_requests, request_lines
 from .stopped_managers import describe_full_disk_risk, stopped_managers
@@ -59,22 +66,32 @@ def print_run(
     quiet: bool = False,
     everything: bool = False,
     figure: str | None = None,
+    written: Sequence[str] = (),
     file: TextIO | None = None,
 ) -> None:
-    """Print the report of a run. `quiet` leaves only the problems and the footer, and `everything` is `--all`."""
+    """Print the report of a run. `quiet` leaves only the problems and the footer, and `everything` is `--all`.
+
+    `written` names the files other than the figure, as in `trace t.jsonl`.
+    """
     make_lines = quiet_lines if quiet else full_lines if everything else report_lines
-    print_lines(make_lines(result, figure), sys.stdout if file is None else file)
+    print_lines(make_lines(result, figure, written=written), sys.stdout if file is None else file)
 
 
-def report_lines(result: RunResult, figure: str | None = None, again: Sequence[str] | None = None) -> list[Line]:
+def report_lines(
+    result: RunResult, figure: str | None = None, again: Sequence[str] | None = None, written: Sequence[str] = ()
+) -> list[Line]:
     """Return the report without `--all`. `again` replaces the lines that say how to repeat the run."""
     from .lost_data import find_missing_data
 
+    footer = footer_lines(result, figure, again, written, with_answers=True)
     if is_long(result.history):
-        return _status_lines(result, footer_lines(result, figure, again))
+        return _status_lines(result, footer)
     missing_data = find_missing_data(result)
-    sections = [_harm_lines(result, missing_data), _remark_lines(result), _table_at_deadline(result)]
-    rest = _join_sections([*sections, _ending(result, footer_lines(result, figure, again))])
+    remarks = _remark_lines(result)
+    if again is None and result.state == "PASS":
+        remarks += _wrapped([offer_fault(result)])
+    harm = _harm_lines(result, missing_data, is_brief=True)
+    rest = _join_sections([harm, remarks, _ending(result, footer, has_times=True)])
     header = header_lines(result)
     room = max(MIN_TIMELINE_LINES, MAX_LINES - len(header) - len(rest) - 1)
     return _join_sections([[*header, *_timeline(result, missing_data, room)], rest])
@@ -102,7 +119,7 @@ def _status_lines(result: RunResult, footer: list[Line]) -> list[Line]:
     return _join_sections([header, shown_uptimes, shown_problems, [Line(f"--all adds {join_and(more, 4)}"), *footer]])
 
 
-def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
+def full_lines(result: RunResult, figure: str | None = None, written: Sequence[str] = ()) -> list[Line]:
     """Return the report with `--all`."""
     from .lost_data import find_missing_data
     from .summary import docker_lines
@@ -115,14 +132,15 @@ def full_lines(result: RunResult, figure: str | None = None) -> list[Line]:
         _harm_lines(result, missing_data),
         _warning_lines(result),
         docker_lines(result.history),
-        _ending(result, footer_lines(result, figure), everything=True),
+        _table_at_deadline(result),
+        _ending(result, footer_lines(result, figure, written=written), everything=True),
     ]
     return _join_sections(sections)
 
 
-def quiet_lines(result: RunResult, figure: str | None = None) -> list[Line]:
+def quiet_lines(result: RunResult, figure: str | None = None, written: Sequence[str] = ()) -> list[Line]:
     now = _wrapped([result.scenario.describe_now()])
-    return [*now, *_remark_lines(result, quiet=True), *_ending(result, footer_lines(result, figure))]
+    return [*now, *_remark_lines(result, quiet=True), *_ending(result, footer_lines(result, figure, written=written))]
 
 
 def story(result: RunResult) -> str:
@@ -147,13 +165,16 @@ def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int 
     return [] if result.history.ready is None else timeline_lines(result, missing_data, room)
 
 
-def _harm_lines(result: RunResult, missing_data: Sequence[MissingData]) -> list[Line]:
+def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief: bool = False) -> list[Line]:
     from .memory_limits import overcommitted
     from .summary import service_lines
+    from .time_spent import explain_probe_wait
 
     history = result.history
     warnings = _wrapped(f"warning: {text}" for text in overcommitted(result.scenario, history.trace))
-    services = service_lines(history, result.scenario.services, missing_data)
+    services = service_lines(history, result.scenario.services, missing_data, is_brief)
+    if result.state == "PASS" and history.worst_outage:  # otherwise the failure's block says it
+        services += _wrapped(explain_probe_wait(history, history.worst_outage[0], result.container_specs))
     return _join_sections([[*services, *warnings], request_lines(history)])
 
 
@@ -181,12 +202,19 @@ def _table_at_deadline(result: RunResult) -> list[Line]:
     return deadline_lines(result.history, late[0].violations[0].service, late[0].at) if late else []
 
 
-def _ending(result: RunResult, footer: list[Line], everything: bool = False) -> list[Line]:
+def _ending(result: RunResult, footer: list[Line], everything: bool = False, has_times: bool = False) -> list[Line]:
+    """Return the failures and the footer. `has_times` is set if the report has already said where the time went."""
     if result.state == "PASS":
         return footer
+    from ..checks.expectations.outage_texts import bare_durations
     from .failures import failure_lines, find_failures
 
-    return [*map(Line, failure_lines(find_failures(result), everything)), Line(""), *footer]
+    failures, history = find_failures(result), result.history
+    outages = [(name, outage) for name, downtime in history.downtime.items() for outage in downtime.outages]
+    if has_times and len(outages) == 1:
+        repeated = set(bare_durations(history, *outages[0]))
+        failures = [failure.without(repeated) for failure in failures]
+    return [*map(Line, failure_lines(failures, everything)), Line(""), *footer]
 
 
 def _wrapped(texts: Iterable[str]) -> list[Line]:
@@ -233,13 +261,12 @@ def _outcome_texts(result: RunResult, is_brief: bool) -> list[str]:
     if not is_brief:
         return outcome_lines(judgement, result.verdicts)
     if result.state == "PASS":
-        texts = outcome_lines(judgement, result.verdicts, examples=1)
-    else:
-        from .failures import find_failures
+        return outcome_lines(judgement, result.verdicts, examples=1)
+    from .failures import find_failures
 
-        in_blocks = {finding for failure in find_failures(result) for finding in failure.findings}
-        texts = outcome_lines(judgement, result.verdicts, examples=0, in_blocks=in_blocks)
-    return [] if len(texts) == 1 and judgement.outcome is Outcome.VIOLATION else texts
+    in_blocks = {finding for failure in find_failures(result) for finding in failure.findings}
+    in_blocks.update(finding for finding in judgement.findings if finding.name == "undecided")
+    return outcome_lines(judgement, result.verdicts, examples=0, in_blocks=in_blocks)
 
 
 def _lasting_causes(history: History) -> list[str]:
@@ -383,26 +410,37 @@ def _service_size(description: str) -> str:
 # ---- footer -----------------------------------------------------------------------------------------------
 
 
-def footer_lines(result: RunResult, figure: str | None, again: Sequence[str] | None = None) -> list[Line]:
-    """Return the end of the report. The last line has as many facts as fit, and the others come first."""
+def footer_lines(
+    result: RunResult,
+    figure: str | None,
+    again: Sequence[str] | None = None,
+    written: Sequence[str] = (),
+    with_answers: bool = False,
+) -> list[Line]:
+    """Return the end of the report. `with_answers` gives each expectation a line, and leaves out the worst outage."""
+    history, code = result.history, int(result.state != "PASS")
     reservations = [*find_reservations(result).values(), *describe_stand_ins(result.scenario)]
-    facts = [
-        f"{result.state}: {count_checks(result.verdicts, result.state, [e.text for e in result.scenario.expect])}",
-        *([f"with {join_and(reservations, 4)}"] if reservations else []),
-        *describe_harm(result.history),
-        f"{_run_length(result)} simulated in {result.took:.2f} s",
-        f"digest {result.digest[:12]}",
-        *([f"figure {figure}"] if figure else []),
-    ]
-    code, count = int(result.state != "PASS"), len(facts)
     # A PASS keeps its reservations, however long they are, and a long run keeps its uptime.
-    while (
-        count > 1 + bool(reservations) + is_long(result.history) and len(last_line(*facts[:count], code=code)) > WIDTH
-    ):
-        count -= 1
-    texts = fill_lines(facts[count:], " · ") if facts[count:] else []
+    kept = [f"with {join_and(reservations, 4)}"] if reservations else []
+    harm = describe_harm(history, with_worst=not with_answers)
+    if is_long(history):
+        kept.append(harm.pop(0))
+    not_back = describe_not_back(history)
+    start = f"{result.state}: {not_back}; " if not_back else f"{result.state}: "
+
+    summary, listed, sole = start + sum_up(result), expectations_of(result), sole_verdict(result)
+    if sole is not None and len(last_line(start + describe_verdict(sole), *kept, code=code)) <= WIDTH:
+        summary = start + describe_verdict(sole)
+        listed = [verdict for verdict in listed if verdict != sole]
+    while harm and len(last_line(summary, *kept, harm[0], code=code)) <= WIDTH:
+        kept.append(harm.pop(0))
+
+    texts = expectation_lines(listed) if with_answers else []
+    if harm and (is_long(history) or not with_answers):
+        texts += fill_lines(harm, " · ")
+    texts += fill_lines([f"digest {result.digest[:12]}", *([f"figure {figure}"] if figure else []), *written], " · ")
     texts += again_lines(result) if again is None else again
-    return [Line(text) for text in [*texts, last_line(*facts[:count], code=code)]]
+    return [Line(text) for text in [*texts, last_line(summary, *kept, code=code)]]
 
 
 def again_lines(result: RunResult) -> list[str]:
@@ -410,7 +448,7 @@ def again_lines(result: RunResult) -> list[str]:
     return [f"again: {result.again}", *overrides.input_note(file)]
 
 
-def describe_harm(history: History) -> list[str]:
+def describe_harm(history: History, with_worst: bool = True) -> list[str]:
     """Describe the lost requests and the worst outage or the uptime, for a run's one-line summary."""
     if is_long(history):
         return [describe_lowest(history), *describe_lost_requests(history)]
@@ -418,15 +456,16 @@ def describe_harm(history: History) -> list[str]:
     partly = [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
     finished = {name: describe_finished(history, name) for name in history.services.by_name}
     ending = [f"{name}: {text} at the end" for name, text in finished.items() if text][:1]
-    return [*describe_lost_requests(history), *describe_worst_outage(history), *(unreachable or partly), *ending]
+    worst = describe_worst_outage(history) if with_worst else []
+    return [*describe_lost_requests(history), *worst, *(unreachable or partly), *ending]
 
 
 def describe_worst_outage(history: History) -> list[str]:
-    """Describe the worst outage, which a PASS would hide: `worst: web 0/1 for 1 d, mostly restart delay`."""
+    """Describe the worst outage, which a PASS would hide: `worst: web 0/1 for 1 d, mostly pulling the image`."""
     worst = history.worst_outage
     if worst is None:
         return []
     name, outage = worst
     text = f"worst: {name} {OutageSummary.of(history, name, outage).label('/')}"
     phase = main_phase(history, name, outage)
-    return [f"{text}, mostly {phase.name}" if phase else text]
+    return [f"{text}, mostly {phase.phrase}" if phase else text]

@@ -8,15 +8,17 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
+from swarmsim.api.grouping import group_by
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
-from swarmsim.api.values import UNITS, Micros
+from swarmsim.api.values import Micros
 from swarmsim.terminal import Line
 from swarmsim.text import count_of, format_length, format_seconds, join_and, join_commas, wrap
 from swarmsim.trace.events import TaskChanged
 from ..checks.expectations.cause_texts import describe_duplicate
+from ..checks.expectations.outage_summary import OutageSummary
 from ..history import Downtime, History
-from ..history.missing import describe_missing, outage_phases, shortfall
+from ..history.missing import describe_missing, shortfall
 from ..history.nodes import NodeHistory
 from ..history.services import ServiceHistory
 from ..history.tasks import TaskHistory
@@ -24,7 +26,7 @@ from ..history.traffic import service_of
 from ..history.writers import TwoWriters, two_writers
 from . import tables
 from .columns import WIDTH, align_with_remarks, wrap_each
-from .end_states import describe_finished, end_states
+from .end_states import end_states
 from .failing_nodes import affected_services, describe_failing_nodes
 from .hidden_outages import describe_hidden_outages
 from .images import describe_mixed_versions
@@ -33,6 +35,7 @@ from .old_addresses import explain_old_addresses
 from .partitions import describe_cut_off_leader
 from .phrases import with_short_digests
 from .requests import losses_by_service
+from .time_spent import describe_parts, slowest_growth, time_lines
 from .unreachable import describe_unreachable
 
 #: The maximum number of services that are listed individually.
@@ -49,9 +52,15 @@ TWO_WRITERS = "two writers on one volume"
 
 
 def service_lines(
-    history: History, specs: Mapping[str, ServiceSpec] | None = None, missing_data: Sequence[MissingData] = ()
+    history: History,
+    specs: Mapping[str, ServiceSpec] | None = None,
+    missing_data: Sequence[MissingData] = (),
+    is_brief: bool = False,
 ) -> list[Line]:
-    """Return a table of how long each service was down or degraded and why, and a line for the other services."""
+    """Return a table of how long each service was down or degraded and why, and a line for the other services.
+
+    `is_brief` leaves out what Docker shows, and the table if it would have only one row.
+    """
     affected = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
     no_downtime = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
     at_end = end_states(history)
@@ -71,17 +80,37 @@ def service_lines(
     paragraphs += [describe_duplicate(duplicate, history.end) for duplicate in twice.values()][:MAX_SERVICES]
     paragraphs += describe_cut_off_leader(history)
     paragraphs += describe_failing_nodes(history)
-    paragraphs += describe_hidden_outages(history)
+    paragraphs += [] if is_brief else describe_hidden_outages(history)
     paragraphs += _abridge([f"{name} at the end: {state}" for name, state in at_end.items()], "in such a state")
     reachable = (name for name in no_downtime if name not in unreachable)
     if lossy := [f"{name} ({losses[name].lost} of {losses[name].sent})" for name in reachable if name in losses]:
         paragraphs.append(f"requests lost without an outage: {join_commas(lossy, MAX_LISTED_NAMES)}")
 
-    out = _outage_table(history, affected)
+    out = _outage_lines(history, *affected) if is_brief and len(affected) == 1 else _outage_table(history, affected)
+    growths = {name: growth for name in no_downtime if (growth := slowest_growth(history, name))}
+    for name in sorted(growths, key=lambda name: growths[name].length)[-1:]:
+        growth = growths[name]
+        subject = f"{name} reached {growth.desired}/{growth.desired} in {format_length(growth.length)}"
+        if name in unaffected and not history.why_not_measured:
+            unaffected.remove(name)
+            subject += ", with no outage"
+        out += time_lines(history, name, growth, subject)
     out += wrap_each(paragraphs, "    ")
-    out += _unaffected_lines(history, unaffected, are_others_harmed=bool(affected or harmed))
+    out += _unaffected_lines(history, unaffected)
     out += wrap_each(explain_old_addresses(history, history.end)[:MAX_LISTED_NAMES], "    ")
     return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps)]]
+
+
+def _outage_lines(history: History, name: str) -> list[str]:
+    """Describe the longest outage of a service, and its deepest if that is another."""
+    outages = history.downtime[name].outages
+    longest = max(outages, key=lambda outage: outage.length)
+    deepest = min(outages, key=lambda outage: (outage.lowest, -outage.length))
+    remarks = _outage_remarks(history, name)
+    if deepest is not longest:
+        remarks.append(f"at worst {OutageSummary.of(history, name, deepest).label('/')}")
+    subject = f"{name} was at {OutageSummary.of(history, name, longest).label('/')}"
+    return [*time_lines(history, name, longest, subject), *wrap_each((f"{name} {text}" for text in remarks), "    ")]
 
 
 def _outage_table(history: History, affected: Mapping[str, Downtime]) -> list[str]:
@@ -106,19 +135,25 @@ def _abridge(paragraphs: list[str], condition: str) -> list[str]:
     return [*paragraphs[:MAX_SERVICES], f"and {rest} {condition}"]
 
 
-def _unaffected_lines(history: History, unaffected: list[str], are_others_harmed: bool) -> list[str]:
-    """Count the services to which nothing happened, and name them if they are a few exceptions."""
-    # Having no outages proves nothing if outages were not measured, so say that instead of "unaffected".
+def _unaffected_lines(history: History, unaffected: list[str]) -> list[str]:
+    """Name the services that came to no harm, and say which of them were removed or scaled down."""
+    # Having no outages proves nothing if outages were not measured, so say that instead.
     looks_unharmed = unaffected or not history.services.by_name
     if looks_unharmed and history.why_not_measured and not history.is_raft_only:
         scope = f" for {join_commas(unaffected, MAX_LISTED_NAMES)}" if unaffected else ""
         return wrap(f"outages not measured{scope}: {history.why_not_measured}", WIDTH, then="    ")
-    if not unaffected:
-        return []
-    text = f"{count_of(len(unaffected), 'service')} unaffected"
-    if are_others_harmed and len(unaffected) <= 3:
-        text += f": {', '.join(unaffected)}"
-    return [text]
+    groups = group_by(unaffected, lambda name: _describe_unharmed(history.services.by_name[name]))
+    return wrap_each(f"{join_and(names, MAX_LISTED_NAMES)} {text}" for text, names in groups.items())
+
+
+def _describe_unharmed(service: ServiceHistory) -> str:
+    if service.removed:
+        return "had no outage before being removed"
+    if service.is_job:
+        return f"completed {count_of(service.completed.now, 'task')}"
+    if service.desired.now < max(service.desired.values, default=0):
+        return f"shrank to {count_of(service.desired.now, 'replica')}, with no outage"
+    return "had no outage"
 
 
 def describe_writers(overlap: TwoWriters) -> str:
@@ -179,32 +214,21 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     outages = downtime.outages
     longest = max(outages, key=lambda outage: outage.length)
     worst = min(outages, key=lambda outage: outage.lowest)
-    phases = [(phase.name, phase.length) for phase in outage_phases(history, name, longest)]
-    remarks = [", ".join(f"{seconds} s {phase}" for phase, seconds in round_phases(phases, longest.length))]
-    if longest.length >= UNITS["h"]:
-        remarks = [", ".join(f"{format_length(length)} {phase}" for phase, length in phases if length >= 50_000)]
-    has_recovered = outages[-1].is_over
-    remarks = [f"parts of the {'recovery' if has_recovered else 'outage'}: {text}" for text in remarks if text]
-    if len(outages) > 1:
-        total = format_seconds(downtime.total_down + downtime.total_degraded)
-        remarks.append(f"{len(outages)} outages, {total} in total")
-    if not has_recovered and (why := describe_missing(history, name, history.end)):
-        remarks.append(f"at the end: {with_short_digests(why)}")
-    elif finished := describe_finished(history, name):
-        remarks.append(f"{finished} at the end")
+    remarks = [" + ".join(describe_parts(history, name, longest)), *_outage_remarks(history, name)]
     down, degraded = (format_seconds(time) if time else "-" for time in (downtime.down, downtime.degraded))
-    recovery = format_seconds(longest.length) if has_recovered else "never"
-    return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery, "; ".join(filter(None, remarks)))
+    recovery = format_length(longest.length) if downtime.recovered else "never"
+    return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery, "; ".join(remarks))
 
 
-def round_phases(phases: list[tuple[str, int]], total: int) -> list[tuple[str, str]]:
-    """Round the phases to tenths of a second that add up to the printed total. Phases that round to 0 are left out."""
-    total_tenths = round(total / 1e5)
-    tenths_by_phase = {name: us // 100_000 for name, us in phases}
-    by_remainder = sorted(phases, key=lambda part: -(part[1] % 100_000))
-    for name, _ in by_remainder[: max(0, total_tenths - sum(tenths_by_phase.values()))]:
-        tenths_by_phase[name] += 1
-    return [(name, f"{tenths / 10:.1f}") for name, tenths in tenths_by_phase.items() if tenths]
+def _outage_remarks(history: History, name: str) -> list[str]:
+    """Count the outages if there were several, and say what is missing at the end. Each text follows the name."""
+    downtime, remarks = history.downtime[name], []
+    if len(downtime.outages) > 1:
+        total = format_length(downtime.total_down + downtime.total_degraded)
+        remarks.append(f"had {len(downtime.outages)} outages, {total} in total")
+    if not downtime.recovered and (why := describe_missing(history, name, history.end)):
+        remarks.append(f"at the end: {with_short_digests(why)}")
+    return remarks
 
 
 # ---- Docker's tables at the end -----------------------------------------------------------------------------

@@ -10,7 +10,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
-from .output import Force, Outputs, echo, figure_format, figure_path, output_option, safe_file_name
+from .output import Force, Outputs, echo, figure_format, figure_path, is_file_name, output_option, safe_file_name
 from .parsing import reject_options
 from .progress import run_progress
 from .report_options import FigureFile, FigureFolder, Json, Junit, Quiet, Strict
@@ -73,8 +73,9 @@ def run(
     if wants_figure:  # before the imports below, which take half of a short run
         from .figure_process import figure_drawer
 
+        task = pipeline[0] if pipeline else ""
         # A user's command has processes of its own, which need the second core.
-        draw = ctx.with_resource(figure_drawer(in_parallel="" not in (out, figure) and not script))
+        draw = ctx.with_resource(figure_drawer(in_parallel="" not in (out, figure) and not script, task=task))
     from swarmsim.scenario.run_spec import RunSpec
 
     spec = RunSpec(
@@ -125,8 +126,10 @@ def run(
         _print_pipelines(result, pipeline)
     from swarmsim.analysis.report.page import print_run
 
+    files = {"html": html, "json": json_, "junit": junit, "trace": trace, "recording": record}
+    written = [f"{kind} {path}" for kind, path in files.items() if path is not None and is_file_name(path)]
     try:  # the report comes first, because drawing takes longer than the run
-        print_run(result, quiet=quiet, everything=all_, figure=figure)
+        print_run(result, quiet=quiet, everything=all_, figure=figure, written=written)
         sys.stdout.flush()
     finally:  # also if the output pipe is closed early
         if figure is not None:

@@ -35,6 +35,8 @@ class Answer(NamedTuple):
     too_soon_at: Micros | None = None  # for FAIL: when the condition became true, if that was before its range
     later_entries: tuple[Disturbance, ...] = ()  # for PASS: those that may hide a failure; see `hidden_effects`
     hidden_from: Micros | None = None  # for UNKNOWN: it fails if no entry begins from this time on
+    sentence: str = ""  # for PASS: the measure and the limit
+    met_at: Micros | None = None  # for a PASS of `within`: when the condition became true, unless it was already
 
     def with_caveat(self, kind: str, text: str) -> Answer:
         return self._replace(seen=f"{self.seen}, but {text}", caveat=text, caveat_kind=kind)
@@ -82,9 +84,15 @@ def empty_period(e: BoundExpectation, end: Micros) -> Answer | None:
     return None
 
 
-def describe_wanted(e: BoundExpectation) -> str:
-    """Return the allowed numbers with the property's noun, such as `at least 3 serving tasks`."""
-    counts = format_counts(counts_of(e))
+def describe_start(e: BoundExpectation, history: History) -> str:
+    """Say from when a duration is counted, unless that is the timeline's first entry, as a reader would assume."""
+    first = next((action.at for action in history.entries.actions if action.label), 0)
+    return "" if e.after is None or e.after == first else f", counted from {format_seconds(e.after)}"
+
+
+def describe_wanted(e: BoundExpectation, measured: Counts | None = None) -> str:
+    """Return the allowed or the `measured` numbers with the property's noun, such as `at least 3 serving tasks`."""
+    counts = format_counts(measured or counts_of(e))
     noun = PROPERTIES[e.subject][e.property].noun.format(state=e.state.lower())
     assert noun, f"the row of `{e.property}` in `PROPERTIES` has no noun"
     return f"{counts} {noun}{'' if counts.split()[-1] == '1' else 's'}"

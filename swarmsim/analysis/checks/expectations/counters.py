@@ -11,8 +11,8 @@ from swarmsim.analysis.history.traffic import SERVED
 from swarmsim.api.values import Micros
 from swarmsim.text import capitalize_first, format_seconds
 from swarmsim.trace.disturbs import Disturbs
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, in_counts
-from .answer import Answer, Property, counts_of, empty_period, service_in
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_counts, in_counts
+from .answer import Answer, Property, counts_of, describe_timing, describe_wanted, empty_period, service_in
 from .cause_texts import describe_ignored_faults
 from .caveats import UNREACHABLE
 
@@ -46,8 +46,8 @@ class LeaderChanges(EventCount):
             return answer
         leaders = [value for _, _, value in history.nodes.leader.spans(e.from_, stop)]
         if len(leaders) == 1 and leaders[0]:
-            return Answer(PASS, f"{leaders[0]} led throughout")
-        return Answer(PASS, "no other manager became leader")
+            return answer._replace(seen=f"{leaders[0]} led throughout")
+        return answer._replace(seen="no other manager became leader")
 
 
 class LostRequests(Property):
@@ -66,10 +66,11 @@ class LostRequests(Property):
         if not in_counts(lost, counts_of(e)):
             return Answer(FAIL, failed_at=end, variant="count")
         _, maximum = counts_of(e)
+        sentence = f"{e.names[0]} lost {lost} of {sent} requests (expected {format_counts(counts_of(e))})"
         if maximum is not None and maximum < sent and (caveat := describe_ignored_faults(history, e.names[0])):
-            return Answer(PASS, seen).with_caveat(UNREACHABLE, caveat)
+            return Answer(PASS, seen, sentence=sentence).with_caveat(UNREACHABLE, caveat)
         is_untested = not lost and not e.nothing_happens and bool(why_requests_prove_nothing(e.names[0], history))
-        return Answer(PASS, seen, undisturbed=is_untested)
+        return Answer(PASS, seen, sentence=sentence, undisturbed=is_untested)
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
         from .counter_texts import explain_lost_requests
@@ -150,6 +151,9 @@ def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answe
         return Answer(UNKNOWN, f"{n} when the run ended at {format_seconds(end)}, before {format_seconds(stop)}")
     if not in_counts(n, counts):
         return Answer(FAIL, failed_at=end, variant="count")
+    subject = e.names[0] if e.subject == "service" else "the cluster"
+    timing = "" if e.at_end else f" {describe_timing(e)}"
+    sentence = f"{subject} had {describe_wanted(e, (n, n))}{timing} (expected {format_counts(counts)})"
     if start == 0 and stop > end:
-        return Answer(PASS, f"{n} in all")
-    return Answer(PASS, f"{n} between {format_seconds(start)} and {format_seconds(min(stop, end))}")
+        return Answer(PASS, f"{n} in all", sentence=sentence)
+    return Answer(PASS, f"{n} between {format_seconds(start)} and {format_seconds(min(stop, end))}", sentence=sentence)

@@ -52,6 +52,7 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
     verdict = Verdict(
         e.text, answer.state, answer.seen, e.line, deadline=answer.deadline, hidden_from=answer.hidden_from
     )
+    verdict = replace(verdict, sentence=answer.sentence)
     return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
 
 
@@ -154,4 +155,7 @@ def _combine_batches(e: BoundExpectation, answers: list[Answer]) -> Answer:
     with_caveat = (answer for answer in answers if answer.caveat)
     shown = min(with_caveat, key=lambda answer: answer.caveat_kind != UNREACHABLE, default=answers[-1])
     undisturbed = all(answer.undisturbed for answer in answers)
-    return shown._replace(seen=f"each of {len(answers)} times; {shown.seen}", undisturbed=undisturbed)
+    sentence = f"met all {len(answers)} times; the last time, {answers[-1].sentence}"
+    return shown._replace(
+        seen=f"each of {len(answers)} times; {shown.seen}", undisturbed=undisturbed, sentence=sentence
+    )

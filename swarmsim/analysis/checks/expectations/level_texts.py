@@ -20,6 +20,7 @@ from ..convergence.bound import SECOND
 from ..verdict import BoundExpectation, Explanation
 from .answer import Answer, counts_of, describe_timing, describe_wanted, outage_view, service_in
 from .cause_texts import MAX_TARGETS, describe_duplicates_at
+from .measure_texts import describe_level
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans, worst_value
 from .state_texts import (
     explain_desired,
@@ -73,7 +74,10 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
     if q.service and _is_first_start(e, period, history):
         later = format_duration(SECOND * ceil(period.length / SECOND + 1))
         causes.append(f"`steady` does not wait for containers with a `run` time; write `from: steady + {later}`.")
-    return Explanation(f"{expected}, but {outcome}", tuple(facts), tuple(causes))
+    summary = ""
+    if e.within is not None and span.until is not None and span.since <= answer.failed_at < span.until:
+        summary = describe_level(e, [q], span.until, history)
+    return Explanation(f"{expected}, but {outcome}", tuple(facts), tuple(causes), summary)
 
 
 def _choose_failure(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan], at: Micros, end: Micros) -> _Failure:
@@ -108,8 +112,9 @@ def _describe_period(e: BoundExpectation, failure: _Failure, end: Micros) -> str
     span, period, more = failure.span, failure.period, failure.more
     ending = "the end of the run" if span.until is None and not e.until else format_seconds(period.until)
     if e.within is not None and span.until is not None:
-        again = "" if span.since == e.after else " again"
-        return f"That was met{again} only at {ending}, after {format_length(period.length)}."
+        if span.since == e.after:
+            return f"That was met only after {format_length(period.length)}."
+        return f"That was met again only at {ending}, after {format_length(period.length)}."
     text = f"That was not met for {format_length(period.length)}, from {format_seconds(period.since)} to {ending}."
     if more:
         longest = format_length(max((other.until or end) - other.since for other in more))

@@ -39,6 +39,7 @@ from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation
 from .answer import Answer, Property, empty_period
 from .hidden_effects import entries_hiding_span
 from .later_entries import LaterEntries
+from .measure_texts import describe_level
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans
 
 
@@ -68,7 +69,10 @@ class LevelProperty(Property):
         quantities = self.quantities(e, history)
         answers = [self._judge_one(e, q, history, end) for q in quantities]
         answer = _combine_answers(quantities, answers)
-        if answer.state is not FAIL:
+        if answer.state is PASS:
+            met_at = max((each.met_at for each in answers if each.met_at is not None), default=None)
+            return answer._replace(sentence=describe_level(e, quantities, met_at, history))
+        if answer.state is UNKNOWN:
             return answer
         if self.holds_now(e, history):
             return answer._replace(variant="met-at-end")
@@ -220,7 +224,8 @@ def _judge_within(e: BoundExpectation, window: Window, q: Quantity, history: His
         if span.until is None and _is_about_to_break(q, history):
             return Answer(UNKNOWN, "the run ended before it could be seen to last: its containers keep crashing")
         when = "held throughout" if held_already else f"after {format_seconds(span.since - after)}"
-        return Answer(PASS, f"{when}, {ending}", later_entries=entries_hiding_span(e, q, span, history))
+        later = entries_hiding_span(e, q, span, history)
+        return Answer(PASS, f"{when}, {ending}", later_entries=later, met_at=None if held_already else span.since)
     if end < deadline:
         return _ended_early(q, after, end)
     return Answer(FAIL, failed_at=deadline, deadline=deadline)
@@ -255,7 +260,7 @@ def _judge_reached(window: Window, q: Quantity, end: Micros, nothing_happens: bo
         first = spans[0]
         if first.since < earliest:
             return Answer(FAIL, failed_at=first.since, too_soon_at=first.since)
-        return Answer(PASS, f"after {format_seconds(first.since - after)}")
+        return Answer(PASS, f"after {format_seconds(first.since - after)}", met_at=first.since)
     if end < deadline:
         return _ended_early(q, after, end)
     if held_already:

@@ -12,6 +12,7 @@ from swarmsim.analysis.history.entries import TimelineAction
 from swarmsim.analysis.history.missing import ON_A_LOST_NODE
 from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, entry_of_loss, outage_causes
 from swarmsim.analysis.history.reasons import Reason
+from swarmsim.analysis.history.rollbacks import explain_useless_rollback
 from swarmsim.analysis.history.services import should_run
 from swarmsim.analysis.history.step_function import Period, joint_spans, period_at
 from swarmsim.analysis.history.unsuitable import Unsuitability
@@ -54,9 +55,20 @@ def explain_outage(history: History, service: str, period: Period, view: View, w
     needed = getattr(causes.loss.event.event, "needs", "") if causes.loss else ""
     if needed and all(phase.status.reason is not Reason.NEED_UNMET for phase in phases):
         sentences += _explain_need(history, needed, period.since)
+    sentences += explain_useless_rollback(history, service, period.until)
     if with_worst:
         sentences.append(describe_worst(history, service, period, view))
     return [sentence for sentence in sentences if sentence]
+
+
+def bare_durations(history: History, service: str, outage: ServiceOutage) -> Iterator[str]:
+    """Yield the sentences of `explain_outage` that only give the length of the outage, or of a phase that is normal."""
+    period = Period(outage.since, outage.until)
+    for phase in outage_causes(history, service, period, View.AVAILABLE).phases:
+        if phase.unnoticed or phase.status.reason in (Reason.RESTART_DELAY, *_STARTS):
+            bare = phase._replace(entries=[], status=phase.status._replace(detail=""))
+            yield f"{capitalize_first(describe_blocker(bare))}."
+    yield OutageSummary.of(history, service, outage).sentence("available")
 
 
 def lowest_share(history: History, service: str, period: Period, view: View) -> float:

@@ -28,11 +28,11 @@ from swarmsim.analysis.history.outage_causes import event_behind
 from swarmsim.analysis.history.starts import MAX_DISPATCH_TIME
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans
 from swarmsim.api.values import Micros
-from swarmsim.text import format_seconds, join_and
+from swarmsim.text import count_of, format_run_time, format_seconds, join_and
 from swarmsim.trace.events import StoreTurnedBack
 from .. import related
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation
-from .answer import Answer, Property, empty_period
+from .answer import Answer, Property, describe_start, empty_period
 from .cause_texts import describe_fault_end, describe_further_causes
 from .caveats import (
     NOT_DESIRED,
@@ -195,7 +195,10 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
     else:
         seen = "no outage" if e.at_end or e.after is not None else "no outage began in that period"
         answer = Answer(PASS, seen, undisturbed=not overlapping and not e.nothing_happens)
-    return answer._replace(later_entries=entries_hiding_outages(e, covered, history))
+        subject = "the leader" if e.subject == "leader" else join_and(list(services_of(e, history)))
+        answer = answer._replace(sentence=f"{subject} had no {'outage' if e.at_end else 'new outage in that period'}")
+    sentence = f"{answer.sentence or answer.seen} (limit {format_run_time(e.restored_within or 0)})"
+    return answer._replace(sentence=sentence, later_entries=entries_hiding_outages(e, covered, history))
 
 
 def _why_undecided(
@@ -292,15 +295,24 @@ def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: Histor
         if worst.until < e.after:
             moment = describe_fault_end(history, e.after) or f"at {format_seconds(e.after)}"
             seen = f"already back {moment}, since {format_seconds(worst.until)}"
+    state = "a leader was working again"
     if worst.service:
         desired = history.services.by_name[worst.service].desired
-        if desired.at(worst.until) < desired.at(worst.until - 1):
+        count = desired.at(worst.until)
+        verb = "was back at" if count == desired.at(worst.since - 1) else "had"
+        state = f"{worst.service} {verb} {count_of(count, 'replica')}"
+        if count < desired.at(worst.until - 1):
             seen += ", when fewer replicas were desired"
-        if not e.names:
-            seen = f"{worst.service} {seen}"
+        elif e.property == REACHABLE_WITHIN:
+            state = f"{worst.service} was reachable again"
     if len(covered) > 1:
         seen += f", the {rank} of {len(covered)} outages"
-    return Answer(PASS, seen, deadline=deadline_of(worst, e))
+    sentence = f"{state} {seen}{describe_start(e, history)}"
+    if worst.until < (e.after or 0):
+        sentence = f"{worst.service or 'a leader'} was {seen}"
+    if worst.service and not e.names:
+        seen = f"{worst.service} {seen}"
+    return Answer(PASS, seen, deadline=deadline_of(worst, e), sentence=sentence)
 
 
 def _failure(late: list[RecoveryPeriod], e: BoundExpectation, end: Micros) -> Answer:

@@ -62,7 +62,9 @@ class UptimeLimit(Property):
             return Answer(UNKNOWN, reason)
         worst = limit.subjects[0]
         is_tested = e.nothing_happens or limit.measure(worst).down or history.entries.actions
-        answer = Answer(PASS, limit.describe(worst), undisturbed=not is_tested)
+        name = "the leader" if worst == LEADER else name_of(worst)
+        sentence = f"{name} had an uptime of {format_uptime(limit.measure(worst).percent)} (limit {e.expected})"
+        answer = Answer(PASS, limit.describe(worst), undisturbed=not is_tested, sentence=sentence)
         if caveats := dict(limit.caveats()):
             kind = min(caveats.values(), key=lambda kind: kind == UNDECIDED)
             return answer.with_caveat(kind, "; ".join(list(caveats)[:MAX_CAVEATS]))

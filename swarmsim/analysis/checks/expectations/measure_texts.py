@@ -1,0 +1,75 @@
+"""States what was measured for a property that has a value at every instant, together with the expectation's limit."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from swarmsim.analysis.history import History
+from swarmsim.api.values import Micros
+from swarmsim.text import count_of, format_length, format_run_time, join_and
+from ..verdict import BoundExpectation, format_counts
+from .answer import counts_of, describe_start, describe_timing, describe_wanted, service_in
+from .quantity import Quantity
+
+#: The sentence for each property that is not a number.
+_STATES = {
+    "update": "the update of {name} was in the state `{value}`",
+    "image": "{name} had the image {value}",
+    "labels": "{name} had the labels {value}",
+    "availability": "{name} had the availability {value}",
+    "role": "{name} was a {value}",
+    "gossip": "{name} was {value} in gossip",
+}
+
+
+def describe_level(e: BoundExpectation, quantities: list[Quantity], met_at: Micros | None, history: History) -> str:
+    """Return a text such as `w1 was DOWN after 14.1 s (limit 17 s)`.
+
+    `met_at` is when the condition of a `within` became true, or None if it was true already.
+    """
+    if e.within is not None:
+        start = (e.after or 0) if met_at is None else met_at
+        stop = start + 1
+    else:
+        start, stop = history.end if e.at_end else e.from_, e.until or history.end + 1
+    values = [value for q in quantities for _, _, value in q.steps.spans(start, stop) if q.is_met(value)]
+    if not values:  # a later entry ended the condition at `after` itself
+        return ""
+    state = _describe_state(e, quantities[0], values)
+    is_range = type(values[0]) is int and len(set(counts_of(e))) > 1
+    allowed = f"expected {format_counts(counts_of(e))}" if is_range else ""
+    if e.within is None or e.is_moment:
+        return f"{state} {describe_timing(e)} ({allowed or 'as expected'})"
+
+    low, high = map(format_run_time, e.within)
+    limit = f"expected {low} to {high}" if e.within[0] else f"limit {high}"
+    if allowed:
+        limit = f"{allowed} {describe_timing(e)}"
+    if met_at is None:
+        return f"{state} already ({limit})"
+    if quantities[0].service and _is_back(e, values[0], met_at, history):
+        state = f"{e.names[0]} was back at {count_of(values[0], 'replica')}"
+    return f"{state} after {format_length(met_at - (e.after or 0))}{describe_start(e, history)} ({limit})"
+
+
+def _is_back(e: BoundExpectation, count: object, at: Micros, history: History) -> bool:
+    """Return whether an outage ended at that time, with as many replicas as before. Running is not yet available."""
+    desired = service_in(e, history).desired
+    outages = history.downtime[e.names[0]].outages if e.names[0] in history.downtime else ()
+    return any(o.is_over and o.until == at and desired.at(o.since - 1) == desired.at(at) == count for o in outages)
+
+
+def _describe_state(e: BoundExpectation, q: Quantity, values: list[Any]) -> str:
+    if e.subject == "leader":
+        return f"{' or '.join(dict.fromkeys(values))} was the leader" if values[0] else "there was no leader"
+    name = e.names[0] if len(e.names) == 1 else f"each of {join_and(e.names)}"
+    if e.nodes is not None or e.per:
+        from .placement import describe_places
+
+        return f"{name} had {describe_wanted(e)} {describe_places(e)}"
+    if type(values[0]) is int:
+        error = f" with the error `{e.error}`" if e.error else ""
+        return f"{name} had {describe_wanted(e, (min(values), max(values)))}{error}"
+    if e.property == "update" and values[0] is None:
+        return f"{name} had no update"
+    return _STATES.get(e.property, "{name} was {value}").format(name=name, value=q.format_value(values[0]))

@@ -1,0 +1,89 @@
+"""Answers the user's expectations: a line for each, and the summary that starts the last line of a report."""
+
+from __future__ import annotations
+
+from swarmsim.text import count_of, join_and
+from swarmsim.trace.events import FaultStarted, HostCrashed
+from ..checks.result import RunResult
+from ..checks.verdict import FAIL, PASS, UNKNOWN, Verdict
+from ..history import History, View
+from .columns import wrap_each
+from .phrases import with_short_digests
+
+MAX_EXPECTATIONS = 8
+
+
+def expectations_of(result: RunResult) -> list[Verdict]:
+    texts = {expectation.text for expectation in result.scenario.expect}
+    return [verdict for verdict in result.verdicts if verdict.name in texts]
+
+
+def describe_verdict(verdict: Verdict) -> str:
+    """Return the measure and the limit, without the causes of a failure."""
+    if verdict.state is UNKNOWN:
+        return f"`{verdict.name}` could not be decided"
+    if verdict.passed:
+        text = verdict.sentence or f"{verdict.name}: {verdict.seen}"
+    elif verdict.explanation is None:
+        text = f"the check `{verdict.name}` failed"
+    else:
+        text = verdict.explanation.summary or verdict.explanation.headline
+    return with_short_digests(text)
+
+
+def expectation_lines(verdicts: list[Verdict]) -> list[str]:
+    """Return a line for each verdict. If there are too many, those that passed are left out first."""
+    shown = sorted(verdicts, key=lambda verdict: verdict.passed)[:MAX_EXPECTATIONS]
+    width = max((len(verdict.state) for verdict in shown), default=0) + 2
+    texts = [f"{verdict.state:<{width}}{describe_verdict(verdict)}" for verdict in verdicts if verdict in shown]
+    if len(verdicts) > len(shown):
+        texts.append(f"--all lists {count_of(len(verdicts) - len(shown), 'more expectation')}")
+    return wrap_each(texts, " " * width)
+
+
+def sole_verdict(result: RunResult) -> Verdict | None:
+    """Return the verdict that can speak for the whole run: its only expectation, or else its only failed check."""
+    expectations = expectations_of(result)
+    deciding = [verdict for verdict in expectations if verdict.state == result.state]
+    if deciding or result.state == PASS:
+        return deciding[0] if len(expectations) == 1 else None
+    checks = [verdict for verdict in result.verdicts if verdict.state == result.state]
+    return checks[0] if len(checks) == 1 else None
+
+
+def sum_up(result: RunResult) -> str:
+    """Count the expectations that have the run's state. If none has, name the checks that do."""
+    expectations = expectations_of(result)
+    total, count = len(expectations), sum(verdict.state == result.state for verdict in expectations)
+    if result.state == PASS:
+        texts = {0: "the built-in checks passed", 1: "the expectation was met", 2: "both expectations were met"}
+        return texts.get(total, f"all {total} expectations were met")
+    ending = "failed" if result.state == FAIL else "could not be decided"
+    if count:
+        return f"the expectation {ending}" if total == 1 else f"{count} of {total} expectations {ending}"
+    names = [f"`{verdict.name}`" for verdict in result.verdicts if verdict.state == result.state]
+    return f"the check {names[0]} {ending}" if len(names) == 1 else f"{len(names)} checks {ending}"
+
+
+def describe_not_back(history: History) -> str:
+    """Name the services whose last outage lasts until the end of the run, or return ""."""
+    names = [name for name, downtime in history.downtime.items() if not downtime.recovered]
+    if len(names) != 1:
+        return f"{join_and(names, 2)} never came back in full" if names else ""
+    available = history.replicas.of(names[0]).counts[View.AVAILABLE]
+    desired = history.services.by_name[names[0]].desired.now
+    if max(available.values, default=0) < desired:
+        return f"{names[0]} never reached {count_of(desired, 'replica')}"
+    return f"{names[0]} never came back" + (f" to {count_of(desired, 'replica')}" if available.now else "")
+
+
+def offer_fault(result: RunResult) -> str:
+    """Say that the run had no fault, and show how to add one. Return "" if it had one."""
+    history, scenario = result.history, result.scenario
+    if history.entries.not_fired or any(history.trace.of(FaultStarted, HostCrashed)):
+        return ""
+    nodes = history.nodes.by_name
+    node = max([*scenario.workers, *scenario.managers], key=lambda name: name in nodes and nodes[name].running.now > 0)
+    at = (history.entries.steady_at or 0) // 1_000_000 + 1
+    survive = "; `swarmsim survive` tries each failure" if scenario.stack.name else ""
+    return f"No fault was tried. To try one, add `--crash {node}@{at}s+60s`{survive}."

@@ -1,0 +1,82 @@
+"""Says where the time of an outage, a create or a scale-up went, in parts that add up."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from swarmsim.api.specs import ContainerSpec
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.text import format_length, format_run_time
+from swarmsim.trace.events import ContainerBoots
+from ..history import History, ServiceOutage, View
+from ..history.missing import outage_phases, outage_statuses
+from ..history.reasons import Reason
+from ..history.step_function import Period
+from .columns import fill_lines, wrap_each
+
+#: A shorter wait for a health check's next probe is not explained.
+MIN_PROBE_WAIT = 10_000_000
+#: From this length on, `format_length` prints whole seconds.
+WHOLE_SECONDS = 600_000_000
+
+
+def time_lines(history: History, name: str, period: ServiceOutage, subject: str) -> list[str]:
+    """Return a heading with the `subject`, and below it the sum of the period's phases."""
+    first, *others = describe_parts(history, name, period)
+    parts = fill_lines([f"  {first}", *(f"+ {part}" for part in others)], " ", indent="  ")
+    return [*wrap_each([f"Where the time went ({subject}):"]), *parts]
+
+
+def describe_parts(history: History, name: str, period: ServiceOutage) -> list[str]:
+    phases = [(phase.phrase, phase.length) for phase in outage_phases(history, name, period)]
+    parts = round_phases(phases, period.length) or phases
+    format_part = format_length if period.length < WHOLE_SECONDS else format_run_time
+    return [f"{format_part(length)} {phrase}" for phrase, length in parts] or [format_length(0)]
+
+
+def round_phases(phases: list[tuple[str, Micros]], total: Micros) -> list[tuple[str, Micros]]:
+    """Round the phases so that they add up to the total as `format_length` prints it. Leave out those that become 0."""
+    if total < WHOLE_SECONDS:
+        unit, total_units = 100_000, round(round(total / 1e6, 1) * 10)
+    else:
+        unit, total_units = 1_000_000, total // 1_000_000
+    units = {name: length // unit for name, length in phases}
+    by_remainder = sorted(phases, key=lambda part: -(part[1] % unit))
+    for name, _ in by_remainder[: max(0, total_units - sum(units.values()))]:
+        units[name] += 1
+    return [(name, count * unit) for name, count in units.items() if count]
+
+
+def slowest_growth(history: History, name: str) -> ServiceOutage | None:
+    """Return the longest wait for the replicas that the timeline added, among the waits that came to an end."""
+    service, available = history.services.by_name[name], history.replicas.of(name).counts[View.AVAILABLE]
+    waits = []
+    for since, until, desired in service.desired.spans(0, history.end + 1):
+        writes = (write for write in service.events if write.at <= since)
+        if service.is_job or desired <= available.at(since) or (write := max(writes, default=None)) is None:
+            continue
+        entry = history.entry_behind(write.seq)
+        reached = next((at for at, _, count in available.spans(since, until) if count >= desired), None)
+        if entry is not None and entry.label and reached is not None:
+            waits.append(ServiceOutage(since, reached, True, available.at(since), desired))
+    return max(waits, key=lambda wait: wait.length, default=None)
+
+
+def explain_probe_wait(history: History, name: str, specs: Mapping[str, ContainerSpec]) -> list[str]:
+    """Say so if a container that was ready prolonged an outage, because its health check is probed rarely."""
+    outages = history.downtime[name].outages if name in history.downtime else ()
+    for outage in sorted(outages, key=lambda outage: outage.length)[-1:]:
+        for period, status in outage_statuses(history, name, Period(outage.since, outage.until)):
+            event = status.event.event
+            if status.reason is not Reason.NOT_HEALTHY or event.health != "starting" or event.task not in specs:
+                continue
+            spec, latest = specs[event.task], history.replicas.tasks[event.task].latest
+            interval = spec.healthcheck.interval if spec.healthcheck else None
+            ready = latest[ContainerBoots].event.takes if ContainerBoots in latest else 0
+            if spec.behaviour.health:
+                ready = max(ready, spec.behaviour.health[1])
+            if interval and MIN_PROBE_WAIT <= period.until - status.event.at - ready <= interval:
+                when = f"after {format_run_time(ready)}" if ready else "at once"
+                cause = f"waited for the next health probe, because of `interval: {format_duration(interval)}`"
+                return [f"The container of {event.name} was ready {when}, and {cause}."]
+    return []
