@@ -144,7 +144,7 @@ _MINUTE, _HOUR, _DAY = 60_000_000, 3_600_000_000, 86_400_000_000  # in microseco
 
 
 def format_seconds(us: int) -> str:
-    """Format a time for reports, such as `20 ms`, `11.1 s` or, from an hour up, `3 d 2 h 11.1 s`."""
+    """Format a time on the clock, such as `20 ms`, `11.1 s` or, from an hour up, `3 d 2 h 11.1 s`."""
     if us >= _HOUR:
         return format_exact(round(us, -5))
     if 0 < us < 50_000:
@@ -163,7 +163,7 @@ def format_timestamp(us: int, unit: str = "") -> str:
 
 def format_length(us: int) -> str:
     """Format a measured duration: `47.6 s`, or from ten minutes up in whole seconds, such as `1 h 30 min 2 s`."""
-    return format_seconds(us) if us < 600_000_000 else format_exact(us - us % 1_000_000)
+    return format_seconds(us) if us < 10 * _MINUTE else format_exact(us - us % 1_000_000)
 
 
 def format_rough(us: int) -> str:
@@ -211,12 +211,14 @@ def format_range(times: Collection[int], is_short: bool = False) -> str:
 
     With `is_short`, a range that ends above 10 s has whole seconds, so that it is about as wide as a single time.
     """
-    low, high = min(times) / 1e6, max(times) / 1e6
-    if 0 < high < 0.05:
-        return f"{max(1, round(high * 1000))} ms"
-    if high - low <= high / 10 or f"{low:.1f}" == f"{high:.1f}":
-        return f"{high:.1f} s"
-    return f"{low:.0f}–{high:.0f} s" if is_short and high > 10 else f"{low:.1f}–{high:.1f} s"
+    low, high = min(times), max(times)
+    first, last = format_length(low), format_length(high)
+    if high - low <= high / 10 or high < 50_000 or first == last:
+        return last
+    if high >= 10 * _MINUTE:
+        return f"{first}–{last}"
+    digits = 0 if is_short and high > 10_000_000 else 1
+    return f"{low / 1e6:.{digits}f}–{high / 1e6:.{digits}f} s"
 
 
 def join_and(names: Sequence[str], limit: int = 3) -> str:

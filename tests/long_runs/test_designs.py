@@ -49,7 +49,7 @@ def verdicts(arguments: str, code: int = 0) -> list[tuple[str, int]]:
 def test_only_undecided_variants_get_more_seeds(capsys: Capture) -> None:
     assert verdicts(f"{DELAYS}1h,3m,5s --target 99.9% --seeds 1..7") == [("misses", 4), ("undecided", 7), ("meets", 4)]
 
-    assert capsys.readouterr().out.startswith("99.9% (8.76 h down a year) is met with delay=5s.")
+    assert capsys.readouterr().out.startswith("99.9% (8 h 45 min down a year) is met with delay=5s.")
 
 
 @pytest.mark.parametrize(("options", "code"), [("1h", 1), ("3m", 1), ("1h --service other", 0)])
@@ -113,7 +113,7 @@ def test_eight_variants_fit_on_a_screen_without_what_never_fails(capsys: Capture
     assert len(out.splitlines()) <= 40
     assert max(len(line) for line in out.splitlines() if not line.startswith("again:")) <= 100
     assert "but no outage seen with delay=1m and replicas=2." in " ".join(out.split())
-    assert "kill: single replica" in figure
+    assert "the only replica was lost after `kill`" in figure
     assert "managers" not in out + figure
     first, second = (variant["uptime"]["web"] for variant in report["variants"][:2])
     assert second["difference"]["down_per_year"]["value"] == pytest.approx(-first["down_per_year"]["value"])

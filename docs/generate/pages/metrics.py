@@ -34,24 +34,25 @@ def page() -> Iterator[str]:
     yield f"A sweep always reports the pass rate. Without `--measure`, it shows {', and '.join(optional)}."
 
     yield "## Phases of an outage"
-    yield "Reports name the [phases](../measures.md#two-causes), and `why` and failed expectations give the reasons."
+    yield "JSON names the [phases](../measures.md#two-causes). Reports describe them in these words."
     reasons: dict[str, dict[str, None]] = {}
     for reason in Reason:
         if reason not in View.AVAILABLE.value:
-            reasons.setdefault(reason.phase.format(needs="SERVICE", peer="NODE"), {})[reason.text] = None
-    yield table(("phase", "reason"), ((f"`{phase}`", ", or ".join(texts)) for phase, texts in reasons.items()))
+            phrase = reason.phrase.format(needs="SERVICE", peer="NODE")
+            reasons.setdefault(reason.phase.format(needs="SERVICE", peer="NODE"), {})[phrase] = None
+    yield table(("phase", "in reports"), ((f"`{phase}`", ", or ".join(texts)) for phase, texts in reasons.items()))
     yield (
         "A task keeps the phase of its failed node until it is replaced, except for the time in which only a leader is "
         "missing to move it. A replacement that is pinned to that node is then `pending`. `after failed starts` means "
         "that the last task never served, and `brief recoveries` are the times of less than a second in which all "
-        "replicas were back. The summary of a run says `detection` instead of `node off` while a leader has yet to "
-        "notice the crash and replace the task."
+        "replicas were back. While a leader has yet to notice a lost node and replace the task, a report says "
+        "`noticing that w1 was off` or `noticing that a node was cut off`."
     )
 
     yield "## Causes of downtime"
     yield (
-        "A cause has the verb of a timeline entry and a circumstance, as in `crash: no leader`. Each moment of a "
-        "service's time down gets the first of these circumstances that applies:"
+        "In JSON, a cause has the verb of a timeline entry and a circumstance, as in `crash: no leader`. Each moment "
+        "of a service's time down gets the first of these circumstances that applies:"
     )
     yield _circumstances(down_causes)
     yield "The restart that follows has the same cause. Any other time has the cause with which the service went down:"

@@ -24,7 +24,7 @@ from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.docker_import.error_text import safe_simulated_error
 from swarmsim.scenario.workload.facts import LONG_DELAY
-from swarmsim.text import format_range, format_seconds
+from swarmsim.text import format_length, format_range
 from swarmsim.trace.events import StepAnswered, TaskChanged
 
 
@@ -82,7 +82,7 @@ class Impact:
     def describe(self, by_seed: Iterable[Impact] = ()) -> str:
         """Describe the worst effect briefly, such as `down 20.1 s`, or with other seeds `down 14–20 s`."""
         if self.no_route:
-            return f"unreachable {'until the end' if self.ends_down else format_seconds(self.down)}"
+            return f"unreachable {'until the end' if self.ends_down else format_length(self.down)}"
         if not self.recovers:
             return "down forever" if self.ends_down else "degraded forever"
         if self.crashing:
@@ -105,8 +105,8 @@ class Impact:
         """A description of all effects, not only the worst."""
         parts = [str(self)]
         if self.recovers and not self.crashing:
-            parts += [f"down {format_seconds(self.down)}"] if self.down else []
-            parts += [f"degraded {format_seconds(self.degraded)}"] if self.degraded else []
+            parts += [f"down {format_length(self.down)}"] if self.down else []
+            parts += [f"degraded {format_length(self.degraded)}"] if self.degraded else []
         if self.paused and self.recovers:  # if the service has not recovered, `why` mentions the pause
             parts.append("update paused")
         if parts[0] == "update paused":  # it then appears at both ends, and the duplicate is dropped below

@@ -19,7 +19,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, describe_nodes
-from swarmsim.text import Predicate, capitalize_first, format_seconds, join_and, shell_quote
+from swarmsim.text import Predicate, capitalize_first, format_length, join_and, shell_quote
 from .already_broken import as_dropped_task, as_repeated_failure, present_findings
 from .changes import Action
 from .data import data_findings
@@ -178,7 +178,7 @@ def _lost_quorums(plan: Plan) -> Iterator[Finding]:
 
 def _without_quorum(group: MemberGroup, impact: Impact) -> Predicate:
     assert impact.down > 0, f"{group} has kept its quorum"
-    time = "for good" if impact.ends_down else f"for {format_seconds(impact.down)}"
+    time = "for good" if impact.ends_down else f"for {format_length(impact.down)}"
     if isinstance(group, FailoverGroup):
         return Predicate("is", "are all", f"down {time}, so no standby can take over")
     return Predicate("loses its", "lose their", f"quorum {time}")
@@ -343,7 +343,7 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
     too_long = [name for name in plan.sent if is_too_long(plan.impact(name))]
     for name in too_long:
         new = ServiceFacts(plan.after, name)
-        message = Predicate("is", "are", f"down for {format_seconds(plan.impact(name).down)}, {above}")
+        message = Predicate("is", "are", f"down for {format_length(plan.impact(name).down)}, {above}")
         fix = None
         has_room = new.capacity is None and not (new.uses_host_network or _reserves(new))
         if roles(plan.after)[name].may_run_twice and has_room and new.update.order is UpdateOrder.STOP_FIRST:
@@ -363,7 +363,7 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
     for entry, impact in plan.entry_points:
         services = plan.down_behind(entry)
         if services and is_too_long(impact) and set(services).isdisjoint(too_long):
-            message = f"{plan.hide_variables(entry.name)} is down for {format_seconds(impact.down)}, {above}"
+            message = f"{plan.hide_variables(entry.name)} is down for {format_length(impact.down)}, {above}"
             needs = "is assumed to need" if plan.guessed_behind(entry) else "needs"
             why = f"It {needs} {join_and([*map(plan.short_name, services)], 6)}, which the deploy restarts or creates."
             quotes = [quote(plan, services[0])]

@@ -14,7 +14,7 @@ from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, label_of
 from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
-from swarmsim.text import Predicate, format_seconds
+from swarmsim.text import Predicate, format_length
 from .changes import Action
 from .data import describe_sources
 from .data_use import risk_of_version
@@ -162,7 +162,7 @@ def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWrite
         message, basis = f"two containers of {plan.short_name(name)} need {data} at once", Basis.CATALOGUE
         why += " The second one fails, because the first has locked the files."
     elif overlap is not None and not _are_replicas(overlap):
-        message += f" for {format_seconds(overlap.length)}"
+        message += f" for {format_length(overlap.length)}"
 
     details = [why, risk.doubt]
     if plan.is_locked_out(name):

@@ -19,7 +19,7 @@ from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, default_cases, kind_of
-from swarmsim.text import format_seconds
+from swarmsim.text import format_length
 from .experiment import FixExperiment
 from .findings import Survey, Surveyor, Symptom
 from .fixes import Candidate
@@ -104,7 +104,7 @@ class Bench:
         if not down:
             return fix
         name = self.before.scenario.stack.short_name(fix.service)
-        cost = f"if that node is lost, {name} is down forever instead of for {format_seconds(down)}"
+        cost = f"if that node is lost, {name} is down forever instead of for {format_length(down)}"
         first, separator, rest = fix.trade_off.partition("; ")
         return replace(fix, trade_off=f"{first}: {cost}{separator}{rest}")
 

@@ -22,7 +22,7 @@ from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.shapes import Shape
-from swarmsim.text import count_of, format_seconds, join_and, natural_key
+from swarmsim.text import count_of, format_length, join_and, natural_key
 from .findings import SurveyFinding, Symptom
 from .fixes import Candidate
 from .remedies import Remedy
@@ -241,7 +241,7 @@ def message(report: Report, symptoms: Sequence[Symptom], everything: bool = Fals
     """Say what happens to the services and when, such as `db does not come back if its node is lost`."""
     cause, service = symptoms[0].key
     up_to = "up to " if len({predicate(report, symptom) for symptom in symptoms}) > 1 else ""
-    what = predicate(report, symptoms[0], time=lambda time: up_to + format_seconds(time))
+    what = predicate(report, symptoms[0], time=lambda time: up_to + format_length(time))
     services = report.role(service).group if cause is Cause.CLUSTER_DOWN else [s.problem.service for s in symptoms]
     names = [report.short_name(name) for name in services]
     return f"{_listed(names, len(names) if everything else MAX_NAMES) or 'the swarm'} {what.form(len(names))}"

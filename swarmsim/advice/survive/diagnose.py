@@ -53,7 +53,7 @@ from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
 from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
-from swarmsim.text import Predicate, format_seconds, join_and
+from swarmsim.text import Predicate, format_length, join_and
 from swarmsim.trace.events import ContainerExited, ContainerFailing
 from swarmsim.world.sim.shutdown import EXIT_KILLED
 from .already_broken import already_broken
@@ -149,7 +149,7 @@ class _Diagnosis:
             assert self.within is not None, f"{impact} is too long without a limit"
             if impact.down <= self.within:
                 # The time spent degraded exceeds `--within`, but `str(impact)` would show only the time spent down.
-                return impact.in_full if impact.down else f"degraded {format_seconds(impact.degraded)}"
+                return impact.in_full if impact.down else f"degraded {format_length(impact.degraded)}"
         return "update paused" if impact.paused else str(impact)
 
     def _is_severe(self, impact: Impact, group: MemberGroup) -> bool:
@@ -217,7 +217,7 @@ class _Diagnosis:
             subject, action = "update", "a deploy stops"
         names = join_and([self.scenario.stack.short_name(name) for name in group])
         detail = f"{action} {share} members of {names} at once"
-        time = "forever" if impact.ends_down else f"for {format_seconds(impact.down)}"
+        time = "forever" if impact.ends_down else f"for {format_length(impact.down)}"
         effect, weight = f"{state} {time}", (impact.ends_down, self.is_update, impact.down)
         for name in group:
             yield ServiceProblem(Cause.CLUSTER_DOWN, name, effect, weight, severe, detail=detail, subject=subject)
@@ -411,10 +411,10 @@ class _Diagnosis:
                 container = self.scenario.services[name].task.container
                 grace, stop_time = container.stop_grace, max(container.behaviour.stop)
                 if container.behaviour.stop == NEVER:
-                    effect = f"always killed after {format_seconds(grace)}, which slows every update and drain"
+                    effect = f"always killed after {format_length(grace)}, which slows every update and drain"
                     yield ServiceProblem(Cause.KILLED, name, effect, (grace,))
                 elif stop_time > grace:
-                    effect = f"killed after {format_seconds(grace)} of {format_seconds(stop_time)}"
+                    effect = f"killed after {format_length(grace)} of {format_length(stop_time)}"
                     yield ServiceProblem(Cause.KILLED, name, effect, (stop_time - grace,))
 
     def rollbacks(self) -> Iterator[ServiceProblem]:
@@ -454,7 +454,7 @@ class _Diagnosis:
                 subject = "nodes"
             elif cause is WriterCause.STALE and risk.role.locks_data:
                 continue
-            effect = f"has two writers for {format_seconds(overlap.length)}"
+            effect = f"has two writers for {format_length(overlap.length)}"
             yield _from_writers(risk, name, effect, (self.is_update, overlap.length), detail=detail, subject=subject)
 
     def _is_from_the_start(self, overlap: TwoWriters) -> bool:

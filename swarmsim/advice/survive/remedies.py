@@ -10,7 +10,7 @@ from swarmsim.advice.impact.services import Impact
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import kind_of
-from swarmsim.text import format_seconds, join_and
+from swarmsim.text import format_length, join_and
 from .findings import Survey, Symptom
 from .fixes import Candidate
 from .fixes.fix import as_manual
@@ -146,7 +146,7 @@ def with_means(remedy: Remedy, before: float, after: float) -> Remedy:
         return remedy._replace(removes=False, leaves_finding=True, impact=None)
     if before == float("inf"):
         return remedy
-    old, new = (f"down {format_seconds(round(time))}" for time in (before, after))
+    old, new = (f"down {format_length(round(time))}" for time in (before, after))
     return remedy._replace(before=old, after=new, means=(round(before), round(after)))
 
 
@@ -157,6 +157,6 @@ def as_advice(remedy: Remedy, symptom: Symptom) -> Remedy | None:
         return None
     if after.longest > before.longest / 2 or after.down > before.down:
         return None
-    times = f"from {format_seconds(before.longest)} to {format_seconds(after.longest)}"
+    times = f"from {format_length(before.longest)} to {format_length(after.longest)}"
     fixes = tuple(as_manual(fix) if fix.is_written else fix for fix in remedy.fixes)
     return Remedy(fixes, remedy.before, assumes=f"this only shortens the outage, {times}")

@@ -28,7 +28,7 @@ from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, de
 from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_service
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
-from swarmsim.text import count_of, format_seconds, join_and, join_commas
+from swarmsim.text import count_of, format_length, join_and, join_commas
 from swarmsim.trace.application import EntryPoint, PathStep
 from . import sensitivity
 from .assumptions import assumptions
@@ -404,7 +404,7 @@ class Report:
         if not any(worst) or not all(impact.recovers for impact in worst):
             return []
         longest = max(impact.longest for trial in row.trials for impact in trial.impacts.values())
-        note = f"with {row.failure.description} (power), all services are back after {format_seconds(longest)}"
+        note = f"with {row.failure.description} (power), all services are back after {format_length(longest)}"
         unreachable = {}
         for name in self.services:
             if name in self.paths.routed and (trial := most_unreachable(name, row.trials, NOTABLE)):
@@ -506,7 +506,7 @@ def _is_inevitable(impact: Impact, trial: Trial) -> bool:
 
 
 def time_unreachable(impact: Impact) -> str:
-    return str(impact) if impact.ends_down else f"unreachable for {format_seconds(impact.down)}"
+    return str(impact) if impact.ends_down else f"unreachable for {format_length(impact.down)}"
 
 
 def deploy_command(files: Sequence[str], override: str, stack: str) -> str:

@@ -17,7 +17,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import cases_by_name
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
-from swarmsim.text import format_seconds
+from swarmsim.text import format_length
 from .findings import Survey
 from .runs import is_unjudged_job, run_until_settled
 
@@ -42,7 +42,7 @@ class Alternatives(NamedTuple):
         return sum(map(bool, (self.ignoring_sigterm, self.starting_slowly))), self.assumed.down
 
     def __str__(self) -> str:
-        writers = f" with two writers for {format_seconds(self.two_writers)}" if self.two_writers else ""
+        writers = f" with two writers for {format_length(self.two_writers)}" if self.two_writers else ""
         cases = [f"{self.ignoring_sigterm}{writers} if it ignores SIGTERM"] if self.ignoring_sigterm else []
         cases += [if_slow(self.starting_slowly)] if self.starting_slowly else []
         return f"{self.assumed}, but {' and '.join(cases)}"

@@ -14,7 +14,7 @@ from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.text import Predicate, capitalize_first, format_seconds, join_and
+from swarmsim.text import Predicate, capitalize_first, format_length, join_and
 from .findings import Symptom
 from .fixes import Candidate
 from .remedies import Remedy
@@ -85,7 +85,7 @@ def sentence(text: str) -> str:
 # ---- what happens ----------------------------------------------------------------------------------------
 
 
-def predicate(report: Report, symptom: Symptom, time: Callable[[Micros], str] = format_seconds) -> Predicate:
+def predicate(report: Report, symptom: Symptom, time: Callable[[Micros], str] = format_length) -> Predicate:
     """Say what happens and when. `time` formats the measured times."""
     problem, cause = symptom.problem, symptom.problem.cause
     if problem.predicate is not None:
@@ -150,7 +150,7 @@ def _outage(report: Report, symptom: Symptom, time: Callable[[Micros], str]) -> 
     return _state(impact, report.policy.within, time)
 
 
-def _state(impact: Impact, within: Micros | None = None, time: Callable[[Micros], str] = format_seconds) -> Predicate:
+def _state(impact: Impact, within: Micros | None = None, time: Callable[[Micros], str] = format_length) -> Predicate:
     if impact.ends_down and not impact.recovers:
         return Predicate("does", "do", "not come back")
     if not impact.recovers:
@@ -187,7 +187,7 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
 
     within, impact = report.policy.within, symptom.impact
     if within is not None and is_timed(cause) and impact.recovers and impact.longest > within:
-        out.append(f"Recovery takes {format_seconds(impact.longest)}, and --within allows {format_seconds(within)}.")
+        out.append(f"Recovery takes {format_length(impact.longest)}, and --within allows {format_length(within)}.")
     if not symptom.is_error:
         out.append(problem.doubt)
     return list(filter(None, out))
@@ -289,7 +289,7 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
         return ""
     data = ", but can be without its data" if remedy.loses_data else ""
     if remedy.means is not None:
-        old, new = map(format_seconds, remedy.means)
+        old, new = map(format_length, remedy.means)
         return f"Then {name} is back after {new} instead of {old}, on average over several seeds{data}."
     if remedy.after == remedy.before:
         return "In the simulation, this alone did not help."
@@ -299,7 +299,7 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
         tested += " in the cases that were tried"
     if cause.category is Category.DATA:
         if after is not None and after.recovers and after.down and not before.down:
-            return f"{tested}, but is down for {format_seconds(after.down)} instead of 0 s."
+            return f"{tested}, but is down for {format_length(after.down)} instead of 0 s."
         return f"{tested}."
     if after is None or not is_timed(cause):
         return f"{tested}." if remedy.removes else f"Result: {remedy.after}."
@@ -313,9 +313,9 @@ def _outage_after(before: Impact, after: Impact) -> str:
         return _state(after).form()
     if not after.down:
         if after.degraded:
-            return f"keeps serving, with fewer replicas for {format_seconds(after.degraded)}"
+            return f"keeps serving, with fewer replicas for {format_length(after.degraded)}"
         return "keeps serving"
-    old, new = format_seconds(before.down), format_seconds(after.down)
+    old, new = format_length(before.down), format_length(after.down)
     if before.down and not before.is_permanent and old != new:
         return f"is back after {new} instead of {old}"
     return f"is back after {new}"

@@ -25,7 +25,7 @@ from swarmsim.scenario.compose.convert import external_warning
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.scenario.workload.times import TimeSource
-from swarmsim.text import align_table, count_of, join_and, join_commas, last_line, wrap
+from swarmsim.text import align_table, count_of, format_length, join_and, join_commas, last_line, wrap
 from .assumptions import assumptions
 from .blocks import all_groups, findings, level, message, total_counts, verdict
 from .report import Report, format_requests
@@ -281,7 +281,7 @@ def _times(row: FailureTrials) -> list[str]:
     times = [max(trial.outages.values(), default=0.0) if trial.recovered else math.inf for trial in row.trials]
     pair = statistics.median_high(times), max(times)
     special = {math.inf: "never", 0.0: "-"}
-    return [state or special.get(time, f"{time:.1f} s") for time in pair]
+    return [state or special.get(time) or format_length(round(time * 1e6)) for time in pair]
 
 
 def _not_judged(report: Report) -> list[str]:

@@ -15,7 +15,7 @@ from swarmsim.advice.impact.services import Impact
 from swarmsim.api.grouping import group_by
 from swarmsim.scenario.compose.findings import Category
 from swarmsim.scenario.survival.failure_cases import kind_of
-from swarmsim.text import format_seconds, join_and
+from swarmsim.text import format_length, join_and
 from .findings import Symptom
 from .remedies import Remedy
 from .report import Report, time_unreachable
@@ -45,7 +45,7 @@ def lost_routes(report: Report, limit: int = 99) -> list[LostRoute]:
 def _lost_route(report: Report, names: list[str], trial: Trial, limit: int) -> LostRoute:
     first, *others = map(report.short_name, names)
     seen, down = trial.unreachable[names[0]], trial.impacts.get(names[0], Impact()).down
-    own = f"down {format_seconds(down)}" if down else "not down"
+    own = f"down {format_length(down)}" if down else "not down"
     text = f"{first} is {time_unreachable(seen)} ({own}) with {_failure(report, trial)}: {seen.no_route}."
     if others:
         text += f" This also affects {join_and(others, limit)}."

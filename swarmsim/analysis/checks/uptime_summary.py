@@ -24,6 +24,27 @@ SCOPE = "Only the failures that you gave are counted."
 #: The phases whose length depends on the service's own settings, which its cause does not show.
 _OWN_WAITS = (Reason.RESTART_DELAY, Reason.PULLING, Reason.NOT_LISTENING, Reason.NOT_HEALTHY)
 _WHOLE_RUN = Period(0, FOREVER)
+#: The clause for each circumstance in `down_causes` and `first_causes`.
+CIRCUMSTANCES = {
+    "not restarted": "the restart policy allowed no new task",
+    "one-node swarm": "the swarm's only node was off",
+    "no node left": "all nodes were off",
+    "no suitable node": "no node could take a replica",
+    "dependency down": "a needed service was down",
+    "no leader": "the managers had no leader",
+    "rejected tasks": "nodes rejected the new tasks",
+    "failed starts": "new containers failed to start",
+    "no address": "no IP address was free",
+    "no registry": "the image could not be pulled",
+    "never started": "no replica had started yet",
+    "exited": "the last container exited",
+    "single replica": "the only replica was lost",
+    "overlapping failures": "the last remaining replica was lost",
+    "all replicas on one node": "the node with all replicas was lost",
+    "all replicas at once": "all replicas were lost at once",
+    "no quorum": "a clustered service had no quorum",
+    "no route": "no replica could be reached",
+}
 
 
 def name_of(subject: Subject) -> str:
@@ -113,20 +134,24 @@ def assumptions(history: History) -> Iterator[str]:
 
 
 def notes(history: History) -> Iterator[str]:
-    """Yield the sentences that follow the uptimes: lost data, the causes of the lowest uptime, and assumptions."""
+    """Yield the sentences that follow the uptimes: lost data, and the causes of the lowest uptime."""
     if lost := describe_lost_data(history, history.application.starts_without_data):
         yield f"Data at risk: {lost}, which counts as up; see `swarmsim survive`."
     if (lowest := lowest_uptime(history)) and lowest[1].down:
         parts = causes_in(history, lowest[0], lowest[1].down_periods)
         causes = describe_shares(shares(time_by_cause(parts)), shares(time_by_entry(history, parts)))
-        yield f"{name_of(lowest[0])}: {causes}."
+        yield f"{name_of(lowest[0])} was {causes}."
     for name in _down_at_the_end(history)[:1]:
         yield f"{name} is down at the end, with {describe_missing(history, name, history.end - 1) or 'a crash loop'}."
-    if jobs := history.application.jobs:
-        yield f"Jobs have no uptime: {join_and(jobs)}."
     if history.entries.steady_at is None:
         yield "Uptime is measured once every service has all its replicas, and that never happened."
+
+
+def all_assumptions(history: History) -> Iterator[str]:
+    """Yield the items of a report's list of assumptions."""
     yield from assumptions(history)
+    if jobs := history.application.jobs:
+        yield f"Jobs have no uptime: {join_and(jobs)}."
     if skipped := history.entries.skipped_repairs:
         yield f"The repairs that were under way after {format_rough(skipped.since)} were ended there."
     yield SCOPE
@@ -134,9 +159,10 @@ def notes(history: History) -> Iterator[str]:
 
 def describe_shares(by_cause: Mapping[str, float], by_entry: Mapping[str, float]) -> str:
     """List the causes of a time down. The entries follow, unless their names are only the verbs of those causes."""
-    text = f"the downtime was caused by {_format_shares(by_cause)}"
+    clauses = {describe_cause(cause): share for cause, share in by_cause.items()}
+    text = f"down because {_format_shares(clauses)}"
     verbs = {cause.partition(":")[0] for cause in by_cause}
-    return text if verbs.issuperset(by_entry) else f"{text}; by entry: {_format_shares(by_entry)}"
+    return text if verbs.issuperset(by_entry) else f"{text}; by timeline entry: {_format_shares(by_entry)}"
 
 
 def _format_shares(fractions: Mapping[str, float]) -> str:
@@ -153,16 +179,20 @@ def describe_longest(history: History, subject: Subject, uptime: Uptime, is_endl
     cause = main_cause(causes_in(history, subject, [down]))
     began = f"on {format_day(down.since)}" if is_long(history) else f"at {format_seconds(down.since)}"
     length = "lasted to the end" if down.until == history.end else f"took {format_rough(down.length)}"
-    yield f"The longest outage began {began}, and {length}: {describe_cause(cause.text, cause.nodes, '`')}."
+    yield f"The longest outage began {began}, and {length}: {describe_cause(cause.text, cause.nodes)}."
     for name in services_of(subject):
         if missing := describe_missing(history, name, down.since + down.length // 2, View.REACHABLE):
             yield f"{name} had {missing}."
 
 
-def describe_cause(cause: str, nodes: Sequence[str], quote: str = "") -> str:
-    """Put the nodes behind the verb, as in `crash w1: no leader`."""
-    verb, colon, circumstance = cause.partition(": ")
-    return f"{quote}{verb} {join_and(nodes)}".rstrip() + quote + colon + circumstance
+def describe_cause(cause: str, nodes: Sequence[str] = ()) -> str:
+    """Turn a code such as `crash: no leader` into a clause: "the managers had no leader after `crash m1`"."""
+    verb, _, circumstance = cause.partition(": ")
+    if cause in CIRCUMSTANCES:
+        verb, circumstance = "", cause
+    clause = CIRCUMSTANCES.get(circumstance, "a replica was missing")
+    entry = f"{verb} {join_and(nodes)}".rstrip()
+    return f"{clause} after `{entry}`" if verb else clause
 
 
 def worst_outages(history: History) -> list[OutageRecord]:
@@ -176,17 +206,17 @@ def worst_outages(history: History) -> list[OutageRecord]:
 
 
 def describe_outage(history: History, outage: OutageRecord, is_exact: bool = False) -> str:
-    """Say what happened and why. An exact time is rounded up, so that `why --at` sees the outage."""
+    """Say what happened and why, after the service's name. An exact time is rounded up for `why --at`."""
     at = outage.down_since or outage.since
     length = format_rough(outage.down or outage.until - outage.since)
     time = f"at {format_seconds(ceil(at / 100_000) * 100_000)}" if is_exact else f"on {format_day(at)}"
-    headline = f"{outage.service} {'down' if outage.down else 'degraded'} for {length} {time}"
+    headline = f"{'down' if outage.down else 'degraded'} for {length} {time}"
     if not outage.is_over:
         headline += ", and not recovered"
     cause = describe_cause(outage.cause, outage.nodes)
     if outage.on_one_node_since is not None:
-        cause += f" since {format_day(outage.on_one_node_since)}"
+        cause += f"; they had shared it since {format_day(outage.on_one_node_since)}"
     measured = next(each for each in history.downtime[outage.service].outages if each.since == outage.since)
     if (phase := main_phase(history, outage.service, measured)) and phase.reason in _OWN_WAITS:
-        headline += f", mostly {phase.name}"
-    return f"{headline} · {cause}" if cause else headline
+        headline += f", mostly {phase.phrase}"
+    return f"{headline} · {cause}" if outage.cause else headline

@@ -11,6 +11,7 @@ from matplotlib.axes import Axes
 from matplotlib.patches import Patch
 
 from swarmsim.text import time_unit
+from ..checks.uptime_summary import describe_cause
 from . import style
 from .style import INK, PALE, SMALL, SOFT, Picture, styled, truncate_start
 from .sweep import MAX_LABELS, Dimension, label_rows
@@ -45,12 +46,14 @@ def downtime_figure(
         axes.set_title("\n".join(style.wrap_text(name, 5, inf, 9.5, "bold")), loc="left", weight="bold", size=9.5)
         _draw_bars(axes, bars, colors, allowed)
         label_rows(axes, dimensions)
-    keys = colors | ({"other causes": style.OFF} if len(weights) > len(colors) else {})
+    keys = {describe_cause(cause): color for cause, color in colors.items()}
+    if len(weights) > len(colors):
+        keys["other causes"] = style.OFF
     caption = "Observed means. Only the failures that you gave are counted, and rare outages may be missing."
     if len(shown) < len(panels):
         caption += f" Not drawn: {len(panels) - len(shown)} more."
-    handles = [Patch(color=color, label=cause or "unknown") for cause, color in keys.items()]
-    figure.legend(handles=handles, loc="outside lower center", ncols=3, frameon=False, title=caption)
+    handles = [Patch(color=color, label=cause) for cause, color in keys.items()]
+    figure.legend(handles=handles, loc="outside lower center", ncols=2, frameon=False, title=caption)
     return figure
 
 

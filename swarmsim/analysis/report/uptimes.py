@@ -5,23 +5,25 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from swarmsim.text import count_of
-from ..checks.uptime_summary import describe_outage, describe_uptime, name_of, notes, worst_outages
+from swarmsim.api.grouping import group_by
+from swarmsim.text import count_of, join_commas, natural_key
+from ..checks.uptime_summary import all_assumptions, describe_outage, describe_uptime, name_of, notes, worst_outages
 from ..history import History
 from ..history.down_causes import causes_in, shares, time_by_entry
 from ..history.long_runs import entry_points_by_downtime, measured_uptime, services_by_downtime
-from ..history.uptime import LEADER, Subject, count_starts_without_data
+from ..history.uptime import LEADER, Subject, count_starts_without_data, down_periods
 from .columns import wrap_each
 
-#: A longer name moves only the text of its own row.
+#: Longer names get a line of their own, above their text.
 MAX_NAME_WIDTH = 28
-#: The most entry points, services and outages, from the longest form of the section to the shortest.
+#: The most rows for entry points, services and outages, from the longest form of the section to the shortest.
 _SIZES = ((12, 12, 5), (12, 12, 2), (12, 8, 2), (12, 5, 1), (12, 3, 1), (6, 3, 1), (4, 2, 0), (2, 1, 0), (1, 1, 0))
 
 
 def uptime_lines(history: History, room: int | None = None) -> list[str]:
     """Return as much of the section as fits into `room` lines, or all of it with exact times."""
-    sentences, worst = list(notes(history)), worst_outages(history)
+    sentences, assumed = list(notes(history)), [f"  - {text}" for text in all_assumptions(history)]
+    worst = group_by(worst_outages(history), lambda outage: describe_outage(history, outage, room is None))
     for entry_points, services, outages in [(None, None, None)] if room is None else _SIZES:
         rows = [
             *_rows(history, entry_points_by_downtime(history), entry_points, "more entry point"),
@@ -29,14 +31,18 @@ def uptime_lines(history: History, room: int | None = None) -> list[str]:
             (name_of(LEADER), describe_uptime(history, LEADER)),
         ]
         width = max(len(name) for name, _ in rows if len(name) <= MAX_NAME_WIDTH)
-        texts = [*(f"{name:<{width}}  {text}" for name, text in rows), "", *sentences]
-        if shown := worst[:outages]:
-            texts += [
-                "worst outages (at most one for each service):",
-                *(f"  {describe_outage(history, o, room is None)}" for o in shown),
-            ]
-        if any(outage.on_one_node_since is not None for outage in shown):
+        texts = []
+        for name, text in rows:
+            texts += [f"{name:<{width}}  {text}"] if len(name) <= width else [name, f"{'':<{width}}  {text}"]
+        texts += ["", *sentences]
+        if shown := list(worst)[:outages]:
+            texts.append("Worst outages (at most one for each service):")
+        for text in shown:
+            names = sorted((outage.service for outage in worst[text]), key=natural_key)
+            texts.append(f"  {join_commas(names, 4 if room else len(names))} {text}")
+        if any(worst[text][0].on_one_node_since is not None for text in shown):
             texts.append("Swarm does not move a task back when a node returns.")
+        texts += ["Assumptions:", *assumed]
         lines = [line for text in texts for line in wrap_each([text], " " * 6) or [""]]
         if room is None or len(lines) <= room:
             break
@@ -44,11 +50,18 @@ def uptime_lines(history: History, room: int | None = None) -> list[str]:
 
 
 def _rows(history: History, subjects: Sequence[Subject], limit: int | None, noun: str) -> Iterator[tuple[str, str]]:
-    shown = subjects if limit is None or len(subjects) == limit + 1 else subjects[:limit]
-    for subject in shown:
-        yield name_of(subject), describe_uptime(history, subject)
-    if len(subjects) > len(shown):
-        yield "…", f"{count_of(len(subjects) - len(shown), noun)}, which did no worse"
+    """Yield the names and the text of each row. Subjects share one if they went down together, with equal numbers."""
+    groups = list(group_by(subjects, lambda subject: _row_key(history, subject)).values())
+    shown = groups if limit is None or len(groups) == limit + 1 else groups[:limit]
+    for group in shown:
+        names = join_commas(sorted(map(name_of, group), key=natural_key), max(2, limit or len(group)))
+        yield names, describe_uptime(history, group[0])
+    if hidden := len(subjects) - sum(map(len, shown)):
+        yield "…", f"{count_of(hidden, noun)}, which did no worse"
+
+
+def _row_key(history: History, subject: Subject) -> tuple[str, tuple[int, ...]]:
+    return describe_uptime(history, subject), tuple(period.since for period in down_periods(history, subject))
 
 
 def entry_points_to_json(history: History, short_name: Callable[[str], str]) -> Iterator[dict[str, Any]]:

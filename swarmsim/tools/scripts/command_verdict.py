@@ -26,7 +26,7 @@ from swarmsim.analysis.judging.generated_text import Patterns, generalize
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.schema import CommandConfig
-from swarmsim.text import format_seconds
+from swarmsim.text import format_length
 from ..serve.write_log import SentWrite
 from .deployments import Problem
 from .records import FinishedCommand
@@ -127,7 +127,7 @@ class Judge:
         if not is_true and done.log.applied:
             text = "exited with code {code} after waiting {waited}, but all its changes took effect"
             names = ", ".join(done.deployments.current)
-            return [violation("false-failure", text, service=names, code=code, waited=format_seconds(waited))]
+            return [violation("false-failure", text, service=names, code=code, waited=format_length(waited))]
         why = "" if self.as_test else ", although nothing went wrong in the swarm"
         failure = violation("command-failed", "exited with code {code}{why}", code=code, why=why)
         return [failure] if self.as_test or not is_true else []

@@ -17,7 +17,7 @@ from swarmsim.api.specs import Global, Replicated, ReplicatedJob
 from swarmsim.api.states import UPDATE_PAUSED, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.orchestrator.task import is_task_dirty
-from swarmsim.text import format_seconds
+from swarmsim.text import format_length
 from swarmsim.trace.events import ContainerExited, ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..serve.write_log import WriteLog
@@ -158,7 +158,7 @@ class DeploymentTracker:
                 yield Problem(name, "rolled-back", f"the update of {deployment} was rolled back")
             elif 0 < deployment.crashed_at <= exited_at + CRASH_PERIOD:
                 after_exit = deployment.crashed_at - exited_at
-                delay = f" {format_seconds(after_exit)} later" if after_exit > 0 else ""
+                delay = f" {format_length(after_exit)} later" if after_exit > 0 else ""
                 yield Problem(name, "crashes", f"the containers of {deployment} crash{delay}")
             elif not deployment.has_run and deployment.is_removed:
                 yield Problem(name, "incomplete", f"{deployment} had not run successfully when it was removed")

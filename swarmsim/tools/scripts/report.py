@@ -12,7 +12,7 @@ from swarmsim.analysis.checks.violation import Violation
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.runner.run import run
 from swarmsim.runner.unused import unused_images
-from swarmsim.text import format_seconds, join_commas
+from swarmsim.text import format_length, join_commas
 from .command_verdict import Judge
 from .controller import with_controller
 from .records import CommandRun
@@ -58,7 +58,7 @@ def _true_outcome(judge: Judge) -> str:
     done, outcome = judge.done, judge.done.summary
     if done.exit_code:
         outcome = next((problem.text for problem in judge.problems()), "its work was not finished")
-    return f"exited with code {done.exit_code} after {format_seconds(done.ended_at - done.started_at)}, and {outcome}"
+    return f"exited with code {done.exit_code} after {format_length(done.ended_at - done.started_at)}, and {outcome}"
 
 
 def _doubt(judge: Judge, violations: tuple[Violation, ...]) -> str:
@@ -79,7 +79,7 @@ def _doubt(judge: Judge, violations: tuple[Violation, ...]) -> str:
 def _real_time_waits(judge: Judge) -> Iterator[str]:
     for program, duration in judge.done.real_time.items():
         if duration >= 500_000:
-            waited = f"{program} waited for {format_seconds(duration)} on something other than the simulated clock"
+            waited = f"{program} waited for {format_length(duration)} on something other than the simulated clock"
             yield f"{waited}; that passed in real time, so another run can differ"
 
 

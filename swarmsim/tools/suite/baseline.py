@@ -30,7 +30,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import encoding_of, read_bytes
-from swarmsim.text import describe_value
+from swarmsim.text import describe_value, format_length
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .results import FileReport, SuiteRun
@@ -93,8 +93,8 @@ class Baseline:
             if service in self.never_recovered.get(file, ()) and new:
                 continue  # the old time is only the length of the run
             if new < old / 2 and old - new > MIN_INCREASE:
-                seen = f"under-replicated for only {new:.1f} s" if new else "no outage"
-                text = f"{service}: {seen}, but {old:.1f} s in {self.path}; check that the fault still hits it"
+                seen = f"under-replicated for only {_length(new)}" if new else "no outage"
+                text = f"{service}: {seen}, but {_length(old)} in {self.path}; check that the fault still hits it"
                 text += ", and then use --update-baseline"
                 if run.is_strict and not new:
                     regressions[service] = Regression(0, text, run)
@@ -125,7 +125,7 @@ class Baseline:
                 continue  # the service is new, or it recovers for the first time
             if service in never and used_to_recover and file in self.with_interrupted_starts:
                 run = never[service]
-                text = f"{service}: never recovered with seed {run.seed}; {old:.1f} s in {self.path}"
+                text = f"{service}: never recovered with seed {run.seed}; {_length(old)} in {self.path}"
                 regressions[service] = Regression(inf, text, run)
                 continue
             # Use the baseline's method, unless it now measures much less, which suggests that it missed the outage.
@@ -133,8 +133,8 @@ class Baseline:
             if comparable >= old - max(MIN_INCREASE, old * tolerance):
                 new, run = comparable, comparable_run
             if new > old * (1 + tolerance) and new - old > MIN_INCREASE:
-                text = f"{service}: under-replicated for {new:.1f} s with seed {run.seed}; {old:.1f} s in {self.path}"
-                regressions[service] = Regression(new - old, text, run)
+                text = f"{service}: under-replicated for {_length(new)} with seed {run.seed}"
+                regressions[service] = Regression(new - old, f"{text}; {_length(old)} in {self.path}", run)
         return regressions
 
     def _gives_old_time(self, file: str, service: str, runs: Sequence[SuiteRun], tolerance: float) -> bool:
@@ -301,3 +301,7 @@ def _items(times: Any, where: str) -> Iterable[tuple[str, Any]]:
     if not isinstance(times, dict):
         raise SwarmsimError(f"{where}: {describe_value(times)} is not a mapping of services to seconds")
     return times.items()
+
+
+def _length(seconds: float) -> str:
+    return format_length(round(seconds * 1e6))

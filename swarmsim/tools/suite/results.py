@@ -17,7 +17,7 @@ from swarmsim.analysis.checks.warnings import EXPECTATION, Unused, unused_in_all
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
-from swarmsim.text import count_of, format_seconds, join_and
+from swarmsim.text import count_of, format_range, join_and
 
 if TYPE_CHECKING:
     from .crash_point_report import CrashPoints
@@ -182,11 +182,8 @@ class FileReport:
         return f", lowest uptime {format_uptime(lowest[0])} ({lowest[1]})" if lowest else ""
 
     def _outages(self) -> str:
-        times = [run.longest_outage for run in self.runs if run.longest_outage]
-        if not times:
-            return ""
-        low, high = format_seconds(round(min(times) * 1e6)), format_seconds(round(max(times) * 1e6))
-        return f", under-replicated for {low}" + ("" if low == high else f" to {high}")
+        times = [round(run.longest_outage * 1e6) for run in self.runs if run.longest_outage]
+        return f", under-replicated for {format_range(times)}" if times else ""
 
     def details(self) -> list[str]:
         """Return the lines below the heading: for each cause, the findings of its first seed and how to repeat it."""

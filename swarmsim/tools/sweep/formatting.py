@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from decimal import Decimal
 from functools import partial
-from math import inf, isinf, isnan
+from math import inf, isfinite, isinf, isnan
 
-from swarmsim.text import time_unit
+from swarmsim.text import format_rough
 from .intervals import Estimate
 
 
@@ -34,9 +34,11 @@ def format_number(value: float, sign: str = "") -> str:
 
 
 def format_time(seconds: float, sign: str = "") -> str:
-    """Format a mean time with one unit, such as `3.19 min`."""
-    unit, size = time_unit(seconds)
-    return "" if isnan(seconds) else f"{format_number(round(seconds, 1) / size, sign)} {unit}"
+    """Format a mean time like any other duration of a long run. `sign` is "+" for a difference."""
+    if not isfinite(seconds):
+        return format_number(seconds, sign)
+    us = round(abs(seconds) * 10) * 100_000
+    return f"{'-' if seconds < 0 else sign}{format_rough(us)}" if us else "0 s"
 
 
 def format_time_estimate(estimate: Estimate, sign: str = "") -> str:

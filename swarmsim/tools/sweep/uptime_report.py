@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from swarmsim.analysis.checks.uptime_summary import SCOPE, describe_shares
+from swarmsim.analysis.checks.uptime_summary import SCOPE, describe_cause, describe_shares
 from swarmsim.api.grouping import group_by
 from swarmsim.api.values import format_duration
 from swarmsim.blocks import paragraph
@@ -74,7 +74,7 @@ def _comparison(grid: SweepGrid, names: Sequence[str]) -> str:
 
 def _range_of(rows: Sequence[MeanUptime]) -> str:
     values = sorted(row.down_per_year.value for row in rows if row.years)
-    return " to ".join(dict.fromkeys(map(format_time, values[:1] + values[-1:]))) or "not measured"
+    return "–".join(dict.fromkeys(map(format_time, values[:1] + values[-1:]))) or "not measured"
 
 
 def _target_answer(grid: SweepGrid) -> str:
@@ -182,7 +182,7 @@ def _causes(grid: SweepGrid, rows: dict[Variant, MeanUptime], everything: bool) 
         variants = sorted(variants, key=lambda variant: -rows[variant].down_per_year.value)[:1]
     for variant in variants:
         label = f"with {grid.name_of(variant)}, " if grid.axes else ""
-        text = label + describe_shares(rows[variant].causes, rows[variant].causes_by_entry)
+        text = f"{label}it was {describe_shares(rows[variant].causes, rows[variant].causes_by_entry)}"
         yield from (line[4:] for line in paragraph(text, "    ", "      "))
 
 
@@ -253,7 +253,8 @@ def _rare_outage(grid: SweepGrid, variants: Sequence[Variant]) -> Iterator[str]:
         variant, name = max(pairs, key=rank)
         rare = variant.rare[name]
         length = "to the end" if rare.is_endless else f"for {format_time(rare.length)}"
-        yield from paragraph(f"Rare case, from an extra run: {subject_name(name)} down {length} ({rare.cause}).")
+        cause = describe_cause(rare.cause)
+        yield from paragraph(f"Rare case, from an extra run: {subject_name(name)} down {length}, as {cause}.")
         yield f"again: {variant.dense_command(name)}"
     for variant in variants:
         stores = [name for name, rare in variant.rare.items() if rare.loses_data and not name.startswith(ENTRY_POINT)]

@@ -60,7 +60,9 @@ def test_the_report_begins_with_uptime_and_says_since_when_replicas_shared_a_nod
     text = report(year())
     assert re.match(r"web +99\.999\d\d% uptime · down 5 times", text.splitlines()[2])
     days = re.search(
-        r"on day (\d+), 00:00 · crash w\d: all replicas on one node since day (\d+)", " ".join(text.split())
+        r"on day (\d+), 00:00 · the node with all replicas was lost after `crash w\d`; "
+        r"they had shared it since day (\d+)",
+        " ".join(text.split()),
     )
     assert int(days[1]) - int(days[2]) == 50
     assert "Only the failures that you gave are counted." in text
@@ -83,7 +85,7 @@ def test_a_service_that_never_starts_has_no_good_uptime():
     nowhere = {"image": "web:1", "deploy": {"placement": {"constraints": ["node.labels.a == b"]}}}
     result = run(services={"web": nowhere}, timeline=[], duration="6h")
     assert not result.uptime["web"]
-    assert ", and not recovered · no suitable node" in report(result)
+    assert ", and not recovered · no node could take a replica" in report(result)
 
 
 @pytest.mark.parametrize(
@@ -127,7 +129,7 @@ def test_a_longer_outage_has_a_higher_mark_in_the_figure():
 
 def test_long_titles_and_notes_fit_into_the_figure_of_a_sweep():
     bar = Bar(
-        200, {"stop_engine: all replicas on one node": 0.6, "crash": 0.4}, "3.33 min in 1300 outages (data is lost)"
+        200, {"stop_engine: all replicas on one node": 0.6, "crash": 0.4}, "200.0 s in 1300 outages (data is lost)"
     )
     panels = {f"{LONG_NAME}.example.com": [bar] * 2, "db": [bar] * 2}
     figure = downtime_figure("site", [Dimension("placement", [LONG_NAME, "none"], None)], panels, 100)
@@ -152,4 +154,4 @@ def test_the_suite_gives_the_uptime_as_text_and_as_json(tmp_path):
 def test_the_report_blames_a_long_restart_delay_for_the_outage():
     web = {"image": "web:1", "deploy": {"restart_policy": {"delay": "24h"}}}
     result = run(services={"web": web}, timeline=[{"at": "1h", "kill": "web"}], duration="2d")
-    assert "web down for 1 d on day 0, 01:00, mostly restart delay" in report(result)
+    assert "web down for 1 d on day 0, 01:00, mostly waiting for the restart delay" in report(result)

@@ -45,7 +45,7 @@ def test_the_answer_is_on_the_first_screen_and_a_mark_brings_the_cluster_into_vi
 def test_a_crowded_strip_keeps_its_longest_outage_and_counts_the_others(monkeypatch):
     monkeypatch.setattr(uptime, "MAX_MARKS", 1)
     html = uptime.uptime_html(site().history)
-    assert re.findall("<title>port 80 down for (.*?) · crash", html) == ["2 h on day 0, 03:00"]
+    assert re.findall("<title>port 80 down for (.*?) · [^<]* after `crash", html) == ["2 h on day 0, 03:00"]
     assert "shorter not drawn" in html
 
 
