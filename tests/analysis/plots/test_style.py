@@ -16,7 +16,8 @@ from swarmsim.analysis.plots.lanes import SHAPES
 from swarmsim.analysis.plots.names import list_nodes, short_names
 from swarmsim.analysis.plots.steps import RESOLUTION, Slab, downsample, thin_out, to_polygons
 from swarmsim.analysis.plots.tasks_by_node import KEYS
-from swarmsim.analysis.plots.time_axis import MAX_TICKS, axis_unit, format_time, plot_end, tick_interval, tick_label
+from swarmsim.analysis.plots.time_axis import MAX_TICKS, axis_unit, plot_end, tick_interval, tick_label
+from swarmsim.text import format_rough
 from swarmsim.trace.events import SwarmReady
 from swarmsim.trace.recorder import Trace
 from .story import Story, us
@@ -92,16 +93,16 @@ def test_time_axis_unit_depends_on_the_length_of_the_run(seconds: float, unit: s
 @pytest.mark.parametrize(
     ("seconds", "text"),
     [
-        (0.045, "0.045 s"),
+        (0.045, "45 ms"),
         (0.3, "0.3 s"),
         (16.44, "16.4 s"),
-        (125, "2 min 5 s"),
+        (725, "12 min 5 s"),
         (7_380, "2 h 3 min"),
         (3_459_600, "40 d 1 h"),
     ],
 )
 def test_duration_is_formatted_in_readable_units(seconds: float, text: str) -> None:
-    assert format_time(us(seconds)) == text
+    assert format_rough(us(seconds)) == text
 
 
 def test_a_picture_ends_with_the_run_or_the_last_event_and_never_at_zero() -> None:
