@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from swarmsim.text import count_of, join_and
+from swarmsim.text import count_of, format_length, join_and
 from swarmsim.trace.events import FaultStarted, HostCrashed
 from ..checks.result import RunResult
 from ..checks.verdict import FAIL, PASS, UNKNOWN, Verdict
 from ..history import History, View
+from ..history.long_runs import is_long
 from .columns import wrap_each
 from .phrases import with_short_digests
 
@@ -44,30 +45,34 @@ def expectation_lines(verdicts: list[Verdict]) -> list[str]:
 def sole_verdict(result: RunResult) -> Verdict | None:
     """Return the verdict that can speak for the whole run: its only expectation, or else its only failed check."""
     expectations = expectations_of(result)
-    deciding = [verdict for verdict in expectations if verdict.state == result.state]
-    if deciding or result.state == PASS:
-        return deciding[0] if len(expectations) == 1 else None
-    checks = [verdict for verdict in result.verdicts if verdict.state == result.state]
-    return checks[0] if len(checks) == 1 else None
+    candidates = expectations if result.state == PASS else [v for v in result.verdicts if v.state == result.state]
+    if len(candidates) != 1 or (candidates[0] in expectations and len(expectations) > 1):
+        return None
+    return candidates[0]
 
 
 def sum_up(result: RunResult) -> str:
-    """Count the expectations that have the run's state. If none has, name the checks that do."""
-    expectations = expectations_of(result)
+    """Count the expectations that have the run's state, and the other checks that did not pass."""
+    expectations, worst = expectations_of(result), result.history.worst_outage
     total, count = len(expectations), sum(verdict.state == result.state for verdict in expectations)
     if result.state == PASS:
+        if not total and worst and worst[1].is_over and not is_long(result.history):
+            return f"{worst[0]} had an outage of {format_length(worst[1].length)} (no limit was set)"
         texts = {0: "the built-in checks passed", 1: "the expectation was met", 2: "both expectations were met"}
         return texts.get(total, f"all {total} expectations were met")
-    ending = "failed" if result.state == FAIL else "could not be decided"
+    subjects = []
     if count:
-        return f"the expectation {ending}" if total == 1 else f"{count} of {total} expectations {ending}"
-    names = [f"`{verdict.name}`" for verdict in result.verdicts if verdict.state == result.state]
-    return f"the check {names[0]} {ending}" if len(names) == 1 else f"{len(names)} checks {ending}"
+        subjects.append("the expectation" if total == 1 else f"{count} of {total} expectations")
+    if names := [v.name for v in result.verdicts if v.state == result.state and v not in expectations]:
+        subjects.append(f"the check `{names[0]}`" if len(names) == 1 and not count else count_of(len(names), "check"))
+    return f"{' and '.join(subjects)} {'failed' if result.state == FAIL else 'could not be decided'}"
 
 
-def describe_not_back(history: History) -> str:
+def describe_not_back(history: History, state: str) -> str:
     """Name the services whose last outage lasts until the end of the run, or return ""."""
     names = [name for name, downtime in history.downtime.items() if not downtime.recovered]
+    if names and state == UNKNOWN:  # the run may have been too short
+        return f"{join_and(names, 2)} had not recovered yet"
     if len(names) != 1:
         return f"{join_and(names, 2)} never came back in full" if names else ""
     available = history.replicas.of(names[0]).counts[View.AVAILABLE]
@@ -84,6 +89,7 @@ def offer_fault(result: RunResult) -> str:
         return ""
     nodes = history.nodes.by_name
     node = max([*scenario.workers, *scenario.managers], key=lambda name: name in nodes and nodes[name].running.now > 0)
-    at = (history.entries.steady_at or 0) // 1_000_000 + 1
+    changes = (at for service in history.services.by_name.values() for at in service.running.times)
+    at = min(max(changes, default=0), history.end * 3 // 4) // 1_000_000 + 1
     survive = "; `swarmsim survive` tries each failure" if scenario.stack.name else ""
     return f"No fault was tried. To try one, add `--crash {node}@{at}s+60s`{survive}."

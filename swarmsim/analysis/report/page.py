@@ -425,7 +425,7 @@ def footer_lines(
     harm = describe_harm(history, with_worst=not with_answers)
     if is_long(history):
         kept.append(harm.pop(0))
-    not_back = describe_not_back(history)
+    not_back = describe_not_back(history, result.state)
     start = f"{result.state}: {not_back}; " if not_back else f"{result.state}: "
 
     summary, listed, sole = start + sum_up(result), expectations_of(result), sole_verdict(result)

@@ -46,7 +46,7 @@ def summary(verdict: Verdict) -> tuple[str, str]:
     if verdict.explanation is None:
         return str(verdict.state), verdict.seen
     assert f"{verdict.seen}." == verdict.explanation.text
-    headline, facts, _ = verdict.explanation
+    headline, facts, *_ = verdict.explanation
     return str(verdict.state), " ".join([f"{headline.partition(', but ')[2]}.", *facts])
 
 
@@ -173,7 +173,7 @@ def running(story: Story, **fields: Any) -> Verdict:
     [
         (15.0, "PASS", "after 15.0 s, to the end"),
         (20.0, "PASS", "after 15.0 s, to the end"),
-        (14.9, "FAIL", "it had 0. That was met only at 25.0 s, after 15.0 s."),
+        (14.9, "FAIL", "it had 0. That was met only after 15.0 s."),
         ((14, 16), "PASS", "after 15.0 s, to the end"),
         ((15, 16), "PASS", "after 15.0 s, to the end"),
         ((15.1, 16), "FAIL", "that was already true after 15.0 s."),

@@ -89,7 +89,7 @@ def test_expectations_come_in_file_order_before_the_checks() -> None:
             {"node": "w1", "state": "down", "within": "8s..17s", "after": "crash"},
             "PASS after 12.0 s, until w1 came back",
         ),
-        ({"node": "w1", "state": "down", "within": "11s", "after": "crash"}, "FAIL met only at 20.0 s, after 12.0 s"),
+        ({"node": "w1", "state": "down", "within": "11s", "after": "crash"}, "FAIL met only after 12.0 s"),
         ({"node": "w1", "state": "ready", "within": "2s", "after": "crash.end"}, "PASS after 1.0 s, to the end"),
         ({"node": "w1", "state": "ready", "from": "steady", "until": "crash"}, "PASS READY throughout"),
         ({"node": "w1", "state": "ready", "from": "crash", "until": "crash + 12s"}, "PASS READY throughout"),

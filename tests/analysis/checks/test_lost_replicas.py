@@ -149,7 +149,7 @@ def test_the_report_says_if_the_containers_of_a_release_have_exited_for_good(end
 
     history = run({"deploy": deploy}, [release], duration=end).history
 
-    assert f"{text} at the end" in " ".join(" ".join(line.text for line in service_lines(history)).split())
+    assert f"at the end: {text}" in " ".join(" ".join(line.text for line in service_lines(history)).split())
     assert f"web: {text} at the end" in describe_harm(history)
 
 
@@ -158,7 +158,7 @@ def test_a_one_off_task_that_has_finished_gets_no_remark() -> None:
 
     history = run(web, [], duration="30s").history
 
-    assert [line.text for line in service_lines(history)] == ["1 service unaffected"]
+    assert [line.text for line in service_lines(history)] == ["web had no outage"]
     assert describe_harm(history) == []
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.history.missing import describe_missing, outage_phases
+from swarmsim.analysis.history.missing import describe_missing, main_phase, outage_phases
 from swarmsim.analysis.report.page import describe_worst_outage
 
 Data = dict[str, Any]
@@ -76,7 +76,9 @@ def test_the_headline_names_the_reason_that_why_gives_for_most_of_the_outage(cas
     history = run(web, timeline).history
 
     _, outage = history.worst_outage
-    assert describe_worst_outage(history)[0].endswith(f"mostly {phase}")
+    main = main_phase(history, "web", outage)
+    assert main.name == phase
+    assert describe_worst_outage(history)[0].endswith(f"mostly {main.phrase}")
     assert reason in describe_missing(history, "web", outage.since + outage.length // 2)
 
 

@@ -180,7 +180,7 @@ def test_a_crash_during_the_first_start_counts_from_the_crash() -> None:
     (outage,) = result.history.downtime["app"].outages
     assert (outage.since, outage.until) == (10 * S, result.history.services.by_name["app"].started[1])
     assert result.history.downtime["app"].down / S == pytest.approx(12, abs=0.5)  # the pull takes 2 s
-    assert "unaffected" not in "\n".join(line.text for line in full_lines(result))
+    assert "no outage" not in "\n".join(line.text for line in full_lines(result))
 
 
 @pytest.mark.parametrize("crash_at", ["65s", "79s"])

@@ -85,7 +85,7 @@ def test_an_overlay_port_that_is_blocked_for_most_nodes_makes_a_service_unreacha
 
     assert not result.unused
     assert (history.downtime["db"].down, history.unreachable["db"].down) == (0, 20_000_000)
-    assert not any("unaffected" in line.text for line in service_lines(history))
+    assert not any("no outage" in line.text for line in service_lines(history))
 
 
 def test_a_route_that_never_returns_is_open_ended() -> None:

@@ -53,7 +53,8 @@ def lost_quorum(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
 
 
 def test_the_last_15_lines_have_the_line_of_the_file_both_causes_and_the_command(lost_quorum: str) -> None:
-    lines = report(swarmsim.run(lost_quorum)).splitlines()[-15:]
+    whole = report(swarmsim.run(lost_quorum))
+    lines = whole.splitlines()[-15:]
 
     block = lines[lines.index(f"FAIL: {HEADLINE}") :]
     assert block[1:3] == ["  --> q.yaml:8", " 8 | - {service: web, restored_within: 25s}"]
@@ -61,7 +62,7 @@ def test_the_last_15_lines_have_the_line_of_the_file_both_causes_and_the_command
     assert "web.3 and web.4 were lost at 10.0 s, because of `crash m1, m2` (power off, for 60 s)." in text
     assert "For 71.0 s there was no leader, because of `crash m1, m2`." in text
     assert "only 1 of 3 managers was working, which is no quorum." in text
-    assert "At worst, 1 of 4 replicas was available, for 72.6 s." in text
+    assert "web was at 1/4 for 72.6 s" in whole
     assert block[-2] == "again: swarmsim run q.yaml --seed 1"
     assert "hunter2" not in text
 
@@ -211,7 +212,7 @@ def test_a_block_refers_to_another_only_if_both_are_about_the_same_outage() -> N
 
     first, same, other = (failure.explanation.text for failure in find_failures(run(kills, RESTORED, early, late)))
 
-    assert "The causes are the same as for the check `web restored within 5s`." in same
+    assert "For the causes, see the failure of `web restored within 5s`." in same
     assert ["restart delay" in text for text in (first, same, other)] == [True, False, True]
 
 
@@ -248,12 +249,13 @@ def test_every_node_that_failed_an_expectation_is_named() -> None:
 def test_dockers_table_shows_the_deadline_although_the_service_recovers_later() -> None:
     timeline = [{"at": "5s", "drain": "w2"}, {"at": "10s", "crash": "w1", "for": "60s"}]
 
-    text = report(run(timeline, {"service": "web", "restored_within": "40s", "from": "10s"}))
+    result = run(timeline, {"service": "web", "restored_within": "40s", "from": "10s"})
+    text = "\n".join(line.text for line in full_lines(result))
 
-    table = text[text.index("$ docker service ps web") :].split("\n\n")[0]
+    table = text[text.rindex("$ docker service ps web") :].split("\n\n")[0]
     assert "at the deadline" in table
     assert "Pending" in table
-    assert "$ docker" not in report(run([CRASH], RESTORED))  # no task has an error
+    assert "# at the deadline" not in str(full_lines(run([CRASH], RESTORED)))  # no task has an error
 
 
 def test_an_expectation_that_was_met_before_its_anchor_says_so() -> None:

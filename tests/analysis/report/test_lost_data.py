@@ -155,5 +155,5 @@ def test_a_database_that_a_later_deploy_creates_loses_its_data_too(tmp_path: Pat
 def test_a_service_that_loses_its_data_without_an_outage_is_not_unaffected() -> None:
     result = run(RESTART, [], deploy={"update_config": {"order": "start-first"}})
 
-    assert "unaffected" not in report(result)
+    assert "no outage" not in report(result)
     assert "without its data" in str(result.html())

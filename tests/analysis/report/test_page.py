@@ -14,7 +14,7 @@ from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Broken, Verdic
 from swarmsim.analysis.report import page as report
 from swarmsim.analysis.report import tables
 from swarmsim.analysis.report.columns import WIDTH, short_names
-from swarmsim.analysis.report.summary import round_phases
+from swarmsim.analysis.report.time_spent import round_phases
 from swarmsim.api.states import Availability, IssuanceState, NodeRole, NodeState, UpdateState
 from swarmsim.runner.result import Result
 from swarmsim.trace import events as ev
@@ -157,7 +157,7 @@ def test_quiet_prints_only_verdicts_that_did_not_pass_and_the_footer() -> None:
     words = [line.split()[0] for line in text.splitlines() if line[:1].strip()]
     assert words[:3] + words[-2:] == ["UNKNOWN:", "UNKNOWN:", "FAIL:", "again:", "FAIL:"]
     assert len(words) == 6  # one line has the digest
-    assert [line.split()[0] for line in page(worker_crash(), quiet=True).splitlines()] == ["60", "again:", "PASS:"]
+    assert [line.split()[0] for line in page(worker_crash(), quiet=True).splitlines()] == ["digest", "again:", "PASS:"]
 
 
 def test_characters_that_the_terminal_cannot_encode_are_replaced() -> None:
@@ -227,12 +227,12 @@ def test_verdict_with_a_long_name_has_its_message_on_a_separate_line() -> None:
     ("parts", "total", "expected"),
     [
         ([("detection", 11_143_000), ("delay", 5_004_000), ("start", 297_000)], 16_444_000, "11.1 5.0 0.3"),
-        ([("a", 1_050_000), ("b", 1_050_000), ("c", 1_050_000)], 3_150_000, "1.1 1.1 1.0"),
+        ([("a", 1_050_000), ("b", 1_050_000), ("c", 1_050_000)], 3_150_000, "1.1 1.0 1.0"),
         ([("a", 3_000_000), ("b", 20_000)], 3_020_000, "3.0"),
     ],
 )
 def test_phases_rounded_to_tenths_add_up_to_the_total(parts: list[tuple[str, int]], total: int, expected: str) -> None:
-    assert " ".join(tenths for _, tenths in round_phases(parts, total)) == expected
+    assert " ".join(f"{length / 1e6:.1f}" for _, length in round_phases(parts, total)) == expected
 
 
 # ---- timeline rows ----

@@ -38,7 +38,7 @@ def test_waiting_for_a_suitable_node_is_not_called_detection(away: dict[str, Any
 
     text = summary(scenario(service, {"at": "10s", "name": "away", **away}, {"at": "70s", "name": "back", **back}))
 
-    assert "pending" in text
+    assert "waiting for a suitable node" in text
     assert "registration" not in text
 
 
@@ -133,5 +133,5 @@ def test_a_service_that_loses_requests_is_not_unaffected(
     assert not result.history.downtime["back"].outages
     assert ("back was unreachable for" in text) is ("port" in fault)
     assert ("requests lost without an outage: back (" in text) is (loses and "port" not in fault)
-    assert text.endswith("1 service unaffected: app" if loses else "2 services unaffected")
+    assert text.endswith("app had no outage" if loses else "app and back had no outage")
     assert (" of 60 requests lost" in footer_lines(result, None)[-1].text) is loses

@@ -56,7 +56,7 @@ def test_a_node_that_is_off_without_a_leader_is_charged_to_the_fault_that_took_t
 
     result = run([bystander, {"at": "10s", **fault, "for": "2m", "name": "blocker"}, CRASH], managers=3)
 
-    assert describe_worst_outage(result.history)[0].endswith("mostly no leader")
+    assert describe_worst_outage(result.history)[0].endswith("mostly waiting for a leader")
     assert "lost at 15.0 s, because of `crash w1`" in result.verdicts[0].seen
     assert f"there was no leader, because of {text.removesuffix(')')}" in result.verdicts[0].seen
     assert f"no leader can commit since 10.0 s, because of {text}" in why(result, "leader", 70)
@@ -141,7 +141,7 @@ def test_an_expectation_that_fails_for_lack_of_room_cannot_be_satisfied() -> Non
     result = run([CRASH], deploy=NO_ROOM)
 
     assert (result.state, result.outcome) == ("FAIL", "unsatisfiable")
-    assert footer_lines(result, None)[-1].text.startswith("FAIL: 2 of 5 checks failed")
+    assert footer_lines(result, None)[-1].text.endswith("the expectation and 1 check failed · exit 1")
 
 
 def test_a_late_recovery_is_a_violation_even_if_room_is_lacking_later() -> None:

@@ -22,7 +22,7 @@ def last_lines(**deploy: object) -> str:
 def test_footer_blames_a_long_restart_delay_for_the_outage() -> None:
     text = last_lines(restart_policy={"delay": "5h"})
 
-    assert "worst: nightly 0/1 for 5 h, mostly restart delay" in text
+    assert "worst: nightly 0/1 for 5 h, mostly waiting for the restart delay" in text
 
 
 def test_footer_reports_an_outage_that_lasts_until_the_end() -> None:

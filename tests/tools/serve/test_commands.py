@@ -163,12 +163,17 @@ def test_more_hosts_than_open_files_are_refused_or_get_a_higher_limit(sh: Shell)
 @pytest.mark.parametrize(
     ("options", "script", "code", "text"),
     [
-        ("", "docker service create -d nginx", 0, "PASS: 5 of 5 checks"),
+        ("", "docker service create -d nginx", 0, "PASS: the built-in checks passed"),
         ("", "docker service rm nothing || exit 7", 1, "exited with code 7"),
         ("--x-sim 'nginx=fail: start'", "docker service create -d nginx", 1, "again: swarmsim run out/served.yaml"),
         ("--hosts 1", "docker swarm init; docker service create -d nginx; docker swarm leave -f", 0, "have left"),
         ("--hosts 1 --missing x", "docker swarm init; docker service create -d x; docker swarm leave -f", 1, "FAIL"),
-        ("--hosts 1", "docker swarm init; docker swarm leave -f; docker network create a", 0, "PASS: 5 of 5 checks"),
+        (
+            "--hosts 1",
+            "docker swarm init; docker swarm leave -f; docker network create a",
+            0,
+            "PASS: the built-in checks passed",
+        ),
         ("--managers 1", "docker swarm leave -f", 1, "no manager leads"),
     ],
 )

@@ -155,7 +155,7 @@ def _combine_batches(e: BoundExpectation, answers: list[Answer]) -> Answer:
     with_caveat = (answer for answer in answers if answer.caveat)
     shown = min(with_caveat, key=lambda answer: answer.caveat_kind != UNREACHABLE, default=answers[-1])
     undisturbed = all(answer.undisturbed for answer in answers)
-    sentence = f"met all {len(answers)} times; the last time, {answers[-1].sentence}"
+    sentence = f"met all {len(answers)} times; the last time, {answers[-1].sentence or answers[-1].seen}"
     return shown._replace(
         seen=f"each of {len(answers)} times; {shown.seen}", undisturbed=undisturbed, sentence=sentence
     )
