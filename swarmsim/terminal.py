@@ -30,14 +30,14 @@ _KEYWORD_STYLES = {
     "-->": "blue",
 }
 _CELL_STYLES = {"│": "dim", "┊": "yellow", "×": "bold red", "D": "red", "?": "yellow", "L": "green"}
-_MARK_STYLES = {">": "cyan", "!": "bold red", "✗": "bold red"}
+_ACTOR_STYLES = {"operator": "cyan", "REPAIR": "green", **dict.fromkeys(("FAULT", "DEADLINE", "VIOLATION"), "bold red")}
 
 
 class Line(NamedTuple):
     """One printed line."""
 
     text: str
-    #: The position at which the node columns of a timeline end, for coloring them. 0 if the line has none.
+    #: The position of the actor in a row of a timeline, after the cells, for coloring both. 0 for any other line.
     text_start: int = 0
 
 
@@ -76,7 +76,7 @@ def _colorize(plain: str, text_start: int) -> Text:
     for i, symbol in enumerate(plain[:text_start]):
         if symbol in _CELL_STYLES:
             text.stylize(_CELL_STYLES[symbol], i, i + 1)
-    mark = plain[text_start : text_start + 1]
-    if mark in _MARK_STYLES:
-        text.stylize(_MARK_STYLES[mark], text_start, text_start + 1)
+    actor = plain[text_start:].partition(" ")[0]
+    if actor in _ACTOR_STYLES:
+        text.stylize(_ACTOR_STYLES[actor], text_start, text_start + len(actor))
     return text

@@ -1,4 +1,4 @@
-"""Lays out the printed timeline, with a column for each node that fits (docs/running.md#what-run-prints).
+"""Lays out the nodes' columns of the printed timeline, for as many as fit (docs/running.md#what-run-prints).
 
 A cell shows a node's state only when that state changes. Otherwise the column has a vertical line, or a gap while the
 node is off. Lines are at most 100 characters wide. The module also wraps text and aligns tables for other reports.
@@ -9,14 +9,15 @@ If there are too many nodes, the managers come first, then the nodes that the fi
 from __future__ import annotations
 
 import re
+import shutil
+import sys
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.api.states import NodeState
-from swarmsim.api.values import UNITS, Micros
+from swarmsim.api.values import Micros
 from swarmsim.scenario.language.selectors import NodeNames, SelectorList
-from swarmsim.terminal import Line
-from swarmsim.text import align_table, format_timestamp, wrap
+from swarmsim.text import align_table, wrap
 from swarmsim.trace.events import FaultStarted
 from ..history import History
 from ..history.nodes import RaftRole
@@ -27,7 +28,6 @@ if TYPE_CHECKING:
 
 WIDTH = 100
 STATE_WIDTH = 9  # of the column with PASS, FAIL or UNKNOWN
-MIN_TEXT_WIDTH = 48  # characters reserved for the text to the right of the node columns
 #: Headings are abbreviated if a name is longer than `SHORT_NAME_WIDTH`, and then cut to `MAX_NAME_WIDTH`.
 SHORT_NAME_WIDTH, MAX_NAME_WIDTH = 8, 12
 #: Drawn in a column whose state is unchanged: `SOLID_LINE` normally, `DOTTED_LINE` during a network fault, and `GAP`
@@ -37,16 +37,21 @@ OFF, DOWN, UNKNOWN = "×", "D", "?"
 _MARKS = {NodeState.DOWN: DOWN, NodeState.UNKNOWN: UNKNOWN}
 
 
+def page_width() -> int:
+    """Return the width at which text is wrapped: `WIDTH`, or down to 80 in a narrower terminal."""
+    return max(80, min(WIDTH, shutil.get_terminal_size((WIDTH, 0)).columns)) if sys.stdout.isatty() else WIDTH
+
+
 def wrap_each(texts: Iterable[str], indent: str = "  ") -> list[str]:
     """Wrap each text to the width of the report. `indent` goes before the continuation lines."""
-    return [line for text in texts for line in wrap(text, WIDTH, then=indent)]
+    return [line for text in texts for line in wrap(text, page_width(), then=indent)]
 
 
 def fill_lines(items: Sequence[str], separator: str, indent: str = "") -> list[str]:
     """Join the items into full lines, without splitting an item. `indent` goes before all lines but the first."""
     lines = [items[0]]
     for item in items[1:]:
-        if len(lines[-1] + separator + item) <= WIDTH:
+        if len(lines[-1] + separator + item) <= page_width():
             lines[-1] += separator + item
         else:
             lines.append(indent + item)
@@ -63,65 +68,37 @@ def align_with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]
 
 
 class NodeGrid:
-    """A renderer of timeline rows. Rows must be added in order of time, because cells show only changes."""
+    """The nodes' columns. Rows must be added in order of time, because cells show only changes."""
 
-    def __init__(self, history: History, scenario: Scenario | None) -> None:
+    def __init__(self, history: History, scenario: Scenario | None, available_width: int) -> None:
         self.history = history
         names = list(history.nodes.by_name)
-        self.time_width = max(8, len(format_timestamp(history.end)))
         headings = dict(zip(names, short_names(names), strict=True))
         numbers = [n.term if history.is_raft_only else n.running for n in history.nodes.by_name.values()]
         self._digits = max((len(str(max(number.values))) for number in numbers), default=1)
-        available_width = WIDTH - self.time_width - 2 - MIN_TEXT_WIDTH
         priority = nodes_by_relevance(history, scenario)
         self.shown = choose_columns(names, priority, lambda name: self._width(headings[name]), available_width)
         self.hidden = [n for n in names if n not in self.shown]
         self.headings = [headings[n] for n in self.shown] + ([f"+{len(self.hidden)}"] if self.hidden else [])
         self.widths = [self._width(heading) for heading in self.headings]
-        self.text_start = self.time_width + 2 + sum(self.widths)
         self._last_cells: dict[str, str] = {}  # by node; "" is the column for the hidden nodes
         self._at: Micros = 0  # the time whose state the cells show
         self.used_marks: dict[str, None] = {}  # which of `UNKNOWN` and `DOTTED_LINE` have appeared, for the legend
 
     def _width(self, heading: str) -> int:
         """Return a column's width: its heading plus two spaces, or a cell such as `DL2` plus one."""
-        return max(5, len(heading) + 2, 3 + self._digits)
+        return max(4, len(heading) + 2, 3 + self._digits)
 
-    def heading_line(self) -> Line:
-        headings = "".join(h.ljust(w) for h, w in zip(self.headings, self.widths, strict=True))
-        unit = "seconds" if self.history.end < UNITS["h"] else "time"
-        return Line(f"{unit:>{self.time_width}}  {headings}".rstrip())
-
-    def row(self, at: Micros, state_at: Micros, mark: str, texts: Sequence[str], show_all: bool = False) -> list[Line]:
-        """Return the lines for one event: its time, the cells that changed up to `state_at`, and its texts."""
-        self._at = max(self._at, at, state_at)
+    def row(self, at: Micros, show_all: bool = False) -> str:
+        """Return the cells that have changed since the previous row."""
+        self._at = at
         cells = [self._cell(name, show_all) for name in self.shown]
         if self.hidden:
             cells.append(self._hidden_cell(show_all))
-        first_part, *later_parts = self.wrap_row(mark, texts)
-        first_line, fillers = self._line(format_timestamp(at), cells, first_part), self._fillers()
-        return [first_line, *(self._line("", fillers, part) for part in later_parts)]
+        return self.align(cells)
 
-    def wrap_row(self, mark: str, texts: Sequence[str]) -> list[str]:
-        """Return the text on each line of a row."""
-        headline, *details = texts
-        parts = self._wrap(f"{mark} {headline}" if mark else headline)
-        return [*parts, *(part for detail in details for part in self._wrap("  " + detail))]
-
-    def fold_line(self, text: str) -> Line:
-        """Return the line that stands for rows that are left out. It has no cells, because they may change there."""
-        return Line(" " * (self.time_width + 2) + text)
-
-    def _wrap(self, text: str) -> list[str]:
-        indent = " " * (len(text) - len(text.lstrip(" ")))
-        return wrap(text.strip(), WIDTH - self.text_start, indent, "    ") or [""]
-
-    def _line(self, time: str, cells: list[str], text: str) -> Line:
-        body = "".join(c.ljust(w) for c, w in zip(cells, self.widths, strict=True))
-        return Line(f"{time:>{self.time_width}}  {body}{text}".rstrip(), self.text_start)
-
-    def _fillers(self) -> list[str]:
-        return [self._filler(name) for name in self.shown] + ([SOLID_LINE] if self.hidden else [])
+    def align(self, cells: list[str]) -> str:
+        return "".join(cell.ljust(width) for cell, width in zip(cells, self.widths, strict=True))
 
     def _filler(self, name: str) -> str:
         node = self.history.nodes.by_name[name]

@@ -65,7 +65,8 @@ def _control_text(history: History, split: Split, at: Micros) -> str:
         if split.electable != split.quorum:
             quorum_text = f"only {_names(split.electable)} can reach a majority directly"
         without = f"{_names(split.cut_off)} cannot reach the quorum"
-        parts = [without if split.cut_off else f"every node can reach the {kind}s", quorum_text]
+        node = "node" if all(host.on.at(at) for host in history.nodes.by_name.values()) else "running node"
+        parts = [without if split.cut_off else f"every {node} can reach the {kind}s", quorum_text]
     both_ways = [(a, b) for a, b in split.missing if (a, b) not in split.one_way and (b, a) not in split.one_way]
     if both_ways:
         parts.append(f"blocked links: {_links([sorted(pair, key=natural_key) for pair in both_ways], '↔')}")

@@ -13,7 +13,7 @@ from ..history import History
 from ..history.tasks import TaskHistory
 from .columns import WIDTH
 from .phrases import with_short_digests
-from .sentences import WRITES, describe
+from .sentences import WRITES, actor, describe_all
 from .tables import ID_LENGTH
 
 
@@ -40,9 +40,9 @@ def task_table(history: History, task: TaskHistory, until: Micros) -> list[str]:
         recorded, action = history.trace[seq], history.actions.get(seq)
         if recorded.at > until:
             break
-        stage = action.stage if action else ""
+        stage = actor(recorded.event, action)
         index = recorded.event.index if type(recorded.event) in WRITES else ""
-        text = with_short_digests(describe(recorded.event, action)).removeprefix(f"the {stage} " if action else "")
+        text = with_short_digests(describe_all([recorded.event], action))
         columns = f"{format_timestamp(recorded.at):>{time_width}}  {stage:<12}  {index:>10}  "
         lines += wrap(text, WIDTH, columns, " " * (len(heading) + 2))
     return lines

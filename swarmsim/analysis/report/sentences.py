@@ -1,5 +1,6 @@
-"""Defines a sentence for each kind of event, as a template that both Python and the browser fill in.
+"""Defines the actor and the sentence of each kind of event, for the timeline, `why`, `--pipeline` and the viewer.
 
+A sentence is a template that both Python and the browser fill in. `<is|are>` has the forms for one subject and several.
 `{node}` inserts a field, and `{silent:s}` inserts a duration. A part in brackets is left out if one of its fields is
 empty or 0. An event without a template is printed as its name and its fields.
 
@@ -10,12 +11,13 @@ template has no subject. The stage is put in front of it, as in "the scheduler a
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from enum import Enum
 from functools import cache
 from typing import Any, get_type_hints
 
 from swarmsim.api.values import Micros
-from swarmsim.text import format_seconds
+from swarmsim.text import format_seconds, join_and, natural_key
 from swarmsim.trace import events as ev
 from ..history.stages import StageAction, StoreChange
 
@@ -26,7 +28,7 @@ SENTENCES: dict[type, str] = {
     ev.SteadyReached: "steady: every service has converged",
     ev.FailuresEnded: "the duration is over, and every failure with a rate is repaired",
     ev.EndlessLoopFound: "{name} was replaced {times} times within {within:s} and never ran",
-    ev.RunEnded: "the run ends: {why}",
+    ev.RunEnded: "the run ends[: {why}]",
     ev.DrawMade: "{entry}: {what} {value}, chosen at random from the seed",
     ev.EntryNotFired: "{entry} is skipped: {reason}",
     ev.StepSent: "the operator runs {verb} {target}[ ({detail})][ on {via}]",
@@ -35,7 +37,7 @@ SENTENCES: dict[type, str] = {
     ev.ClientSaid: "the client prints: {text}",
     ev.ClientStarted: "clients[ in {source}] start sending requests to {service}",
     ev.NodeLeft: "{node} leaves the swarm",
-    ev.RoleTaken: "{node} gets a certificate for the role {role}",
+    ev.RoleTaken: "{node} <gets|get> a certificate for the role {role}",
     ev.FaultStarted: "a fault starts: {kind} {nodes}[, tasks {tasks}][ from {peers}][ ({detail})][ for {duration:s}]",
     ev.PortBlocked: "only packets to port {port} are dropped",
     ev.AddressChanged: "{node}'s address changes from {old} to {new}",
@@ -47,16 +49,16 @@ SENTENCES: dict[type, str] = {
     ev.HostStarted: "{node} restarts",
     ev.WriteTorn: "{node} loses power during a disk write, which is left incomplete",
     ev.DiskWiped: "the disk of {node} is wiped ({machines})",
-    ev.ProcessPanicked: "{node}'s engine panics: {why}",
+    ev.ProcessPanicked: "{node}'s engine panics[: {why}]",
     ev.MessageDropped: "messages from {src} to {dst} are dropped by `{why}`",
     ev.NewClusterForced: "{node} forces a new cluster[, without {former}]",
     ev.ConnectionDelayed: "{node} cannot send to {peer} until it {how} in {wait:s}",
     ev.ConnectionRefused: "{peer} refuses a connection from {node}: {why}",
-    ev.BecameCandidate: "{node} asks for votes in term {term}",
+    ev.BecameCandidate: "{node} <asks|ask> for votes[ in term {term}]",
     ev.BecamePreCandidate: "{node} starts a pre-vote in term {term}",
-    ev.BecameLeader: "{node} becomes leader in term {term}",
+    ev.BecameLeader: "{node} <becomes|become> leader[ in term {term}]",
     ev.BecameFollower: "{node} becomes a follower[ of {leader}] in term {term}",
-    ev.SteppedDown: "{node} steps down as leader of term {term}: {why}",
+    ev.SteppedDown: "{node} <steps|step> down as leader[ of term {term}]: {why}",
     ev.VoteGranted: "{node} votes for {candidate} in term {term}",
     ev.VoteRefused: "{node} refuses to vote for {candidate} in term {term}: {why}",
     ev.EntriesAppended: "{node} appends log entries starting at index {first} (terms {terms})",
@@ -65,38 +67,38 @@ SENTENCES: dict[type, str] = {
     ev.RaftRestarted: "{node} loads its Raft state: term {term}, log up to index {last_index}[, voted for {voted_for}]",
     ev.LogRepaired: "{node} truncates a torn record from its log: {lost}",
     ev.SnapshotBroken: "{node} cannot read its snapshot at index {index}",
-    ev.MembershipChanged: "{node} applies index {index}: the members are {members}",
+    ev.MembershipChanged: "{node} <applies|apply> index {index}: the members are {members}",
     ev.ConfigurationAdopted: "{node} now needs a majority of {members}[ and a majority of {outgoing}]",
     ev.ReadAsked: "{node} receives read request {request}",
     ev.ReadAnswered: "{node} answers read request {request} at index {index}",
     ev.StoreWedged: "{node}'s store has been locked for more than 30 s[; it transfers leadership to {to}]",
     ev.LeaderUnknown: "{node} cannot catch up: the leader of term {term} is not in its member list",
-    ev.TicksDiffer: "{node} uses tick settings that differ from the cluster's",
+    ev.TicksDiffer: "{node} <uses|use> tick settings that differ from the cluster's",
     ev.ManagerStopped: "{node}'s manager stops: {why}",
     ev.LeadershipGained: "{node} has applied its whole log and starts the components that run on the leader",
     ev.LeadershipEnded: "{node} stops the components that run on the leader",
-    ev.NodeStopped: "{node} is on but not active in the swarm: {why}",
+    ev.NodeStopped: "{node} <is|are> on but not active in the swarm: {why}",
     ev.SecretsUsed: "the new task mounts the secrets {secrets}",
     ev.SecretsHeld: "the secrets in {node}'s memory change[ to {secrets}]",
     ev.StoreTurnedBack: "the store goes back to {node}'s state at index {index}",
     ev.TagFollowed: "the image tag of {name} resolves to {image} on {node}",
     ev.ContainerBoots: "{name} on {node} will accept connections {takes:s} after it starts",
     ev.DataMounted: "{name} mounts data that exists only on {node}: {sources}",
-    ev.ContainerHealthChanged: "the container of {name} on {node} is {health}",
-    ev.ContainerFailing: "{name} on {node} fails its requests[: it gets no answer from {needs}]",
-    ev.ContainerNotKilled: "{node} gives up stopping the container of {name}, which survives SIGKILL",
+    ev.ContainerHealthChanged: "the <container|containers> of {name}[ on {node}] <is|are> {health}",
+    ev.ContainerFailing: "{name}[ on {node}] <fails its|fail their> requests[: no answer from {needs}]",
+    ev.ContainerNotKilled: "{node} <gives|give> up stopping the container of {name}, which survives SIGKILL",
     ev.NodeFailedTask: "{node} cannot start {name}: {error}",
-    ev.ContainerRecovered: "{name} on {node} works again[: {needs} is serving]",
+    ev.ContainerRecovered: "{name}[ on {node}] <works|work> again[: {needs} is serving]",
     ev.OutOfMemory: "{name} on {node} is out of memory: the {scope} allows {size} bytes",
     ev.PullDenied: "the registry denies {node} the image {image}: {why}",
     ev.NetworkSyncAwaited: "{name} waits up to {timeout:s} for a network sync of {node} with {peer}, which {why}",
     ev.NetworkSyncEnded: "{node} has joined the overlay networks of {name}",
     ev.ProxyListsTasks: "{proxy} keeps its own list of the tasks of {service}, and refreshes it every {refresh:s}",
-    ev.ProxySkipsService: "{proxy} has no route to {service}: {why}",
+    ev.ProxySkipsService: "{proxy} has no route to {service}[: {why}]",
     ev.ConnectionsIdle: "the load balancer forgets connections that are idle for {limit:s}",
-    ev.ContainerExited: "the container of {name} on {node} exits[ with code {code}] ({why})",
+    ev.ContainerExited: "the <container|containers> of {name}[ on {node}] <exits|exit>[ with code {code}][ ({why})]",
     ev.PeerSuspected: "gossip: {node} suspects {peer}",
-    ev.PeerDeclaredDead: "gossip: {node} declares {peer} dead",
+    ev.PeerDeclaredDead: "gossip: {node} <declares|declare> {peer} dead",
     ev.PeerRecovered: "gossip: {node} sees {peer} alive again",
     ev.PeersListed: "gossip: {node} updates its member list for {peers}",
     ev.GossipStarted: "gossip: {node} starts, and has no routes to other nodes",
@@ -105,37 +107,37 @@ SENTENCES: dict[type, str] = {
     ev.RouteExpected: "gossip: clients reach {node} again {after:s} after the end of the run",
     ev.RouteAssumed: "gossip: {service} on {node} is assumed to know of {needs}, with which it shares no network",
     ev.GossipKeysOutdated: "{node} and the other nodes cannot decrypt each other's gossip: its keys are {silent:s} old",
-    ev.GossipKeysRenewed: "{node} has the current gossip keys again",
+    ev.GossipKeysRenewed: "{node} <has|have> the current gossip keys again",
     ev.EndpointLearned: "{node} starts sending traffic to {name} on network {network}",
     ev.EndpointDropped: "{node} stops sending traffic to {name} on network {network}",
     # The subject of the following patterns is a stage.
     ev.RequestRefused: "refuses {request} on {node}: {error}",
-    ev.RestartScheduled: "schedules the replacement of {name} ({reason})[, with a restart delay of {delay:s}]",
+    ev.RestartScheduled: "creates a new {name}[ ({reason})][, to start after {delay:s}]",
     ev.RestartRefused: "does not replace {name}: {reason}",
     ev.RestartOverruled: "lets a component overrule the restart policy of {name}",
     ev.DelayChosen: "lets a component choose a delay of {delay:s} for {service}",
     ev.GraceChosen: "lets a component wait up to {grace:s} for a heartbeat of {node}",
     ev.NodeNotAllocated: "cannot give {node} an address: {explanation}",
     ev.TaskNotAllocated: "leaves {name} in state NEW: {explanation}",
-    ev.TaskPlaced: "chooses {node} for {name}: {why}",
+    ev.TaskPlaced: "assigns {name}[ to {node}][: {why}]",
     ev.TaskNotPlaced: "cannot place {name}: {explanation}[; the old task on {holder} holds the resources it needs]",
     ev.NodeRegistered: "opens a session with {node} on {leader}",
     ev.HeartbeatExpired: "gets no heartbeat from {node} for {silent:s} (limit {grace:s})",
-    ev.AssignmentsSent: "sends {node} its assignments[, {tasks} new or changed][, {removed} removed]",
+    ev.AssignmentsSent: "sends {node} <its|their> assignments[, {tasks} new or changed][, {removed} removed]",
     ev.SessionFailed: "loses the session of {node} with {manager}: {why}",
     ev.TaskAccepted: "accepts {name} on {node}",
     ev.ImagePulled: "finishes pulling {image} on {node}",
-    ev.ContainerStarted: "starts the container of {name} on {node}",
+    ev.ContainerStarted: "<starts|start> {name}[ on {node}]",
 }
 
 #: Templates for writes to the store, by the kind of change. The subject is the stage that wrote.
 WRITES: dict[type, dict[StoreChange, str]] = {
     ev.TaskChanged: {
-        StoreChange.CREATED: "creates task {name}[ for {node}] ({now}, desired state {desired})",
+        StoreChange.CREATED: "creates <task|tasks> {name}[ for {node}][ ({now}, desired state {desired})]",
         StoreChange.DELETED: "deletes task {name}[ on {node}] ({now})",
         StoreChange.STATE: "moves {name}[ on {node}] from {was} to {now}[ ({error})]",
         StoreChange.ASSIGNED: "assigns {name} to {node} and moves it from {was} to {now}",
-        StoreChange.REPORTED: "records the agent's report that {name} on {node} is {now}[ ({error})]",
+        StoreChange.REPORTED: "records the agent's report that {name}[ on {node}] <is|are> {now}[ ({error})]",
         StoreChange.DESIRED_STATE: "sets the desired state of {name}[ on {node}] to {desired}",
         StoreChange.OTHER: "updates {name}[ on {node}], which stays {now}[: {message}][ ({error})]",
     },
@@ -171,22 +173,53 @@ WRITES: dict[type, dict[StoreChange, str]] = {
     },
 }
 
+#: The actors of the events that no stage causes. The run's own events, such as its end, have none.
+_EVENTS_BY_ACTOR: dict[str, tuple[type, ...]] = {
+    "operator": (ev.StepSent,),
+    "API": (ev.StepAnswered,),
+    "clients": (ev.ClientStarted,),
+    "FAULT": (ev.FaultStarted,),
+    "REPAIR": (ev.FaultEnded,),
+    "Raft": (
+        *(ev.BecameCandidate, ev.BecameLeader, ev.SteppedDown, ev.LeaderUnknown, ev.TicksDiffer, ev.ConnectionDelayed),
+        *(ev.EntriesAppended, ev.EntriesApplied, ev.SnapshotInstalled, ev.LogRepaired, ev.SnapshotBroken),
+        *(ev.MembershipChanged, ev.NewClusterForced, ev.StoreWedged),
+    ),
+    "gossip": (ev.PeerDeclaredDead, ev.EndpointLearned, ev.GossipKeysOutdated, ev.GossipKeysRenewed),
+    "CA": (ev.RoleTaken,),
+    "engine": (ev.ProcessPanicked, ev.ManagerStopped, ev.NodeStopped, ev.ConnectionRefused, ev.NetworkSyncAwaited),
+    "agent": (ev.DataMounted, ev.ContainerNotKilled),
+    "container": (ev.ContainerExited, ev.ContainerFailing, ev.ContainerRecovered),
+    "health check": (ev.ContainerHealthChanged,),
+    "kernel": (ev.OutOfMemory, ev.ConnectionsIdle),
+    "registry": (ev.PullDenied,),
+    "proxy": (ev.ProxyListsTasks, ev.ProxySkipsService),
+}
+_ACTORS = {kind: name for name, kinds in _EVENTS_BY_ACTOR.items() for kind in kinds}
+
+_FORMS = re.compile(r"<([^<|]*)\|([^>]*)>")  # `<is|are>`
 FIELD = re.compile(r"\{(\w+)(?::(\w))?\}")  # `{node}` or `{silent:s}`
 _OPTIONAL = re.compile(r"\[([^\[\]]*)\]")  # a part in brackets
 
 
 @cache
-def predicate(kind: Any, action: StageAction | None = None) -> str:
-    """Return the template for a class of events, without the stage as its subject."""
+def _template(kind: Any, action: StageAction | None = None) -> str:
     if kind in WRITES:
         change = action.change if action and action.change else StoreChange.OTHER
         return WRITES[kind].get(change, WRITES[kind][StoreChange.OTHER])
     return SENTENCES.get(kind) or " ".join([kind.__name__, *(f"[{name} {{{name}}}]" for name in kind._fields)])
 
 
-def sentence(kind: Any, action: StageAction | None = None) -> str:
-    """Return the whole template, with the stage as its subject if a stage acted."""
-    return f"the {action.stage} {predicate(kind, action)}" if action else predicate(kind)
+def predicate(kind: Any, action: StageAction | None = None) -> str:
+    """Return the template for one event of a class, without the stage as its subject."""
+    return _FORMS.sub(r"\1", _template(kind, action))
+
+
+def actor(event: Any, action: StageAction | None = None) -> str:
+    """Return who caused the event, or "" if nobody did."""
+    if isinstance(event, ev.ComponentCommand):
+        return event.component
+    return str(action.stage) if action else _ACTORS.get(type(event), "")
 
 
 @cache
@@ -199,15 +232,33 @@ def fields(kind: Any) -> tuple[tuple[int, bool], ...]:
 
 
 def describe(event: Any, action: StageAction | None = None) -> str:
-    """Return the sentence for one event."""
+    """Return the sentence for one event, with the stage as its subject if a stage acted."""
+    text = describe_all([event], action)
+    return f"the {action.stage} {text}" if action else text
+
+
+def describe_all(events: Sequence[Any], action: StageAction | None, /, **texts: str) -> str:
+    """Return one sentence for events of one kind, without the stage. `texts` replace fields, and "" leaves one out."""
+
+    def values(name: str) -> list[Any]:
+        return list(dict.fromkeys(getattr(event, name) for event in events))
+
+    def is_filled(name: str) -> bool:
+        # An enum member counts as filled even if its number is 0.
+        return bool(texts[name]) if name in texts else all(isinstance(value, Enum) or value for value in values(name))
 
     def keep_if_filled(part: re.Match[str]) -> str:
-        values = [getattr(event, name) for name, _ in FIELD.findall(part[1])]
-        # An enum member counts as filled even if its number is 0.
-        return part[1] if all(isinstance(value, Enum) or value for value in values) else ""
+        return part[1] if all(is_filled(name) for name, _ in FIELD.findall(part[1])) else ""
 
-    pattern = _OPTIONAL.sub(keep_if_filled, sentence(type(event), action))
-    return FIELD.sub(lambda field: _format_value(getattr(event, field[1]), field[2]), pattern)
+    def fill(field: re.Match[str]) -> str:
+        if field[1] in texts:
+            return texts[field[1]]
+        return join_and(sorted((_format_value(value, field[2]) for value in values(field[1])), key=natural_key))
+
+    pattern = _OPTIONAL.sub(keep_if_filled, _template(type(events[0]), action))
+    subject = FIELD.search(pattern)
+    is_plural = subject is not None and len(values(subject[1])) > 1
+    return FIELD.sub(fill, _FORMS.sub(r"\2" if is_plural else r"\1", pattern))
 
 
 def _format_value(value: Any, unit: str | None) -> str:

@@ -39,10 +39,8 @@ from ..report.partitions import explain_partitions
 from ..report.requests import describe_client
 from ..report.sentences import fields, predicate
 from ..report.tables import NO_LEADER
-from ..report.timeline.collect import collect_notes, violation_notes
-from ..report.timeline.lines import group_notes
 from ..report.timeline.text_run import fault_targets
-from ..report.timeline.wording import format_group, group_mark
+from ..report.timeline.wording import format_group, group_actor, timeline_rows
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -101,7 +99,6 @@ def run_data(
     stored = {} if raft_only else store_nodes(history.trace)
     stored_names = [name for name in dict.fromkeys([*history.nodes.by_name, *stored]) if name in stored]
     actions = history.entries.actions
-    story = [*_timeline_lines(history, verdicts, missing_data), *_join_lines(history.trace)]
     return {
         "end": history.end,
         "raft": raft_only,
@@ -118,7 +115,7 @@ def run_data(
         "clients": [_client_data(client) for client in history.clients],
         "tasks": [task_data(task, strings, history.pipeline.steps[id]) for id, task in history.tasks.by_id.items()],
         "acts": [*(action_data(action, history) for action in actions), *component_acts(history.trace)],
-        "story": sorted(story, key=lambda line: line[0]),
+        "story": _timeline_lines(history, verdicts, missing_data),
         "verdicts": _verdicts_data(verdicts),
         "events": events_data(history.trace.events, history.actions, strings),
         "via": {seq: seq - step for seq, step in history.pipeline.via.items()},
@@ -300,23 +297,11 @@ def _fault_data(e: ev.FaultStarted) -> Json:
 def _timeline_lines(
     history: History, verdicts: Sequence[Verdict], missing_data: Sequence[MissingData]
 ) -> list[list[Any]]:
-    """Return the time, event number, mark and texts of each line of the printed timeline."""
+    """Return the time, event number, actor and texts of each line of the printed timeline."""
     if history.ready is None:
         return []
-    violations = [violation for verdict in verdicts for violation in verdict.broken]
-    groups = group_notes([*collect_notes(history, missing_data), *violation_notes(violations)])
-    return [[group.at, group.notes[0].seq, group_mark(group), format_group(group, history)] for group in groups]
-
-
-def _join_lines(trace: Trace) -> Iterable[list[Any]]:
-    """Yield lines about join tokens and certificates, which the printed timeline leaves out."""
-    for recorded in trace.of(ev.NodeChanged, ev.RoleTaken):
-        e, role = recorded.event, recorded.event.role.name.lower()
-        cause = trace[recorded.cause].event if recorded.cause else None
-        if type(e) is ev.RoleTaken:
-            yield [recorded.at, recorded.seq, "", [f"{e.node} receives a {role} certificate, signed by the swarm's CA"]]
-        elif e.action == "CREATE" and isinstance(cause, ev.StepSent) and cause.verb == "join":
-            yield [recorded.at, recorded.seq, "", [f"the CA accepts the {role} join token of {e.node}"]]
+    groups = timeline_rows(history, verdicts, missing_data)
+    return [[group.at, group.seq, group_actor(group, history), format_group(group, history)] for group in groups]
 
 
 def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Json]:

@@ -254,11 +254,10 @@ def _table(rows: Sequence[Sequence[str]]) -> str:
 
 
 def _legend(raft: bool) -> str:
-    marks = "! a fault, > a command, ✗ a violated property"
     roles = "L leader, F follower, C candidate"
     if raft:
-        return f"{roles}; T2 in term 2; × off; {marks}"
-    return f"{roles}; ▪2 two running containers; × off; D marked DOWN; ? UNKNOWN; {marks}"
+        return f"{roles}; T2 in term 2; × off"
+    return f"{roles}; ▪2 two running containers; × off; D marked DOWN; ? UNKNOWN"
 
 
 def _merge_passed(verdicts: Sequence[Json]) -> list[Json]:
@@ -298,9 +297,9 @@ def _linked(text: str, link: str) -> str:
     return f'<a href="{link}">{with_code(text)}</a>' if link else with_code(text)
 
 
-def _timeline_row(history: History, names: Sequence[str], at: int, seq: int, mark: str, texts: Sequence[str]) -> str:
+def _timeline_row(history: History, names: Sequence[str], at: int, seq: int, who: str, texts: Sequence[str]) -> str:
     headline, *details = texts
-    text = f'<a href="#e={seq}">{escape(f"{mark} {headline}" if mark else headline)}</a>'
+    text = f'<a href="#e={seq}">{escape(f"{who}: {headline}" if who else headline)}</a>'
     text += "".join(f'<div class="more">{escape(line)}</div>' for line in details)
     cells = "".join(f'<td class="cell">{escape(_cell(history, name, at))}</td>' for name in names)
     return f'<tr data-at="{at}" data-seq="{seq}"><td>{format_timestamp(at)}</td>{cells}<td>{text}</td></tr>'

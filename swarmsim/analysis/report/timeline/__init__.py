@@ -1,6 +1,7 @@
-"""The timeline section of the terminal report. Read `collect.py` first.
+"""The timeline of the terminal report and of the viewer. Read `collect.py` first.
 
-The timeline is built in four steps. `collect` and `levels` select the facts to report (`notes`), `lines` groups them
-into lines, `wording` and the `text_` modules write each line, and `table` adds the state of each node.
-Without `--all`, `folding` leaves out some rows of a long timeline.
+A row has one time, one actor and one event, which may have happened to many tasks or nodes. `collect` and `task_notes`
+select the facts to report (`notes`), and `lines` groups them into rows. `wording` takes a row's actor and sentence from
+`report.sentences`, and the `text_` modules add what only the history knows. `table` adds the columns. Without `--all`,
+details are left out, and `folding` leaves out some rows of a long timeline.
 """

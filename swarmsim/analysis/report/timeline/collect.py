@@ -1,20 +1,21 @@
 """Selects the events that get a line in the printed timeline, and turns them into notes.
 
 A note is one fact that the reader of an incident report would want to know. Notes can go on one line if they have the
-same key and the same root, the event at the start of their chain of causes. Messages, sessions, gossip and the
-placement of tasks during a service's creation or update are left out on purpose; only their effects are reported.
+same key and the same root, the event at the start of their chain of causes. Messages, sessions and the
+placement of tasks during an update are left out on purpose; only their effects are reported.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Callable, Sequence
 from typing import Any
 
 from swarmsim.analysis.checks import dispatch_events
-from swarmsim.analysis.checks.verdict import Broken
+from swarmsim.analysis.checks.verdict import FAIL, Verdict
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.analysis.history.traffic import service_of
+from swarmsim.api.grouping import group_by
 from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
@@ -22,8 +23,8 @@ from swarmsim.trace.recorder import Recorded
 from ..lost_data import MissingData
 from . import notes as kinds
 from . import text_applications
-from .levels import level_notes
 from .notes import ANY_ROOT, Note
+from .task_notes import container_notes, first_created_tasks, has_ended_itself, is_initial_start, stage_notes
 
 #: If more objects than this are created at 0 s, they are summarized in one line.
 MAX_SEPARATE_CREATES = 4
@@ -44,14 +45,23 @@ def collect_notes(history: History, missing_data: Sequence[MissingData] = ()) ->
         collector.add_note(missing.recorded, missing, f"{service_of(missing.name)} {missing.reason}", any_root=True)
     for wait in history.expired_waits:
         collector.add_note(wait.recorded, wait, service_of(wait.name))
-    for service in history.services.by_name.values():
-        collector.notes += level_notes(history, service)
-    return collector.notes
+    return [*container_notes(history), *stage_notes(history, collector.staged_tasks), *collector.notes]
 
 
-def violation_notes(violations: Sequence[Broken]) -> list[Note[Any]]:
-    """Return a note for each violation that a check found, keyed by the violated property."""
-    return [Note(violation.at, violation.seq, violation, ANY_ROOT, violation.property) for violation in violations]
+def verdict_notes(history: History, verdicts: Sequence[Verdict]) -> list[Note[Any]]:
+    """Return a note for each missed deadline, and for the first violation of each property."""
+    notes: list[Note[Any]] = []
+    violations = sorted(violation for verdict in verdicts for violation in verdict.broken)
+    for first, *later in group_by(violations, lambda violation: violation.property).values():
+        text = f"{first.text}; {len(later)} more listed below" if later else first.text
+        notes.append(Note(first.at, first.seq, first._replace(text=text), key=first.property))
+    for verdict in verdicts:
+        if verdict.state == FAIL and verdict.deadline is not None and verdict.deadline <= history.end:
+            seq = bisect_right(history.trace.events, verdict.deadline, key=lambda recorded: recorded.at)
+            notes.append(
+                Note(verdict.deadline, seq, kinds.MissedDeadline(verdict.name, verdict.line), key=verdict.name)
+            )
+    return notes
 
 
 class NoteCollector:
@@ -65,13 +75,14 @@ class NoteCollector:
         self._joining: dict[str, None] = {}  # nodes that are in the store but have never been READY
         self._pending_reasons: dict[str, str] = {}  # task name -> last reported reason why it is not placed
         self._updates: dict[str, Any] = {}  # service -> last reported state of its update
-        self._up_to_date: dict[str, dict[str, None]] = {}  # service -> slots that run its new spec
+        self._dead: dict[str, set[bool]] = {}  # node -> whether those that declared it dead were cut off
+        self.staged_tasks = first_created_tasks(history)
         trace = history.trace
         self._initial_step_count = len([r for r in trace.of(ev.StepSent) if not r.event.entry])
         self._answers = {history.roots[r.seq]: r for r in trace.of(ev.StepAnswered)}  # by the `seq` of the command
         self._instant_failures = text_applications.instant_failures(history)
         self._won_elections = {(r.event.node, r.event.term) for r in trace.of(ev.BecameLeader)}
-        self.handlers: dict[type, Callable[[Recorded], None]] = {
+        self.handlers: dict[type, Callable[[Recorded], Any]] = {
             ev.SwarmReady: self._add_event,
             ev.ClientStarted: self._add_event,
             ev.HostsReady: self._add_event,
@@ -85,12 +96,16 @@ class NoteCollector:
             ev.StepAnswered: self._on_answer,
             ev.FaultStarted: self._on_fault,
             ev.FaultEnded: self._add_event,
-            ev.HostCrashed: self._on_crash,
+            ev.PeerDeclaredDead: self._on_declared_dead,
+            ev.PeerRecovered: lambda recorded: self._dead.pop(recorded.event.peer, None),
+            ev.GossipStarted: lambda recorded: self._dead.pop(recorded.event.node, None),
+            ev.RoleTaken: lambda recorded: self.add_note(recorded, recorded.event, recorded.event.role.name),
+            ev.ContainerHealthChanged: self._on_health_changed,
             ev.NodeChanged: self._on_node_changed,
             ev.BecameCandidate: self._on_candidate,
             ev.BecameLeader: self._add_event,
             ev.SteppedDown: self._add_event,
-            ev.StoreWedged: self._add_event,
+            ev.StoreWedged: self._add_for_node,
             ev.LeaderUnknown: self._add_event,
             ev.ProcessPanicked: self._on_process_ended,
             ev.ManagerStopped: self._on_process_ended,
@@ -100,8 +115,8 @@ class NoteCollector:
             ev.ConnectionRefused: self._on_connection_refused,
             ev.GossipKeysOutdated: self._add_event,
             ev.GossipKeysRenewed: self._add_event,
-            ev.LogRepaired: self._add_event,
-            ev.SnapshotBroken: self._add_event,
+            ev.LogRepaired: self._add_for_node,
+            ev.SnapshotBroken: self._add_for_node,
             ev.TicksDiffer: self._add_event,
             ev.RestartScheduled: self._on_restart,
             ev.RestartRefused: self._on_restart_refused,
@@ -130,6 +145,9 @@ class NoteCollector:
         """Record an event that needs no further context as its own note."""
         self.add_note(recorded, recorded.event)
 
+    def _add_for_node(self, recorded: Recorded) -> None:
+        self.add_note(recorded, recorded.event, recorded.event.node)
+
     # -- timeline entries --
     def _on_draw(self, recorded: Recorded) -> None:
         self._draws.setdefault(recorded.event.entry, []).append(recorded.event)
@@ -153,17 +171,20 @@ class NoteCollector:
 
     def _on_answer(self, recorded: Recorded) -> None:
         sent = self.history.root(recorded.seq)
-        if type(sent.event) is ev.StepSent and recorded.at - sent.at > SLOW_ANSWER_TIME:
-            self.add_note(recorded, kinds.LateAnswer(recorded.event, sent), recorded.event.target)
+        if type(sent.event) is ev.StepSent and (recorded.event.error or recorded.at - sent.at > SLOW_ANSWER_TIME):
+            self.add_note(recorded, kinds.AnswerNote(recorded.event, sent), recorded.event.target)
 
     def _on_fault(self, recorded: Recorded) -> None:
         self.add_note(recorded, kinds.FaultNote(recorded.event, self._take_draws(recorded.event.entry)))
 
     # -- nodes and leaders --
-    def _on_crash(self, recorded: Recorded) -> None:
-        leader = self.history.nodes.leader
-        if leader.at(recorded.at) == "" and leader.at(recorded.at - 1) == recorded.event.node:
-            self.add_note(recorded, kinds.Leaderless(recorded.event.node))
+    def _on_declared_dead(self, recorded: Recorded) -> None:
+        """Note the first node that declares a peer dead. The two sides of a partition get different rows."""
+        event: ev.PeerDeclaredDead = recorded.event
+        is_cut_off = event.node in self.history.partitions.at(recorded.at).cut_off
+        if is_cut_off not in self._dead.setdefault(event.peer, set()):
+            self._dead[event.peer].add(is_cut_off)
+            self.add_note(recorded, event, str(is_cut_off), any_root=True)
 
     def _on_node_stopped(self, recorded: Recorded) -> None:
         """Note that a node is on but inactive, unless the answer to `docker swarm join` already gives the reason."""
@@ -181,6 +202,8 @@ class NoteCollector:
         elif previous is None:
             if recorded.at > 0:
                 self._joining[event.id] = None
+            if getattr(self.history.root(recorded.seq).event, "verb", "") == "join":
+                self.add_note(recorded, event, event.role.name)
         elif event.role is not previous.role:
             self.add_note(recorded, kinds.NodeRoleChanged(event), event.role.name)
         if previous is not None and event.state is not previous.state:
@@ -219,9 +242,9 @@ class NoteCollector:
     # -- tasks --
     def _on_restart(self, recorded: Recorded) -> None:
         event: ev.RestartScheduled = recorded.event
-        if event.reason and " " not in event.reason:  # a one-word reason is the task's final state, such as `failed`
+        if has_ended_itself(event):
             self.add_note(recorded, event, f"{event.delay} {service_of(event.name)} {event.reason}", any_root=True)
-        else:  # the reason is about the task's node, such as `w1 is down`
+        else:
             self.add_note(recorded, event, str(event.delay))
 
     def _on_restart_refused(self, recorded: Recorded) -> None:
@@ -237,7 +260,7 @@ class NoteCollector:
         is_deployed = isinstance(cause, ev.StepSent | ev.ComponentCommand) and (cause.updates or cause.verb == "create")
         is_global = event.name.endswith(f".{event.node}")  # its node was not a choice
         is_routine = is_deployed or is_global or self._exits_on_its_own(event.name)
-        if had_to_wait or (is_from_timeline and not is_routine):
+        if had_to_wait or event.task in self.staged_tasks or (is_from_timeline and not is_routine):
             self._add_event(recorded)
 
     def _exits_on_its_own(self, name: str) -> bool:
@@ -257,16 +280,21 @@ class NoteCollector:
         if event.why == "exited" and not is_successful_job:
             self.add_note(recorded, event, f"{event.service} {event.code}", any_root=True)
 
+    def _on_health_changed(self, recorded: Recorded) -> None:
+        event: ev.ContainerHealthChanged = recorded.event
+        if event.health == "unhealthy":
+            self.add_note(recorded, event, event.service, any_root=True)
+        elif event.health == "healthy" and not is_initial_start(self.history, recorded):
+            self.add_note(recorded, event, any_root=True)
+
     def _on_application_event(self, recorded: Recorded) -> None:
         key = text_applications.line_key(recorded.event)
-        if key is not None and recorded.seq not in self._instant_failures:
+        if recorded.seq not in self._instant_failures:
             self.add_note(recorded, recorded.event, key, any_root=True)
 
     # -- updates and jobs --
     def _on_service_changed(self, recorded: Recorded) -> None:
         event: ev.ServiceChanged = recorded.event
-        if event.action == "CREATE" or event.update is None:
-            self._up_to_date.pop(event.service, None)
         is_outcome = event.update not in (None, UpdateState.UPDATING)
         if is_outcome and event.update != self._updates.get(event.service):
             self.add_note(recorded, kinds.UpdateChanged(event), event.service)
@@ -277,18 +305,10 @@ class NoteCollector:
         service = self.history.services.by_name[event.service]
         if event.now is TaskState.COMPLETE and event.was is not event.now and service.is_job:
             self.add_note(recorded, kinds.TaskCompleted(event), event.service)
-        elif event.now is TaskState.RUNNING and event.was is not event.now and service.is_updating(recorded.seq):
-            self._add_update_progress(recorded, service)
-
-    def _add_update_progress(self, recorded: Recorded, service: ServiceHistory) -> None:
-        """Note how many slots run the new spec so far during an update."""
-        event: ev.TaskChanged = recorded.event
-        spec = [r.event for r in service.events if r.seq < recorded.seq][-1]
-        if event.template == spec.template:
-            updated_slots = self._up_to_date.setdefault(event.service, {})
-            updated_slots[event.name] = None
-            key = f"{event.service} {spec.template}"
-            self.add_note(recorded, kinds.UpdateProgress(event, len(updated_slots), spec), key, any_root=True)
+        elif event.was is not event.now and TaskState.RUNNING in (event.was, event.now):
+            listed = max(service.listed.at(recorded.at - 1), service.listed.at(recorded.at))
+            if listed > service.at(recorded.at).desired > 0 and not service.is_updating(recorded.seq):
+                self.add_note(recorded, kinds.ListedCount(), event.now.name)
 
 
 _NODE_STATE_NOTES: dict[NodeState, type[kinds.NodeNote]] = {

@@ -14,13 +14,13 @@ from typing import Any
 
 from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of, format_seconds, join_and
+from swarmsim.text import count_of, join_and
 from swarmsim.trace import events as ev
 from .lines import NoteGroup
-from .notes import FaultNote, StepNote
+from .notes import FaultNote, MissedDeadline, StepNote
 
 #: A timeline with at most this many rows keeps its repetitions.
-MAX_ROWS_WITH_REPETITIONS = 25
+MAX_ROWS_WITH_REPETITIONS = 35
 
 Rows = Sequence[NoteGroup[Any]]
 
@@ -32,7 +32,8 @@ def shown_rows(rows: Rows, focus: Micros, height: Callable[[NoteGroup[Any]], int
         return set(shown)
     # The rows from the focus on tell the story. A few before it, and the first and the last, give the setting.
     middle = bisect_left(shown, focus, key=lambda i: rows[i].at)
-    wanted = [*shown[:1], *shown[-1:], *(i for i in shown if rows[i].kind is Broken), *shown[max(0, middle - 1) :][:6]]
+    failures = [i for i in shown if rows[i].kind in (Broken, MissedDeadline)]
+    wanted = [*shown[:1], *shown[-1:], *failures, *shown[max(0, middle - 1) :][:6]]
     wanted += [*shown[:3], *shown[-3:], *shown[middle:], *reversed(shown[:middle])]
     kept: list[int] = []
     for position in dict.fromkeys(wanted):
@@ -54,7 +55,7 @@ def _without_repetitions(rows: Rows, focus: Micros) -> list[int]:
     shown: list[int] = []
     for episode in (range(start, stop) for start, stop in pairwise(starts)):
         kinds = {_verb(rows[i]) or rows[i].kind for i in episode}
-        if at_focus in episode or not kinds <= seen:
+        if at_focus in episode or MissedDeadline in kinds or not kinds <= seen:
             shown += episode
         seen |= kinds
     return shown
@@ -71,7 +72,7 @@ def _verb(row: NoteGroup[Any]) -> str:
 
 
 def describe_fold(rows: Rows) -> str:
-    """Return a text such as `… 290 rows to 2649.3 s: 29 × crash`."""
+    """Return a text such as `… --all shows 290 more rows: 29 × crash`."""
     counts = [f"{len(list(same))} × {verb}" for verb, same in groupby(sorted(filter(None, map(_verb, rows))))]
-    text = f"… {count_of(len(rows), 'more row')} to {format_seconds(rows[-1].at)}"
+    text = f"… --all shows {count_of(len(rows), 'more row')}"
     return f"{text}: {join_and(counts, 2)}" if counts else text

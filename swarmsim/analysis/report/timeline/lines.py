@@ -2,31 +2,32 @@
 
 Notes of the same kind, root cause and key go on one line if they occur within 100 ms. While the timeline has too many
 lines, the time window is widened for the combination that has the most. A line never reaches into the next *episode*,
-which begins with a fault or a command, and for the states of nodes also with an election.
+which begins with a fault, its end, a command or a deadline, and for the states of nodes also with an election.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
-from swarmsim.analysis.checks.verdict import Broken
+from swarmsim.analysis.history import History
 from swarmsim.analysis.history.long_runs import LONG_RUN
 from swarmsim.api.values import Micros
-from swarmsim.text import format_seconds, join_and, natural_key
+from swarmsim.text import join_and, natural_key
 from swarmsim.trace import events as ev
+from ..sentences import describe_all
 from .notes import (
+    AddressSpread,
     FaultNote,
-    Leaderless,
+    ListedCount,
+    MissedDeadline,
     NodeNote,
     NodeReady,
     Note,
+    StagePassed,
     StepNote,
-    TaskCompleted,
-    TooFewTasks,
-    TooManyTasks,
-    UpdateProgress,
+    TaskStarted,
 )
 
 T = TypeVar("T")
@@ -39,17 +40,20 @@ DEFAULT_WINDOW: Micros = 100_000
 MAX_SIMILAR_LINES, MAX_LINES = 4, 40
 #: Wider default windows for notes that trickle in from many nodes.
 WINDOW_BY_KIND: dict[type, Micros] = {
-    NodeReady: 2_000_000,
+    **dict.fromkeys((NodeReady, ev.PeerDeclaredDead), 10_000_000),
+    **dict.fromkeys((TaskStarted, AddressSpread, ListedCount, ev.ContainerHealthChanged), 4_000_000),
+    StagePassed: 1_000_000,
+}
+#: The windows for the repetitions of a note, after its first line.
+REPEAT_WINDOW_BY_KIND: dict[type, Micros] = {
+    ev.PeerDeclaredDead: 60_000_000,
     ev.BecameCandidate: 60_000_000,
     ev.ManagerStopped: 3_600_000_000,
     ev.NodeStopped: 3_600_000_000,
     ev.ConnectionRefused: 3_600_000_000,
     ev.ProcessPanicked: 3_600_000_000,
-    Broken: 3_600_000_000,
     ev.TaskNotPlaced: 10_000_000,
 }
-#: The notes whose line states a count that grows with each of them, such as `6 of 6`.
-RUNNING_TOTALS = (UpdateProgress, TaskCompleted, TooManyTasks)
 #: The smallest window after widening.
 WIDE_WINDOW: Micros = 100_000_000
 
@@ -59,8 +63,6 @@ class NoteGroup(Generic[T]):
     """The notes that make up one line."""
 
     notes: list[Note[T]]
-    #: Groups that are reported at the end of this line instead of on their own.
-    attached: list[NoteGroup[Any]] = field(default_factory=list)
     is_repeat: bool = False  # an earlier line has the same `GroupKey`
     episode: Micros = 0  # the time at which the line's episode began
 
@@ -82,12 +84,15 @@ class NoteGroup(Generic[T]):
 
     @property
     def at(self) -> Micros:
-        """The time of the line. One that gives a running total has the time at which that total was reached."""
-        return self.notes[-1 if self.kind in RUNNING_TOTALS else 0].at
+        """The time of the line, which is that of its last note."""
+        return self.notes[-1].at
 
     @property
-    def last_at(self) -> Micros:
-        return self.notes[-1].at
+    def seq(self) -> int:
+        return self.notes[-1].seq
+
+    def events(self, history: History) -> list[Any]:
+        return [history.trace[note.seq].event for note in self.notes]
 
     @property
     def facts(self) -> list[T]:
@@ -99,7 +104,7 @@ def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
     notes.sort(key=lambda note: (note.at, note.seq))
     windows: dict[GroupKey, Micros] = {}
     while True:
-        groups = _attach_groups(_group_by_window(notes, windows))
+        groups = _group_by_window(notes, windows)
         keys = ((group.kind, group.root, group.key) for group in groups)
         line_counts = Counter(key for key in keys if windows.get(key, 0) <= notes[-1].at)  # wider would merge no more
         if not line_counts:
@@ -125,7 +130,7 @@ def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) ->
     entry_at = election_at = 0
     for note in notes:
         kind = type(note.fact)
-        if kind in (FaultNote, StepNote):
+        if kind in (FaultNote, StepNote, ev.FaultEnded, MissedDeadline):
             entry_at = note.at
         elif kind is ev.BecameLeader:
             election_at = note.at
@@ -133,50 +138,44 @@ def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) ->
         key = (kind, note.root, note.key)
         group = open_groups.get(key)
         window = WINDOW_BY_KIND.get(kind, DEFAULT_WINDOW)
+        if kind is TaskStarted and (note.root or note.key):
+            window = DEFAULT_WINDOW  # in an update or a loop, starts alternate with stops
         if group is not None and group.episode != episode:
             window = DEFAULT_WINDOW
         elif group is not None and group.is_repeat:
-            window = windows.get(key, window)
+            window = max(windows.get(key, window), REPEAT_WINDOW_BY_KIND.get(kind, 0))
         if group is not None and note.at - group.notes[0].at <= window:
             group.notes.append(note)
             continue
         group = open_groups[key] = NoteGroup([note], is_repeat=group is not None, episode=episode)
         groups.append(group)
-    return sorted(groups, key=lambda group: group.at)
+    return sorted(groups, key=lambda group: (group.at, group.seq))
 
 
-#: For each kind of note, the kinds of lines that it can be appended to. The line must have the same root (a line about
-#: exits also the same key), and be at most `DEFAULT_WINDOW` older.
-_ATTACHES_TO: dict[type, tuple[type, ...]] = {
-    TooFewTasks: (FaultNote, ev.ContainerExited, StepNote),
-    Leaderless: (FaultNote,),
-}
+class Detail(str):
+    """A line below a row that only `--all` and the viewer show."""
+
+    __slots__ = ()
 
 
-def _attach_groups(groups: list[NoteGroup[Any]]) -> list[NoteGroup[Any]]:
-    """Append groups to earlier lines as `_ATTACHES_TO` allows, and return the groups that keep their own line."""
-    out: list[NoteGroup[Any]] = []
-    parents: dict[GroupKey, NoteGroup[Any]] = {}
-    for group in groups:
-        keys = [(kind, group.root, group.key) for kind in _ATTACHES_TO.get(group.kind, ())]
-        candidates = [parents[key] for key in keys if key in parents]
-        parent = next((other for other in candidates if group.at - other.last_at <= DEFAULT_WINDOW), None)
-        if parent is not None:
-            parent.attached.append(group)
-            continue
-        parents[group.kind, group.root, group.key if group.kind is ev.ContainerExited else ""] = group
-        out.append(group)
-    return out
+def sentence(group: NoteGroup[Any], history: History, **texts: str) -> str:
+    """Return the sentence of the group's events. `texts` replace their fields, and "" leaves one out."""
+    return describe_all(group.events(history), history.actions.get(group.seq), **texts)
 
 
-def last_suffix(group: NoteGroup[Any]) -> str:
-    """Return the time of the line's last note, or first if the line has the last one's, unless they are close."""
-    first_at = group.notes[0].at
-    if group.last_at - first_at <= 1_000_000:
+def format_plain(group: NoteGroup[Any], history: History, **texts: str) -> list[str]:
+    """Return the text of a row that needs only its sentence and its count."""
+    return [sentence(group, history, **texts) + times_suffix(group, history)]
+
+
+def times_suffix(group: NoteGroup[Any], history: History) -> str:
+    """Return the number of events, if some task or node had more than one."""
+    subjects = set()
+    for event in group.events(history):
+        subjects.add(getattr(event, "name", "") or getattr(event, "peer", "") or getattr(event, "node", ""))
+    if len(subjects) == len(group.notes):
         return ""
-    if group.kind in RUNNING_TOTALS:
-        return f", the first at {format_seconds(first_at)}"
-    return f", the last at {format_seconds(group.last_at)}"
+    return f" ({len(group.notes)} times{' in all' if len(subjects) > 1 else ''})"
 
 
 def task_names(group: NoteGroup[Any]) -> str:

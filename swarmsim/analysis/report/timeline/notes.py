@@ -1,7 +1,7 @@
 """Defines the facts that a line of the printed timeline can report, with one class for each kind of line.
 
 A `Note` is one fact with its time. An event that needs no further context, such as `LogRepaired`, serves as its own
-fact; all other kinds are defined here. `collect` and `levels` create the notes, `lines` groups them into lines, and
+fact; all other kinds are defined here. `collect` and `task_notes` create the notes, `lines` groups them into lines, and
 `wording` writes the text.
 """
 
@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from typing import Generic, NamedTuple, TypeVar
 
-from swarmsim.analysis.history.services import ReplicaLevel
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
@@ -42,8 +41,8 @@ class StepNote(NamedTuple):
     draws: tuple[ev.DrawMade, ...]
 
 
-class LateAnswer(NamedTuple):
-    """A slow answer to a command, which is reported when it arrives."""
+class AnswerNote(NamedTuple):
+    """A refusal of a command or a slow answer, which is reported when it arrives."""
 
     event: ev.StepAnswered
     sent: Recorded
@@ -57,6 +56,11 @@ class FaultNote(NamedTuple):
 class NotFired(NamedTuple):
     event: ev.EntryNotFired
     draws: tuple[ev.DrawMade, ...]
+
+
+class MissedDeadline(NamedTuple):
+    expectation: str
+    line: int
 
 
 # ---- nodes and leaders -----------------------------------------------------------------------------------
@@ -94,49 +98,44 @@ class NodeRoleChanged(NodeNote):
     """The node was promoted or demoted."""
 
 
-class Leaderless(NamedTuple):
-    """The leader's host went down, and there is no other leader."""
-
-    node: str
-
-
 # ---- services --------------------------------------------------------------------------------------------
-class TooFewTasks(NamedTuple):
-    """Fewer tasks are serving than the service had already reached and still needs."""
-
-    service: str
-    level: ReplicaLevel
 
 
-class TooManyTasks(NamedTuple):
-    """More tasks are serving than desired."""
+class TaskStarted(NamedTuple):
+    #: The node on which an older container of the same replica still runs, or "".
+    old_node: str
+    boot_time: Micros
+    #: During an update: the spec that is rolled out, and the number of slots that have started with it.
+    spec: ev.ServiceChanged | None = None
+    done: int = 0
 
-    service: str
-    level: ReplicaLevel
+
+class TaskStopped(NamedTuple):
+    """An agent stopped a container."""
 
 
-class ServiceRecovered(NamedTuple):
-    """The desired number of tasks is serving again."""
+class StagePassed(NamedTuple):
+    """A stage did its part for a task of the timeline's first `create` or `scale`."""
 
-    service: str
-    #: When the number began to differ.
-    since: Micros
-    #: The node on which a task is no longer desired, if that is why the numbers match.
-    vacated_node: str = ""
+
+class CommandCommitted(NamedTuple):
+    """Raft committed the write of that command."""
+
+    event: ev.ServiceChanged
+
+
+class AddressSpread(NamedTuple):
+    """Gossip has brought a new task's address to the nodes that the note's key describes."""
+
+
+class ListedCount(NamedTuple):
+    """An agent's report changed the count in `docker service ls`, which is or was above the desired one."""
 
 
 class UpdateChanged(NamedTuple):
     """A rolling update completed, paused or was rolled back."""
 
     event: ev.ServiceChanged
-
-
-class UpdateProgress(NamedTuple):
-    """A task started running the new spec. `done` is the number of slots that run it so far."""
-
-    event: ev.TaskChanged
-    done: int
-    spec: ev.ServiceChanged
 
 
 class TaskCompleted(NamedTuple):

@@ -1,57 +1,113 @@
-"""Lays out the timeline of a run: its legend, and a row for each group of notes that is not folded."""
+"""Lays out the timeline of a run: the time, the available replicas, the actor and the text of each row."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from functools import cache
 from itertools import groupby
 from typing import Any
 
 from swarmsim.analysis.checks.result import RunResult
-from swarmsim.api.values import Micros
+from swarmsim.analysis.history import History, View
+from swarmsim.api.values import UNITS, Micros
 from swarmsim.terminal import Line
-from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady, TaskPlaced
-from ..columns import DOTTED_LINE, UNKNOWN, NodeGrid, fill_lines
+from swarmsim.text import format_timestamp, wrap
+from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
+from ..columns import DOTTED_LINE, UNKNOWN, NodeGrid, fill_lines, page_width
 from ..lost_data import MissingData
-from .collect import collect_notes, violation_notes
 from .folding import describe_fold, shown_rows
-from .lines import NoteGroup, group_notes
-from .text_tasks import format_placed
-from .wording import format_group, group_mark
+from .lines import NoteGroup
+from .wording import format_group, group_actor, timeline_rows
 
 #: The lines that the legend and the headings may take, with the blank line between them.
 _HEAD_HEIGHT = 4
+MAX_SERVICES, MAX_HEADING_WIDTH = 3, 12
+#: The nodes' columns leave this much room for the text, unless they would get less than `MIN_NODES_WIDTH`.
+MIN_TEXT_WIDTH, MIN_NODES_WIDTH = 36, 17
 
 
 def timeline_lines(result: RunResult, missing_data: Sequence[MissingData], room: int | None) -> list[Line]:
-    """Return the legend and the timeline. With `room`, they take at most that many lines, and leave out ties."""
+    """Return the timeline. With `room`, it takes at most that many lines, and a swarm's has no details or nodes."""
     history = result.history
-    grid = NodeGrid(history, result.scenario)
-    violations = [violation for verdict in result.verdicts for violation in verdict.broken]
-    groups = group_notes([*collect_notes(history, missing_data), *violation_notes(violations)])
-
-    @cache
-    def texts(group: NoteGroup[Any]) -> list[str]:
-        if room is not None and group.kind is TaskPlaced:
-            return format_placed(group, history, with_ties=False)
-        return format_group(group, history)
-
-    def height(group: NoteGroup[Any]) -> int:
-        return len(grid.wrap_row(group_mark(group), texts(group)))
-
-    shown = range(len(groups)) if room is None else shown_rows(groups, _focus(result), height, room - _HEAD_HEIGHT)
+    with_details = room is None or history.is_raft_only
+    groups = timeline_rows(history, result.verdicts, missing_data, with_details)
+    table = _Table(result, groups, with_details)
+    shown: Collection[int] = range(len(groups))
+    if room is not None:
+        shown = shown_rows(groups, _focus(result), lambda group: len(table.texts(group)), room - _HEAD_HEIGHT)
     rows: list[Line] = []
     for is_shown, positions in groupby(range(len(groups)), lambda i: i in shown):
         part = [groups[i] for i in positions]
-        if not is_shown:
-            rows.append(grid.fold_line(describe_fold(part)))
-            continue
-        for group in part:
-            # The row shows the nodes' state after the group's last note, but at most 100 ms after its own time.
-            state_at = min(group.last_at, group.at + 100_000)
-            all_cells = group.kind in (SwarmReady, HostsReady, SteadyReached, RunEnded)
-            rows += grid.row(group.at, state_at, group_mark(group), texts(group), all_cells)
-    return [*_legend(grid, len(shown) < len(groups)), Line(""), grid.heading_line(), *rows]
+        if is_shown:
+            rows += [line for group in part for line in table.row(group)]
+        else:
+            rows.append(Line(" " * (table.widths[0] + 2) + describe_fold(part)))
+    return [*(_legend(table.grid) if table.grid else []), Line(""), Line(f"{table.heading}what happened"), *rows]
+
+
+class _Table:
+    """The columns of a timeline. Rows must be added in order of time."""
+
+    def __init__(self, result: RunResult, groups: Sequence[NoteGroup[Any]], with_details: bool) -> None:
+        self.history, self.with_details = result.history, with_details
+        self.services = _most_affected(self.history)
+        headings = ["time", *(_service_heading(name, result.scenario.stack.name) for name in self.services)]
+        self.numbers = {group: self._numbers(group.at) for group in groups}
+        self.widths = [max(map(len, column)) for column in zip(headings, *self.numbers.values(), strict=True)]
+        self.actor_width = max(len(group_actor(group, self.history) or "who") for group in groups) + 2
+        self.heading = self._align(headings)
+        self.grid: NodeGrid | None = None
+        if with_details:
+            free = page_width() - len(self.heading) - self.actor_width - MIN_TEXT_WIDTH
+            self.grid = NodeGrid(self.history, result.scenario, max(MIN_NODES_WIDTH, free))
+            self.heading += self.grid.align(self.grid.headings)
+        self.heading += "who".ljust(self.actor_width)
+        self.texts = cache(self._texts)
+
+    def _numbers(self, at: Micros) -> list[str]:
+        """Return the time, and the available and desired replicas of each service that exists then."""
+        cells = [format_timestamp(at, " s") if self.with_details or at >= UNITS["h"] else f"{at / 1e6:.1f} s"]
+        for name in self.services:
+            service = self.history.services.by_name[name]
+            available = self.history.replicas.of(name).counts[View.AVAILABLE].at(at)
+            cells.append(f"{available}/{service.desired.at(at)}" if service.stored.at(at) else "")
+        return cells
+
+    def _align(self, cells: Sequence[str]) -> str:
+        return "".join(f"{cell:>{width}}  " for cell, width in zip(cells, self.widths, strict=True))
+
+    def _texts(self, group: NoteGroup[Any]) -> list[str]:
+        width = max(MIN_TEXT_WIDTH // 2, page_width() - len(self.heading))
+        text, *details = format_group(group, self.history, self.with_details)
+        return [*wrap(text, width, "", "    "), *(line for more in details for line in wrap(more, width, "  ", "    "))]
+
+    def row(self, group: NoteGroup[Any]) -> list[Line]:
+        lines = []
+        numbers, who = self._align(self.numbers[group]), group_actor(group, self.history)
+        all_cells = group.kind in (SwarmReady, HostsReady, SteadyReached, RunEnded)
+        for text in self.texts(group):
+            cells = numbers + (self.grid.row(group.at, all_cells) if self.grid else "")
+            lines.append(Line(f"{cells}{who:<{self.actor_width}}{text}", len(cells)))
+            numbers, who, all_cells = " " * len(numbers), "", False
+        return lines
+
+
+def _most_affected(history: History) -> list[str]:
+    """Return the services that get a column: those with the worst outages, and then those that changed last."""
+
+    def harm(name: str) -> tuple[float, Micros]:
+        lost = sum(outage.length * (1 - outage.lowest / outage.desired) for outage in history.downtime[name].outages)
+        service = history.services.by_name[name]
+        return lost, max(service.desired.times[-1], service.running.times[-1])
+
+    names = [name for name, service in history.services.by_name.items() if not service.is_job]
+    chosen = sorted(names, key=harm, reverse=True)[:MAX_SERVICES]
+    return [name for name in names if name in chosen]
+
+
+def _service_heading(name: str, stack: str) -> str:
+    name = name.removeprefix(f"{stack}_")
+    return name if len(name) <= MAX_HEADING_WIDTH else f"{name[:4]}…{name[5 - MAX_HEADING_WIDTH :]}"
 
 
 def _focus(result: RunResult) -> Micros:
@@ -65,11 +121,10 @@ def _focus(result: RunResult) -> Micros:
     return max((outage.since for outage in outages if outage.since <= failed_at <= outage.until), default=failed_at)
 
 
-def _legend(grid: NodeGrid, has_folds: bool) -> list[Line]:
+def _legend(grid: NodeGrid) -> list[Line]:
     raft_only = grid.history.is_raft_only
-    items = ["number: term" if raft_only else "numbers count containers"]
+    items = ["number: term" if raft_only else "a node's number: containers"]
     items += ["L leader  F follower  C candidate", "× off", *([] if raft_only else ["D marked DOWN"])]
     items += ["? UNKNOWN"] if UNKNOWN in grid.used_marks else []
     items += [f"{DOTTED_LINE} network fault"] if DOTTED_LINE in grid.used_marks else []
-    items += ["… rows that --all shows"] if has_folds else []
     return [Line(text) for text in fill_lines(items, " · ")]

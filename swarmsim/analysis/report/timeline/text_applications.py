@@ -6,6 +6,7 @@ Each `format_` function takes a group of notes (the facts on one line), and retu
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from swarmsim.analysis.history import History
@@ -14,7 +15,7 @@ from swarmsim.text import format_exact, join_and
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..phrases import for_count
-from .lines import NoteGroup, last_suffix, task_count, task_names
+from .lines import NoteGroup, format_plain, sentence, task_count, task_names, times_suffix
 
 
 def instant_failures(history: History) -> set[int]:
@@ -31,15 +32,13 @@ def instant_failures(history: History) -> set[int]:
     return seqs
 
 
-def line_key(event: Any) -> str | None:
-    """Return the key by which events of one class are grouped into a line, or None if the event gets no line."""
+def line_key(event: Any) -> str:
+    """Return the key by which events of one class are grouped into a line."""
     match event:
         case ev.ContainerFailing():
             return f"{event.service} {event.needs} {event.reaction}"
         case ev.ContainerRecovered():
             return f"{event.service} {event.needs}"
-        case ev.ContainerHealthChanged():
-            return event.service if event.health == "unhealthy" else None
         case ev.ContainerNotKilled():
             return event.service
         case ev.OutOfMemory():
@@ -56,33 +55,15 @@ def _subject(group: NoteGroup[Any], singular: str, plural: str) -> str:
     return f"{task_names(group)} {for_count(task_count(group), singular, plural)}"
 
 
-def _repeat_suffix(group: NoteGroup[Any]) -> str:
-    repeats = len(group.notes) > task_count(group)
-    return (f", {len(group.notes)} times" if repeats else "") + last_suffix(group)
-
-
 def format_failing(group: NoteGroup[ev.ContainerFailing], history: History) -> list[str]:
     event = group.first
     if event.needs:
-        affected = "requests and health probes" if event.reaction == "unhealthy" else "requests"
-        return [f"{_subject(group, 'fails', 'fail')} {affected}: no answer from {event.needs}{_repeat_suffix(group)}"]
+        probes = ["health probes fail too"] if event.reaction == "unhealthy" else []
+        return [*format_plain(group, history, node=""), *probes]
     if event.reaction == "exit":
-        return [f"{_subject(group, 'starts', 'start')} with a spec that is known to fail{_repeat_suffix(group)}"]
+        return [f"{_subject(group, 'starts', 'start')} with a spec that is known to fail{times_suffix(group, history)}"]
     effect = "no health check will notice" if event.reaction == "fail" else "requests and health probes fail"
-    return [f"{_subject(group, 'hangs', 'hang')}: {effect}{_repeat_suffix(group)}"]
-
-
-def format_recovered(group: NoteGroup[ev.ContainerRecovered], history: History) -> list[str]:
-    why = f": {group.first.needs} is serving" if group.first.needs else ""
-    return [f"{_subject(group, 'recovers', 'recover')}{why}{_repeat_suffix(group)}"]
-
-
-def format_unhealthy(group: NoteGroup[ev.ContainerHealthChanged], history: History) -> list[str]:
-    return [f"{_subject(group, 'is', 'are')} declared unhealthy{_repeat_suffix(group)}"]
-
-
-def format_not_killed(group: NoteGroup[ev.ContainerNotKilled], history: History) -> list[str]:
-    return [f"{_subject(group, 'survives', 'survive')} SIGKILL: Docker gives up stopping it{_repeat_suffix(group)}"]
+    return [f"{_subject(group, 'hangs', 'hang')}: {effect}{times_suffix(group, history)}"]
 
 
 def format_out_of_memory(group: NoteGroup[ev.OutOfMemory], history: History) -> list[str]:
@@ -90,13 +71,11 @@ def format_out_of_memory(group: NoteGroup[ev.OutOfMemory], history: History) -> 
     why = f"over the memory limit of {format_size(event.size)}"
     if event.scope == "node":
         why = f"out of memory on {join_and([fact.node for fact in group.facts])}"
-    return [f"the kernel kills {task_names(group)}: {why}{_repeat_suffix(group)}"]
+    return [f"kills {task_names(group)}: {why}{times_suffix(group, history)}"]
 
 
 def format_pull_denied(group: NoteGroup[ev.PullDenied], history: History) -> list[str]:
-    event = group.first
-    nodes = join_and([fact.node for fact in group.facts])
-    line = f"the registry denies {nodes} the image {event.image.partition('@')[0]}: {event.why}{last_suffix(group)}"
+    line = sentence(group, history, image=group.first.image.partition("@")[0])
     return [line] if group.is_repeat else [line, "nodes get credentials only from a command with --with-registry-auth"]
 
 
@@ -104,7 +83,7 @@ def format_network_sync(group: NoteGroup[ev.NetworkSyncAwaited], history: Histor
     event = group.first
     line = f"{_subject(group, 'waits', 'wait')} for a network sync with {event.peer}, which {event.why}"
     rule = "a node that joins an overlay network waits for each member that gossip has not declared dead"
-    return [line + last_suffix(group)] if group.is_repeat else [line + last_suffix(group), rule]
+    return [line + times_suffix(group, history)] if group.is_repeat else [line + times_suffix(group, history), rule]
 
 
 def format_proxy(group: NoteGroup[ev.ProxyListsTasks], history: History) -> list[str]:
@@ -114,23 +93,18 @@ def format_proxy(group: NoteGroup[ev.ProxyListsTasks], history: History) -> list
     return [f"{event.proxy} bypasses the virtual IP: {listing}", *advice]
 
 
-def format_skipped(group: NoteGroup[ev.ProxySkipsService], history: History) -> list[str]:
-    return [f"{group.first.proxy} has no route to {group.first.service}"]
-
-
 def format_idle(group: NoteGroup[ev.ConnectionsIdle], history: History) -> list[str]:
-    return [f"the load balancer silently drops connections that are idle for {format_exact(group.first.limit)}"]
+    return [sentence(group, history, limit=format_exact(group.first.limit))]
 
 
 FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     ev.ContainerFailing: format_failing,
-    ev.ContainerRecovered: format_recovered,
-    ev.ContainerHealthChanged: format_unhealthy,
-    ev.ContainerNotKilled: format_not_killed,
+    ev.ContainerRecovered: partial(format_plain, node=""),
+    ev.ContainerNotKilled: format_plain,
     ev.OutOfMemory: format_out_of_memory,
     ev.PullDenied: format_pull_denied,
     ev.NetworkSyncAwaited: format_network_sync,
     ev.ProxyListsTasks: format_proxy,
-    ev.ProxySkipsService: format_skipped,
+    ev.ProxySkipsService: partial(format_plain, why=""),
     ev.ConnectionsIdle: format_idle,
 }

@@ -5,29 +5,25 @@ Each `format_` function takes a group of notes (the facts on one line), and retu
 
 from __future__ import annotations
 
-from bisect import bisect_right
 from collections.abc import Iterable, Sequence
-from typing import Any, NamedTuple
+from typing import Any
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
 from swarmsim.analysis.history.members import gone_members
 from swarmsim.analysis.history.nodes import RaftRole
 from swarmsim.api.grouping import group_pairs
-from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.text import format_exact, format_seconds, join_and, join_commas, natural_key
+from swarmsim.text import format_exact, format_range, format_seconds, join_and, natural_key
 from swarmsim.trace import events as ev
-from ..phrases import for_count, format_range, format_times
-from .lines import NoteGroup, last_suffix
-from .notes import Leaderless, NodeDisconnected, NodeDown, NodeReady, NodeRemoved, NodeRoleChanged, NodeUnknown
+from ..phrases import for_count, format_times
+from .lines import Detail, NoteGroup, format_plain, sentence, times_suffix
+from .notes import NodeDown, NodeReady, NodeRemoved, NodeUnknown
 
 #: `HEARTBEAT_JITTER` varies the dispatcher's heartbeat period. A node is marked DOWN after `GRACE_MULTIPLIER` periods
 #: without a heartbeat (dispatcher/period.go).
 HEARTBEAT_JITTER: Micros = 500_000
 GRACE_MULTIPLIER = 3
-#: After a node returns, its old tasks are reported with it if they end within this time.
-CLEANUP_WINDOW: Micros = 60_000_000
 
 
 def _join_sorted(names: Iterable[str]) -> str:
@@ -45,20 +41,23 @@ def _node_count(group: NoteGroup[Any]) -> int:
 def format_down(group: NoteGroup[NodeDown], history: History) -> list[str]:
     expiries = [expiry for note in group.notes if (expiry := _find_expiry(history, note.seq)) is not None]
     if not expiries:
-        return [f"{_node_names(group)} marked DOWN: {group.first.event.message}{last_suffix(group)}"]
+        return format_plain(group, history)
     silent = format_range([expiry.silent for expiry in expiries])
     graces = [expiry.grace for expiry in expiries]
     period = history.heartbeat.at(group.at - expiries[0].silent)  # the period in the last heartbeat response
     low, high = _grace_range(period, graces)
     leader = history.nodes.leader.at(group.at) or "the leader"
     symptom = f"last heartbeat {silent} ago"
+    why = f"{for_count(_node_count(group), 'its', 'their')} heartbeats have stopped"
     if _is_first_heartbeat(period, graces):
         symptom = f"no contact with {leader} for {silent}"
+        why = f"{for_count(_node_count(group), 'it has', 'they have')} not registered with the new leader"
     is_usual = all(low <= grace <= high for grace in graces)  # a component may choose another limit
     limit = (
         f"random timeout {format_exact(low)} to {format_exact(high)}" if is_usual else f"timeout {format_range(graces)}"
     )
-    return [f"{_node_names(group)} marked DOWN: {symptom} ({limit}){last_suffix(group)}"]
+    text = f"{sentence(group, history, message='')}, as {why}{times_suffix(group, history)}"
+    return [text, Detail(f"{symptom} ({limit})")]
 
 
 def _is_first_heartbeat(period: Micros, graces: Sequence[Micros]) -> bool:
@@ -80,10 +79,8 @@ def _find_expiry(history: History, seq: int) -> ev.HeartbeatExpired | None:
 
 
 def format_unknown(group: NoteGroup[NodeUnknown], history: History) -> list[str]:
-    leader = history.nodes.leader.at(group.last_at)
-    until = f" until {for_count(len(group.notes), 'it registers', 'they register')}"
-    nodes = _all_or_names(group, history)
-    return [f"{leader} marks {nodes} UNKNOWN{until}" if leader else f"{nodes} marked UNKNOWN"]
+    text = sentence(group, history, node=_all_or_names(group, history), message="")
+    return [f"{text} until {for_count(len(group.notes), 'it registers', 'they register')} with the new leader"]
 
 
 def _all_or_names(group: NoteGroup[Any], history: History) -> str:
@@ -93,41 +90,12 @@ def _all_or_names(group: NoteGroup[Any], history: History) -> str:
 
 def format_ready(group: NoteGroup[NodeReady], history: History) -> list[str]:
     when = {"UNKNOWN": " again", "first": " for the first time"}.get(group.key, "")
-    text = f"{_all_or_names(group, history)} READY{when}{last_suffix(group)}"
-    old = _old_tasks(group, history)
-    if not old:
-        return [text]
-    names = sorted((task.name for task in old), key=natural_key)
-    states = join_and([task.final_state for task in old])
-    tasks = f"old {join_commas(names)}" if len(names) <= 4 else f"{len(names)} old tasks"
-    owner = for_count(len(group.notes), "its", "their")
-    become = for_count(len(names), "becomes", "become")
-    return [f"{text}; {owner} {tasks} {become} {states} at {format_seconds(old[-1].ended_at)}"]
+    text = sentence(group, history, node=_all_or_names(group, history), message="")
+    return [text + when + times_suffix(group, history)]
 
 
-class _OldTask(NamedTuple):
-    name: str
-    final_state: str
-    ended_at: Micros
-
-
-def _old_tasks(group: NoteGroup[NodeReady], history: History) -> list[_OldTask]:
-    """Return the tasks that were replaced while their node was away, and that end soon after its return."""
-    nodes = {fact.node for fact in group.facts}
-    old_tasks = []
-    events = history.trace.events
-    soon = events[group.notes[0].seq : bisect_right(events, group.at + CLEANUP_WINDOW, key=lambda r: r.at)]
-    written = {history.tasks.by_id[r.event.task] for r in soon if type(r.event) is ev.TaskChanged}
-    for task in sorted(written, key=lambda task: task.events[0].seq):
-        status = task.at(group.at)
-        if status is None or status.node not in nodes:
-            continue
-        if status.desired < TaskState.SHUTDOWN or status.now > TaskState.RUNNING:
-            continue
-        ended = next((r for r in task.events if r.at > group.at and r.event.now > TaskState.RUNNING), None)
-        if ended is not None and ended.at <= group.at + CLEANUP_WINDOW:
-            old_tasks.append(_OldTask(status.name, ended.event.now.name, ended.at))
-    return sorted(old_tasks, key=lambda task: task.ended_at)
+def format_joined(group: NoteGroup[ev.NodeChanged], history: History) -> list[str]:
+    return [f"accepts the {group.key.lower()} join token of {_node_names(group)}"]
 
 
 def format_removed(group: NoteGroup[NodeRemoved], history: History) -> list[str]:
@@ -137,18 +105,9 @@ def format_removed(group: NoteGroup[NodeRemoved], history: History) -> list[str]
         earlier = {write.id: write for write in writes if write.index <= fact.event.index}  # the oldest node first
         newest = next(reversed(earlier.values()), fact.event)
         if newest.id == fact.event.id or newest.action == "REMOVE":
-            return [f"{_node_names(group)} removed from the swarm"]
+            return [sentence(group, history)]
     names = join_and([fact.node for fact in group.facts], 4)
-    return [f"the old {names} removed from the swarm; the node that rejoined under that name stays"]
-
-
-def format_role(group: NoteGroup[NodeRoleChanged], history: History) -> list[str]:
-    role = group.key.lower()
-    return [f"{_node_names(group)} {for_count(len(group.notes), f'is now a {role}', f'are now {role}s')}"]
-
-
-def format_disconnected(group: NoteGroup[NodeDisconnected], history: History) -> list[str]:
-    return [f"{_node_names(group)} DISCONNECTED: {group.first.event.message}"]
+    return [f"removes the old node {names}; the node that rejoined under that name stays"]
 
 
 # ---- leaders ---------------------------------------------------------------------------------------------
@@ -159,26 +118,27 @@ def format_elected(group: NoteGroup[ev.BecameLeader], history: History) -> list[
     if len(group.notes) > 1:
         terms = [fact.term for fact in group.facts]
         term_range = f"terms {min(terms)} to {max(terms)}"
-        return [f"{_node_names(group)} elected {format_times(len(terms))}, in {term_range}{last_suffix(group)}"]
-    votes = (r.event for r in history.trace.of(ev.VoteGranted) if r.at <= group.last_at)
+        return [f"{sentence(group, history, term='')} {format_times(len(terms))}, in {term_range}"]
+    votes = (r.event for r in history.trace.of(ev.VoteGranted) if r.at <= group.at)
     voters = [vote.node for vote in votes if vote.term == event.term and vote.candidate == event.node]
-    suffix = _leadership_suffix(group, history)
-    if not voters:
-        return [f"{event.node} becomes leader in term {event.term} without any votes{suffix}"]
-    return [f"{event.node} elected in term {event.term} by {join_and(sorted(voters), 5)}{suffix}"]
+    support = f"with the {for_count(len(set(voters)), 'vote', 'votes')} of {join_and(sorted(voters), 5)}"
+    return [
+        f"{sentence(group, history)} {support if voters else 'without any votes'}",
+        *_leadership_lines(group, history),
+    ]
 
 
-def _leadership_suffix(group: NoteGroup[ev.BecameLeader], history: History) -> str:
+def _leadership_lines(group: NoteGroup[ev.BecameLeader], history: History) -> list[str]:
     """Say how long the swarm had no leader, or which other managers still act as leader."""
-    at = group.last_at
+    at = group.at
     changes = list(zip(history.nodes.leader.times, history.nodes.leader.values, strict=True))
     previous_election = next((time for time, leader in reversed(changes) if time < at and leader), 0)
     lost_at = next((time for time, leader in changes if previous_election < time < at and not leader), None)
     if lost_at is not None:
-        return f", {format_seconds(at - lost_at)} without a leader"
+        return [Detail(f"after {format_seconds(at - lost_at)} without a leader")]
     leading = [m.name for m in history.nodes.managers() if m.on.at(at) and m.role.at(at) is RaftRole.LEADER]
     others = [name for name in leading if name != group.notes[-1].fact.node]
-    return f"; {join_and(others)} still {for_count(len(others), 'acts', 'act')} as leader" if others else ""
+    return [f"{join_and(others)} still {for_count(len(others), 'acts', 'act')} as leader"] if others else []
 
 
 def format_candidate(group: NoteGroup[ev.BecameCandidate], history: History) -> list[str]:
@@ -187,8 +147,8 @@ def format_candidate(group: NoteGroup[ev.BecameCandidate], history: History) -> 
     unwritten = {stop.cause for stop in history.trace.of(ev.ManagerStopped) if stop.event.disk_problem == "full"}
     if all(note.seq in unwritten for note in group.notes):
         return [f"{_node_names(group)} cannot start an election in {term_text}, because the disk is full"]
-    ask, get = ("asks", "gets") if _node_count(group) == 1 else ("ask", "get")
-    text = f"{_node_names(group)} {ask} for votes in {term_text} but {get} no majority{last_suffix(group)}"
+    get = for_count(_node_count(group), "gets", "get")
+    text = f"{sentence(group, history, term='')} in {term_text} but {get} no majority"
     return [text, *_vote_refusals(group, history)]
 
 
@@ -205,18 +165,8 @@ def _vote_refusals(group: NoteGroup[ev.BecameCandidate], history: History) -> li
 
 
 def format_stepped_down(group: NoteGroup[ev.SteppedDown], history: History) -> list[str]:
-    event = group.notes[-1].fact
-    no_leader = "; no leader" if not history.nodes.leader.at(group.last_at) else ""
-    if len(group.notes) > 1:
-        reasons = join_and(sorted({fact.why for fact in group.facts}))
-        times = format_times(len(group.notes))
-        return [f"{_node_names(group)} stepped down {times}: {reasons}{last_suffix(group)}{no_leader}"]
-    gone = gone_members(history.trace, group.notes[-1].seq) if no_leader else ""
-    return [f"{event.node} steps down: {event.why}{no_leader}", *([gone] if gone else [])]
-
-
-def format_leaderless(group: NoteGroup[Leaderless], history: History) -> list[str]:
-    return ["no leader"]
+    gone = "" if history.nodes.leader.at(group.at) else gone_members(history.trace, group.seq)
+    return [*format_plain(group, history, term=""), *([gone] if gone else [])]
 
 
 def format_overwritten(group: NoteGroup[LogOverwrite], history: History) -> list[str]:
@@ -246,27 +196,23 @@ def _format_entries(indexes: Sequence[int], term: int, history: History) -> str:
 def format_committed(group: NoteGroup[CommittedEntry], history: History) -> list[str]:
     event, last = group.first, group.notes[-1].fact.index
     indexes = f"index {event.index}" if event.index == last else f"index {event.index} to {last}"
-    return [f"{event.node} commits {indexes} of term {event.term}{last_suffix(group)}"]
+    return [f"{event.node} commits {indexes} of term {event.term}"]
 
 
 def format_members(group: NoteGroup[ev.MembershipChanged], history: History) -> list[str]:
     event = group.first
-    text = f"the members are {', '.join(sorted(event.members, key=natural_key))}"
+    text = sentence(group, history, members=", ".join(sorted(event.members, key=natural_key)))
     if event.outgoing:
         text += f", in joint consensus with the old members {', '.join(sorted(event.outgoing, key=natural_key))}"
-    apply = for_count(_node_count(group), "applies", "apply")
-    return [f"{_node_names(group)} {apply} index {event.index}: {text}{last_suffix(group)}"]
+    return [text]
 
 
 # ---- managers that stop, connections and disks ---------------------------------------------------------------
 
 
 def format_wedged(group: NoteGroup[ev.StoreWedged], history: History) -> list[str]:
-    event = group.first
-    action = "cannot transfer leadership because no other manager is active"
-    if event.to:
-        action = f"transfers leadership to {event.to}"
-    return [f"{event.node}'s store was locked by one transaction for more than 30 s: {event.node} {action}"]
+    stuck = [] if group.first.to else ["it cannot transfer leadership because no other manager is active"]
+    return [*format_plain(group, history), *stuck]
 
 
 def format_leader_unknown(group: NoteGroup[ev.LeaderUnknown], history: History) -> list[str]:
@@ -293,27 +239,14 @@ def _has_applied_nothing(node: str, seq: int, history: History) -> bool:
 def format_panic(group: NoteGroup[ev.ProcessPanicked], history: History) -> list[str]:
     """Report a panic. The reason gets its own line, because it is long and users search for its exact text."""
     event = group.first
-    lines = [f"{event.node}'s engine panics", f"panic: {event.why}", *_restart_lines(group)]
+    lines = [*format_plain(group, history, why=""), f"panic: {event.why}"]
     if not group.notes[-1].fact.again:
         lines.append("systemd's restart limit is reached: the engine stays off")
     return lines
 
 
 def format_manager_stopped(group: NoteGroup[ev.ManagerStopped], history: History) -> list[str]:
-    """Report the manager's first error, and how often it was restarted with the same error."""
-    event = group.first
-    return [f"{event.node}'s manager stops: {event.why.removeprefix('manager stopped: ')}", *_restart_lines(group)]
-
-
-def _restart_lines(group: NoteGroup[Any]) -> list[str]:
-    restarts = len(group.notes) - 1
-    text = f"restarted {format_times(restarts)} until {format_seconds(group.last_at)}, with the same error"
-    return [text] if restarts else []
-
-
-def format_node_stopped(group: NoteGroup[ev.NodeStopped], history: History) -> list[str]:
-    nodes = join_and([fact.node for fact in group.facts], 4)
-    return [f"{nodes} {for_count(_node_count(group), 'is', 'are')} not active in the swarm: {group.first.why}"]
+    return format_plain(group, history, why=group.first.why.removeprefix("manager stopped: "))
 
 
 def format_forced_cluster(group: NoteGroup[ev.NewClusterForced], history: History) -> list[str]:
@@ -347,20 +280,3 @@ def format_keys_outdated(group: NoteGroup[ev.GossipKeysOutdated], history: Histo
     effect = "load balancers no longer know the tasks on the other side"
     outlook = "after a reconnect, this lasts until the next key rotation or an engine restart"
     return [f"{_node_names(group)} cut off from gossip: no new keys for {age}", effect, outlook]
-
-
-def format_keys_renewed(group: NoteGroup[ev.GossipKeysRenewed], history: History) -> list[str]:
-    return [f"{_node_names(group)} back in gossip, with new keys"]
-
-
-def format_log_repaired(group: NoteGroup[ev.LogRepaired], history: History) -> list[str]:
-    return [f"{fact.node} truncates a torn record from its log: {fact.lost}" for fact in group.facts]
-
-
-def format_snapshot_broken(group: NoteGroup[ev.SnapshotBroken], history: History) -> list[str]:
-    return [f"{fact.node} cannot read its snapshot at index {fact.index} and skips it" for fact in group.facts]
-
-
-def format_ticks_differ(group: NoteGroup[ev.TicksDiffer], history: History) -> list[str]:
-    use = for_count(_node_count(group), "uses", "use")
-    return [f"{_node_names(group)} {use} tick settings that differ from the cluster's"]

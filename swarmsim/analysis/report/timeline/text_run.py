@@ -9,25 +9,26 @@ from collections.abc import Sequence
 
 from swarmsim.analysis.checks.convergence.check import describe_loop
 from swarmsim.analysis.checks.verdict import Broken
-from swarmsim.analysis.history import History
-from swarmsim.analysis.history.entries import describe_command, format_groups, format_step, format_targets
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.entries import format_groups, format_step, format_targets
 from swarmsim.analysis.history.members import gone_members
+from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.grouping import group_pairs
-from swarmsim.api.states import Availability, NodeState, TaskState
+from swarmsim.api.states import Availability, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB, Fault
-from swarmsim.text import count_of, format_exact, format_seconds, join_and, join_commas
+from swarmsim.text import count_of, format_exact, format_seconds, join_and, join_commas, natural_key
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..images import describe_digest_changes
 from ..old_addresses import address_change_lines
 from ..partitions import explain_partitions
-from ..phrases import for_count, format_range, label_suffix, strip_error, with_short_digests
+from ..phrases import for_count, label_suffix, strip_error, with_short_digests
 from ..requests import describe_client
 from .collect import INITIAL_CREATE_KEY, SLOW_ANSWER_TIME
-from .lines import NoteGroup
-from .notes import FaultNote, LateAnswer, NotFired, StepNote, TooFewTasks
-from .text_services import NOTICE_DELAY, attached_suffix, format_level
+from .lines import Detail, NoteGroup, sentence
+from .notes import AnswerNote, FaultNote, MissedDeadline, NotFired, StepNote
+from .text_services import docker_view
 
 # ---- the run ---------------------------------------------------------------------------------------------
 
@@ -39,10 +40,6 @@ def format_swarm_ready(group: NoteGroup[ev.SwarmReady], history: History) -> lis
     nodes = len(e.managers) + len(e.workers)
     readiness = "its only node is READY" if nodes == 1 else f"all {nodes} nodes are READY"
     return [f"swarm ready: {e.leader} is the leader, {readiness}" + _unavailable_suffix(history)]
-
-
-def format_hosts_ready(group: NoteGroup[ev.HostsReady], history: History) -> list[str]:
-    return [f"{count_of(len(group.first.hosts), 'host')} running, no swarm yet"]
 
 
 def _unavailable_suffix(history: History) -> str:
@@ -62,10 +59,9 @@ def format_steady(group: NoteGroup[ev.SteadyReached], history: History) -> list[
         return ["steady: no tasks are desired yet"]
     if not long_running:
         return [f"steady: the containers of {join_and([s.name for s in nonempty])} are expected to exit on their own"]
-    if len(long_running) > 3:
-        running = sum(s.running.at(group.at) for s in long_running)
-        return [f"steady: {len(long_running)} services, {running} containers running"]
-    return [f"steady: {', '.join(format_level(s.name, s.at(group.at)) for s in long_running)}"]
+    levels = [service.at(group.at) for service in long_running]
+    is_complete = all(level.serving >= level.desired for level in levels)
+    return ["steady: all replicas are running" if is_complete else "steady, although not all replicas are available"]
 
 
 def format_loop(group: NoteGroup[ev.EndlessLoopFound], history: History) -> list[str]:
@@ -73,8 +69,8 @@ def format_loop(group: NoteGroup[ev.EndlessLoopFound], history: History) -> list
 
 
 def format_end(group: NoteGroup[ev.RunEnded], history: History) -> list[str]:
-    why = "nothing is left to wait for" if group.first.why == ev.ALL_DECIDED else group.first.why
-    texts = ["end" if why == "duration" else f"end: {why}"]
+    why = "" if group.first.why in (ev.ALL_DECIDED, "duration") else group.first.why
+    texts = [sentence(group, history, why=why)]
     if history.entries.steady_at is None:
         texts.append("`steady` was never reached")
     idle = _nodes_left_empty(history)
@@ -94,10 +90,12 @@ def _nodes_left_empty(history: History) -> list[str]:
 
 
 def format_violation(group: NoteGroup[Broken], history: History) -> list[str]:
-    """Report the first violation of a property. The verdicts list all of them."""
-    first, later_count = group.first, len(group.notes) - 1
-    suffix = f"; {later_count} more listed below" if later_count else ""
-    return [f"{first.property}: {first.text}{suffix}"]
+    return [f"{group.first.property}: {group.first.text}"]
+
+
+def format_deadline(group: NoteGroup[MissedDeadline], history: History) -> list[str]:
+    expectation, line = group.first
+    return [f"missed: {expectation}" + (f" (line {line})" if line else "")]
 
 
 # ---- timeline entries ------------------------------------------------------------------------------------
@@ -111,7 +109,8 @@ def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
     is_forced_leave = e.verb == "leave" and e.variant == "force"
     gone_members_text = gone_members(history.trace, answer.seq) if answer is not None and is_forced_leave else ""
     return [
-        f"{command}; {_describe_answer(e, at, answer)}{attached_suffix(group, history)}",
+        f"runs {command}",
+        *_answer_lines(e, at, answer),
         *_update_pace(e, at, history),
         *_draw_lines(draws),
         *_client_output(group.notes[0].seq, history),
@@ -122,7 +121,7 @@ def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
 
 def format_component_command(group: NoteGroup[ev.ComponentCommand], history: History) -> list[str]:
     e = group.first
-    return [f"{describe_command(e)}{attached_suffix(group, history)}", *_update_pace(e, group.at, history)]
+    return [f"runs {format_step(e)}", *_update_pace(e, group.at, history)]
 
 
 def _update_pace(e: ev.StepSent | ev.ComponentCommand, at: Micros, history: History) -> list[str]:
@@ -164,48 +163,64 @@ def _client_output(seq: int, history: History) -> list[str]:
     return merged + other_lines
 
 
-def _describe_answer(e: ev.StepSent, at: Micros, answer: Recorded | None) -> str:
+def _answer_lines(e: ev.StepSent, at: Micros, answer: Recorded | None) -> list[str]:
+    """Describe the answer, unless it has a row of its own."""
     node = e.via or "the client"
     if answer is None:
-        return f"{node} does not answer before the run ends"
+        return [f"{node} does not answer"]
     took = answer.at - at
-    if took > SLOW_ANSWER_TIME:
-        return f"waiting for {e.via or 'a manager'}"
-    error = answer.event.error
-    when = f"in {format_seconds(took)}" if took else "immediately"
-    return f"{node} refuses {when}: {strip_error(error)}" if error else f"{node} answers {when}"
+    if answer.event.error or took > SLOW_ANSWER_TIME:
+        return []
+    return [Detail(f"{node} answers in {format_seconds(took)}" if took else f"{node} answers immediately")]
 
 
 def _initial_creates(group: NoteGroup[StepNote]) -> list[str]:
-    """Summarize the objects created at 0 s: how many of each kind, and how long the answers took."""
+    """Summarize the objects created at 0 s by their kind."""
     kinds = group_pairs((step.event.variant or "service", step.event.target) for step in group.facts)
     counts = [f"{count_of(len(names), kind)} ({join_commas(names, 3)})" for kind, names in kinds.items()]
-    times = [n.fact.answer.at - n.fact.at for n in group.notes if n.fact.answer is not None]
-    via = join_and([n.fact.event.via for n in group.notes])
-    return [f"create {', '.join(counts)}" + (f"; {via} answers in {format_range(times)}" if times else "")]
+    return [f"creates {', '.join(counts)}"]
 
 
 def format_client(group: NoteGroup[ev.ClientStarted], history: History) -> list[str]:
     e = group.first
     via = "" if e.source or len(e.nodes) == len(history.nodes.by_name) else f" via {join_commas(e.nodes, 6)}"
     duration = "" if e.until is None else f" for {format_exact(e.until - group.at)}"
-    return [f"requests: {describe_client(e)}{via}{duration}"]
+    return [f"send requests: {describe_client(e)}{via}{duration}"]
 
 
-def format_late_answer(group: NoteGroup[LateAnswer], history: History) -> list[str]:
+def format_answer(group: NoteGroup[AnswerNote], history: History) -> list[str]:
     answer, sent = group.first
-    took = format_seconds(group.at - sent.at)
-    command = f"{sent.event.verb} {format_targets(sent.event.target)}"
-    verb = f"is refused after {took}: {strip_error(answer.error)}" if answer.error else f"succeeds after {took}"
-    return [f"{command} {verb}"]
+    command = f"{sent.event.verb} {format_targets(sent.event.target)}".rstrip()
+    if group.at - sent.at > SLOW_ANSWER_TIME:
+        command += f" after {format_seconds(group.at - sent.at)}"
+    node = sent.event.via or "the client"
+    return [f"{node} refuses {command}: {strip_error(answer.error)}" if answer.error else f"{node} completes {command}"]
+
+
+def _lost_replicas(history: History) -> dict[tuple[Micros, int], list[str]]:
+    """Return the replicas that became unavailable, by the time and the root cause."""
+    losses = (loss for name in history.services.by_name for loss in history.replicas.of(name).losses[View.AVAILABLE])
+    return group_pairs(((loss.at, history.roots[loss.event.seq]), loss.replica) for loss in losses)
+
+
+def _describe_fault(e: ev.FaultStarted, at: Micros, lost: Sequence[str], history: History) -> str:
+    ends_in_parts = any(part.label == e.entry for part in history.entries.parts.values())
+    duration = "" if ends_in_parts or e.at_once or e.duration is None else f" for {format_exact(e.duration)}"
+    leader = history.nodes.leader.at(max(0, at - 1))
+    if e.kind == "crash" and e.off == "power":
+        nodes = join_and([f"the leader {node}" if node == leader else node for node in e.nodes], 6)
+        text = f"{nodes} {for_count(len(e.nodes), 'loses', 'lose')} power{e.detail.removeprefix('power off')}{duration}"
+        return f"{text}, and {join_and(lost)} with {for_count(len(e.nodes), 'it', 'them')}" if lost else text
+    text = f"{e.kind} {fault_targets(e, history)}{duration}" + (f": {e.detail}" if e.detail else "")
+    if lost and not e.tasks:
+        text += f", which makes {join_and(lost)} unavailable"
+    return f"{text}; {leader} was the leader" if e.off and leader in e.nodes else text
 
 
 def format_fault(group: NoteGroup[FaultNote], history: History) -> list[str]:
     e, draws = group.first
-    detail = f": {e.detail}" if e.detail else ""
-    ends_in_parts = any(part.label == e.entry for part in history.entries.parts.values())
-    duration = "" if ends_in_parts else _duration_suffix(e)
-    text = f"{e.kind} {fault_targets(e, history)}{duration}{detail}{label_suffix(e.entry, e.kind)}"
+    lost = sorted(history.derived(_lost_replicas).get((group.at, group.seq), ()), key=natural_key)
+    text = _describe_fault(e, group.at, lost, history) + label_suffix(e.entry, e.kind)
     if e.off and group.at > 0 and not any(history.nodes.by_name[n].on.at(group.at - 1) for n in e.nodes):
         has_power = any(history.nodes.off.has_power(node, group.at - 1) for node in e.nodes)
         text += "; its engine was already off" if has_power and e.off == "power" else "; already off"
@@ -218,7 +233,7 @@ def format_fault(group: NoteGroup[FaultNote], history: History) -> list[str]:
     network = _partition_lines(e, group.notes[0].seq, history)
     if e.kind == "change_address":
         network = address_change_lines(history, e.nodes, group.at)
-    return [text + attached_suffix(group, history), *network, *details, *_undetected_lines(group, history)]
+    return [text, *network, *details, *docker_view(list(map(service_of, lost)), group.at, history)]
 
 
 def _partition_lines(e: ev.FaultStarted | ev.FaultEnded, seq: int, history: History) -> list[str]:
@@ -237,7 +252,7 @@ def _partition_lines(e: ev.FaultStarted | ev.FaultEnded, seq: int, history: Hist
 def _before_steady(group: NoteGroup[FaultNote], history: History) -> str:
     """Name the services that are not fully running yet when a fault starts before `steady`."""
     levels = [(s.name, s.at(group.at - 1)) for s in history.services.by_name.values() if not s.is_job]
-    texts = [format_level(name, level) for name, level in levels if level.serving < level.desired]
+    texts = [f"{name} {level.serving}/{level.desired}" for name, level in levels if level.serving < level.desired]
     return "starts before `steady`" + (f": only {join_commas(texts, 3)} so far" if texts else "")
 
 
@@ -254,39 +269,9 @@ def fault_targets(e: ev.FaultStarted, history: History) -> str:
     return f"{nodes} from {others}" if e.kind == "partition" else f"between {nodes} and {others}"
 
 
-def _duration_suffix(e: ev.FaultStarted) -> str:
-    if e.at_once:
-        return ""
-    return f" for {format_exact(e.duration)}" if e.duration is not None else " until the end"
-
-
 def _draw_lines(draws: Sequence[ev.DrawMade]) -> list[str]:
     text = ", ".join(f"{draw.what} {draw.value}" for draw in draws)
     return [f"chosen at random: {text}"] if draws else []
-
-
-def _undetected_lines(group: NoteGroup[FaultNote], history: History) -> list[str]:
-    """Report the counts in the store a second after the fault, if they still include containers that exited."""
-    drops = [note for other in group.attached if other.kind is TooFewTasks for note in other.notes]
-    later = min(group.at + NOTICE_DELAY, history.end)
-    if not history.leader_answers.at(later):
-        return []
-    names = dict.fromkeys(note.fact.service for note in drops if _still_listed(history, note.seq, later))
-    stale_counts = []
-    for name in names:
-        service = history.as_desired.services.by_name[name]
-        if service.stored.at(later):
-            text = f"{service.listed.at(later)}/{service.at(later).desired}"
-            stale_counts.append(text if len({note.fact.service for note in drops}) == 1 else f"{name} {text}")
-    return [f"not detected yet: docker service ls shows {join_commas(stale_counts, 3)}"] if stale_counts else []
-
-
-def _still_listed(history: History, seq: int, at: Micros) -> bool:
-    """Return whether the store still has a task as RUNNING although its container exited in the event `seq`."""
-    event = history.trace[seq].event
-    task = history.tasks.by_id.get(event.task) if type(event) is ev.ContainerExited else None
-    stored = task.at(at) if task is not None else None
-    return stored is not None and stored.now is TaskState.RUNNING
 
 
 def format_fault_end(group: NoteGroup[ev.FaultEnded], history: History) -> list[str]:
@@ -301,7 +286,7 @@ def format_fault_end(group: NoteGroup[ev.FaultEnded], history: History) -> list[
         recovery = for_count(len(nodes), *BY_VERB.get(e.kind, Fault).recovery_text)
         effect = "" if network else f": {join_and(nodes)} {recovery}"
         remaining = [f"still partitioned: {text}" for text in network]
-        return [f"{name} ends{effect}{attached_suffix(group, history)}", *remaining]
+        return [f"{name} ends{effect}", *remaining]
     starting = {r.event.node: r.event.takes for r in history.trace.of(ev.EngineStarting) if r.at == group.at}
     on = [n for n in e.nodes if n in starting or history.nodes.by_name[n].on.at(group.at)]
     off = [n for n in e.nodes if n not in on]

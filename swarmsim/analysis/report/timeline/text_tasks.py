@@ -1,4 +1,4 @@
-"""Writes the timeline text about tasks: their replacement, their placement, and the reason for either.
+"""Writes the timeline text about tasks: their replacement, placement, start and stop.
 
 Each `format_` function takes a group of notes (the facts on one line), and returns that line and any lines below it.
 """
@@ -8,56 +8,102 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Sequence
+from typing import Any
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.constraints import explain_for_task
 from swarmsim.analysis.history.expired_waits import ExpiredWait
 from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.traffic import service_of
-from swarmsim.api.states import TaskState
+from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.text import format_exact, join_and, join_commas, natural_key
-from swarmsim.trace.events import RestartRefused, RestartScheduled, TaskNotAllocated, TaskNotPlaced, TaskPlaced
+from swarmsim.text import count_of, format_exact, format_seconds, join_and, join_commas, natural_key
+from swarmsim.trace.events import RestartScheduled, TaskNotPlaced, TaskPlaced
 from ..lost_data import MissingData
 from ..phrases import ONE_MINUTE_LIMIT, for_count, with_short_digests
-from .lines import NoteGroup, last_suffix, task_count, task_names
+from ..sentences import describe_all
+from .lines import Detail, NoteGroup, sentence, task_count, task_names, times_suffix
+from .notes import TaskStarted, TaskStopped
 
 #: How the restart reason starts if a user's orchestrator moved the task (swarm/manager/orchestrator/custom.py).
 MOVED_PREFIX = "moved by "
+#: A longer name of a node goes into the sentence, to keep the column of actors narrow.
+MAX_AGENT_NAME = 8
 
 
 def format_replaced(group: NoteGroup[RestartScheduled], history: History) -> list[str]:
-    restarts = group.facts
-    delay = restarts[0].delay
-    old = for_count(len(restarts), "the old one has", "the old ones have")
-    when = f"after a {format_exact(delay)} restart delay" if delay else f"once {old} stopped"
-    ends = {_describe_end(note.fact, history, note.at) for note in group.notes}
-    ending = ends.pop() if len(ends) == 1 else ""
-    times = f" {len(restarts)} times" if len(restarts) > task_count(group) else ""
-    action = restarts[0].reason if restarts[0].reason.startswith(MOVED_PREFIX) else "replaced"
-    return [f"{task_names(group)} {ending}{action}{times}, to start {when}{last_suffix(group)}"]
+    event = group.first
+    reason = event.reason if event.reason.startswith(MOVED_PREFIX) else ""
+    text = sentence(group, history, reason=reason, delay=format_exact(event.delay) if event.delay else "")
+    old = for_count(task_count(group), "the old one has", "the old ones have")
+    if not event.delay:
+        text += f", to start once {old} stopped"
+    ends = dict.fromkeys(_describe_end(note.fact, history, note.at, group.is_repeat) for note in group.notes)
+    return [text + times_suffix(group, history), *[f"{old} ended as {end}" for end in ends if end][:2]]
 
 
-def _describe_end(event: RestartScheduled, history: History, at: Micros) -> str:
-    """Describe how the old task ended, if it did: `FAILED (task: non-zero exit (1)), `."""
+def _describe_end(event: RestartScheduled, history: History, at: Micros, is_repeat: bool) -> str:
+    """Describe how the old task ended, if it did: `FAILED (task: non-zero exit (1))`."""
     old = history.tasks.by_id[event.task].at(at) if event.task in history.tasks.by_id else None
     if old is None or old.now <= TaskState.RUNNING:
         return ""
     error = with_short_digests(old.error.replace(f": {event.task}", ""))
-    return f"{old.now.name} ({error}), " if error else f"{old.now.name}, "
+    if is_repeat and error.count(": ") > 4:  # each layer of Docker adds a prefix
+        error = ": ".join(["…", *error.split(": ")[-3:]])
+    return f"{old.now.name} ({error})" if error else old.now.name
 
 
-def format_not_replaced(group: NoteGroup[RestartRefused], history: History) -> list[str]:
-    return [f"{task_names(group)} not replaced: {group.first.reason}{last_suffix(group)}"]
-
-
-def format_placed(group: NoteGroup[TaskPlaced], history: History, with_ties: bool = True) -> list[str]:
+def format_placed(group: NoteGroup[TaskPlaced], history: History) -> list[str]:
     placed = sorted(group.facts, key=lambda p: natural_key(p.name))
-    if len(placed) <= 4:
-        text = ", ".join(f"{p.name} → {p.node}" for p in placed)
-    else:
-        text = _count_by_node(placed, history)
-    return [f"{text}: {_placement_reason(placed, with_ties)}{last_suffix(group)}"]
+    text = sentence(group, history, name=_with_nodes(placed, "to"), node="", why="") + times_suffix(group, history)
+    counts = [Detail(_count_by_node(placed, history))] if len(placed) > 3 else []
+    return [text, *counts, Detail(f"reason: {_placement_reason(placed)}")]
+
+
+def _with_nodes(events: Sequence[Any], preposition: str) -> str:
+    """Return a text such as `web.1 on w1 and web.2 on w2`, or `12 tasks of web on 6 nodes`."""
+    names = sorted({event.name for event in events}, key=natural_key)
+    nodes = sorted({event.node for event in events}, key=natural_key)
+    if 1 < len(nodes) <= len(events) == len(names) <= 3:
+        return join_and(sorted((f"{event.name} {preposition} {event.node}" for event in events), key=natural_key))
+    tasks = join_and(names) if len(names) <= 3 else f"{len(names)} tasks of {join_and(list(map(service_of, names)))}"
+    return f"{tasks} {preposition} {join_and(nodes) if len(nodes) <= 3 else count_of(len(nodes), 'node')}"
+
+
+def agent_name(events: Sequence[Any]) -> str:
+    node, *others = {event.node for event in events}
+    if others:
+        return "agents"
+    return f"agent on {node}" if len(node) <= MAX_AGENT_NAME else "agent"
+
+
+def _agents_tasks(events: Sequence[Any]) -> str:
+    """Name the tasks, and their nodes unless the actor's name has the node."""
+    node, text = events[0].node, _with_nodes(events, "on")
+    return text.removesuffix(f" on {node}") if agent_name(events).endswith(f" on {node}") else text
+
+
+def format_started(group: NoteGroup[TaskStarted], history: History) -> list[str]:
+    events, last = group.events(history), group.facts[-1]
+    one_per_agent = [event._replace(name=event.node) for event in events]  # the verb agrees with the agents
+    text = describe_all(one_per_agent, None, name=_agents_tasks(events), node="")
+    if last.spec is not None:
+        desired = history.as_desired.services.by_name[last.spec.service].at(group.at).desired
+        age = "previous" if last.spec.update is UpdateState.ROLLBACK_STARTED else "new"
+        text += f" with the {age} spec" + (f": {last.done} of {desired}" if age == "new" else "")
+    lines = [text + times_suffix(group, history)]
+    if boot_time := max(fact.boot_time for fact in group.facts):
+        lines.append(f"booting takes {'up to ' if len(events) > 1 else ''}{format_seconds(boot_time)}")
+    old = [event._replace(node=fact.old_node) for event, fact in zip(events, group.facts, strict=True) if fact.old_node]
+    if old:
+        lines.append(f"still running as well: the old {_with_nodes(old, 'on')}")
+    return lines
+
+
+def format_stopped(group: NoteGroup[TaskStopped], history: History) -> list[str]:
+    events = group.events(history)
+    verb = for_count(len({event.node for event in events}), "stops", "stop")
+    return [f"{verb} {_agents_tasks(events)}{times_suffix(group, history)}"]
 
 
 def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
@@ -71,14 +117,12 @@ def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
     return f"{tasks} → " + join_commas([f"{n} {counts[n]}" for n in nodes], 6)
 
 
-def _placement_reason(placed: list[TaskPlaced], with_ties: bool) -> str:
+def _placement_reason(placed: list[TaskPlaced]) -> str:
     """Return the scheduler's reason with the service's name filled in. Add the filter, if a filter decided."""
     services = {service_of(p.name) for p in placed}
     fewest = f"fewest {services.pop()} tasks" if len(services) == 1 else "fewest tasks of its service"
     reasons = list(dict.fromkeys(_SPREAD_REASON.sub(fewest, p.why) for p in placed))
     ties = sorted({p.tied for p in placed if p.tied > 1})
-    if not with_ties:
-        return join_and(reasons)
     if ties:
         tied = f"{ties[0]} to {ties[-1]}" if len(ties) > 1 else f"{ties[0]}"
         return f"{join_and(reasons)}, {tied} nodes tied"
@@ -96,17 +140,13 @@ _SPREAD_REASON = re.compile("fewest tasks of the service, then fewest tasks|the 
 def format_not_placed(group: NoteGroup[TaskNotPlaced], history: History) -> list[str]:
     event = group.first
     rejections = [f"`{name}` rejected {_refused_nodes(count, nodes)}" for name, count, nodes in event.refusals]
-    text = f"{task_names(group)} cannot be placed: {group.key}{last_suffix(group)}"
+    text = sentence(group, history, holder="") + times_suffix(group, history)
     holder_notes = list(dict.fromkeys(fact.holder_explanation for fact in group.facts if fact.holder))
     filters = [f"filters: {'; '.join(rejections)}"] if len(rejections) > 1 else []
     # A group may have tasks of several services, whose constraints differ.
     first_notes = {service_of(note.fact.name): note for note in reversed(group.notes)}
     reasons = (explain_for_task(history, note.fact.task, note.at) for note in reversed(first_notes.values()))
     return [text, *filters, *list(dict.fromkeys(filter(None, reasons)))[:3], *holder_notes[:3]]
-
-
-def format_not_allocated(group: NoteGroup[TaskNotAllocated], history: History) -> list[str]:
-    return [f"{task_names(group)} {for_count(len(group.notes), 'stays', 'stay')} NEW: {group.key}{last_suffix(group)}"]
 
 
 def _refused_nodes(count: int, nodes: Sequence[str]) -> str:
@@ -126,14 +166,16 @@ def format_missing_data(group: NoteGroup[MissingData], history: History) -> list
     data = group.first
     if task_count(group) > 1:
         verb = "start" if data.is_certain else "may start"
-        text = f"{task_names(group)} each {verb} without their data{last_suffix(group)}"
+        text = f"{task_names(group)} each {verb} without their data{times_suffix(group, history)}"
         return [text, f"{data.name}: {data.reason}"]
     where = f"{len(group.notes)} times" if len(group.notes) > 1 else f"on {data.recorded.event.node}"
     state = "without its data" if data.is_certain else "and may lack its data"
-    return [f"{data.name} starts {where} {state}: {data.reason}{last_suffix(group)}"]
+    return [f"{data.name} starts {where} {state}: {data.reason}"]
 
 
 def format_expired_wait(group: NoteGroup[ExpiredWait], history: History) -> list[str]:
     verb, old = for_count(task_count(group), "starts", "start"), for_count(task_count(group), "task runs", "tasks run")
     nodes = join_and([wait.old_node for wait in group.facts])
-    return [f"{task_names(group)} {verb} while the old {old} on {nodes}{last_suffix(group)}: {ONE_MINUTE_LIMIT}"]
+    return [
+        f"{task_names(group)} {verb} while the old {old} on {nodes}{times_suffix(group, history)}: {ONE_MINUTE_LIMIT}"
+    ]

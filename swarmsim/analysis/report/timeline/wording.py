@@ -1,72 +1,78 @@
-"""Maps each kind of timeline line to the function that writes its text, and to the mark in front of it.
+"""Gives each row of the timeline its actor and its text.
 
-The text reads like an incident report: it gives the event, its cause, its duration, and the managers' view if that is
-out of date. The functions are in the `text_` modules, by topic.
-
-To add a kind of line, define its class in `notes`, record it in `collect`, write a function for its text, and list that
-function in `FORMATTERS`.
+Both come from `report.sentences`. A kind of row that needs more, such as the votes of an election, has a function in
+one of the `text_` modules, which `FORMATTERS` lists. To add a kind of row, record its note in `collect`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any
 
-from swarmsim.analysis.checks.verdict import Broken
+from swarmsim.analysis.checks.verdict import Broken, Verdict
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.expired_waits import ExpiredWait
 from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
 from swarmsim.trace import events as ev
 from ..lost_data import MissingData
+from ..sentences import actor
 from . import notes, text_applications, text_cluster, text_run, text_services, text_tasks
-from .lines import NoteGroup
+from .collect import collect_notes, verdict_notes
+from .lines import Detail, NoteGroup, format_plain, group_notes
 
-
-def format_group(group: NoteGroup[Any], history: History) -> list[str]:
-    """Return the text of a line, followed by any further lines that go below it."""
-    return FORMATTERS[group.kind](group, history)
-
-
-def group_mark(group: NoteGroup[Any]) -> str:
-    """Return `>` for a command, `!` for a fault, `✗` for a violation, and otherwise no mark."""
-    return MARKS.get(group.kind, "")
-
-
-MARKS: dict[type, str] = {
-    notes.StepNote: ">",
-    notes.LateAnswer: ">",
-    ev.ComponentCommand: ">",
-    ev.ClientStarted: ">",
-    notes.FaultNote: "!",
-    ev.FaultEnded: "!",
-    Broken: "✗",
+#: The kinds of rows that only `--all` and the viewer show.
+_DETAILS = (ev.ConnectionDelayed, notes.ListedCount)
+#: The rows that are not about the action of their event's actor.
+_OTHER_ACTORS: dict[type, str] = {
+    notes.MissedDeadline: "DEADLINE",
+    Broken: "VIOLATION",
+    **dict.fromkeys((notes.CommandCommitted, CommittedEntry, LogOverwrite), "Raft"),
 }
+
+
+def timeline_rows(
+    history: History, verdicts: Sequence[Verdict], missing_data: Sequence[MissingData], with_details: bool = True
+) -> list[NoteGroup[Any]]:
+    found = [*verdict_notes(history, verdicts), *collect_notes(history, missing_data)]
+    return group_notes([note for note in found if with_details or not isinstance(note.fact, _DETAILS)])
+
+
+def group_actor(group: NoteGroup[Any], history: History) -> str:
+    if group.kind in _OTHER_ACTORS:
+        return _OTHER_ACTORS[group.kind]
+    if group.kind in (notes.TaskStarted, notes.TaskStopped):
+        return text_tasks.agent_name(group.events(history))
+    return actor(history.trace[group.seq].event, history.actions.get(group.seq))
+
+
+def format_group(group: NoteGroup[Any], history: History, with_details: bool = True) -> list[str]:
+    """Return the text of a row, followed by any further lines that go below it."""
+    text, *more = FORMATTERS.get(group.kind, format_plain)(group, history)
+    who = group_actor(group, history)
+    for subject in (f"{who}: ", f"the {who} of ", f"the {who}s of ", f"the {who} "):  # the actor has its own column
+        text = text.removeprefix(subject)
+    return [text, *(line for line in more if with_details or not isinstance(line, Detail))]
+
 
 FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     ev.SwarmReady: text_run.format_swarm_ready,
-    ev.HostsReady: text_run.format_hosts_ready,
     ev.SteadyReached: text_run.format_steady,
     ev.EndlessLoopFound: text_run.format_loop,
     ev.RunEnded: text_run.format_end,
     notes.StepNote: text_run.format_command,
     ev.ComponentCommand: text_run.format_component_command,
     ev.ClientStarted: text_run.format_client,
-    notes.LateAnswer: text_run.format_late_answer,
+    notes.AnswerNote: text_run.format_answer,
     notes.FaultNote: text_run.format_fault,
     ev.FaultEnded: text_run.format_fault_end,
     notes.NotFired: text_run.format_not_fired,
     Broken: text_run.format_violation,
-    notes.TooFewTasks: text_services.format_too_few,
-    notes.TooManyTasks: text_services.format_too_many,
-    notes.ServiceRecovered: text_services.format_recovered,
     notes.NodeDown: text_cluster.format_down,
     notes.NodeUnknown: text_cluster.format_unknown,
     notes.NodeReady: text_cluster.format_ready,
-    notes.NodeDisconnected: text_cluster.format_disconnected,
     notes.NodeRemoved: text_cluster.format_removed,
-    notes.NodeRoleChanged: text_cluster.format_role,
-    notes.Leaderless: text_cluster.format_leaderless,
     ev.BecameLeader: text_cluster.format_elected,
     ev.BecameCandidate: text_cluster.format_candidate,
     ev.SteppedDown: text_cluster.format_stepped_down,
@@ -76,27 +82,28 @@ FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     ev.StoreWedged: text_cluster.format_wedged,
     ev.LeaderUnknown: text_cluster.format_leader_unknown,
     ev.ProcessPanicked: text_cluster.format_panic,
-    ev.NodeStopped: text_cluster.format_node_stopped,
     ev.ManagerStopped: text_cluster.format_manager_stopped,
     ev.NewClusterForced: text_cluster.format_forced_cluster,
     ev.ConnectionDelayed: text_cluster.format_backoff,
     ev.ConnectionRefused: text_cluster.format_refused,
     ev.GossipKeysOutdated: text_cluster.format_keys_outdated,
-    ev.GossipKeysRenewed: text_cluster.format_keys_renewed,
-    ev.LogRepaired: text_cluster.format_log_repaired,
-    ev.SnapshotBroken: text_cluster.format_snapshot_broken,
-    ev.TicksDiffer: text_cluster.format_ticks_differ,
     ev.RestartScheduled: text_tasks.format_replaced,
-    ev.RestartRefused: text_tasks.format_not_replaced,
     ev.TaskPlaced: text_tasks.format_placed,
     ev.TaskNotPlaced: text_tasks.format_not_placed,
-    ev.TaskNotAllocated: text_tasks.format_not_allocated,
     ev.ContainerExited: text_services.format_exits,
     LeftBehind: text_tasks.format_left_behind,
     MissingData: text_tasks.format_missing_data,
     ExpiredWait: text_tasks.format_expired_wait,
     notes.TaskCompleted: text_services.format_completed,
     notes.UpdateChanged: text_services.format_update,
-    notes.UpdateProgress: text_services.format_progress,
+    notes.MissedDeadline: text_run.format_deadline,
+    notes.TaskStarted: text_tasks.format_started,
+    notes.TaskStopped: text_tasks.format_stopped,
+    notes.StagePassed: text_services.format_stage,
+    notes.CommandCommitted: text_services.format_commit,
+    notes.AddressSpread: text_services.format_address,
+    notes.ListedCount: text_services.format_listed,
+    ev.NodeChanged: text_cluster.format_joined,
+    ev.ContainerHealthChanged: partial(format_plain, node=""),
     **text_applications.FORMATTERS,
 }

@@ -197,8 +197,8 @@ export class LivePage extends Page {
   showDetails() {
     this.detailsVersion = this.runVersion;
     const { story, verdicts } = this.model;
-    const line = ({ at, seq, mark, words: [first, ...otherLines] }) => {
-      const link = h("a", { href: `#e=${seq}` }, `${mark} ${first}`.trim());
+    const line = ({ at, seq, who, words: [first, ...otherLines] }) => {
+      const link = h("a", { href: `#e=${seq}` }, who ? `${who}: ${first}` : first);
       const notes = otherLines.map((text) => h("div.more", null, text));
       return h("tr", { "data-at": at, "data-seq": seq }, h("td", null, formatTime(at)), h("td", null, link, notes));
     };

@@ -80,7 +80,7 @@ export class Model {
     this.eventsOfTask = new Map();
     this.specs = new Map();
     // Only a finished run has these. Reports from older versions, which can be opened for comparison, lack some.
-    this.story = (data?.story ?? []).map(([at, seq, mark, words]) => ({ at, seq, mark, words }));
+    this.story = (data?.story ?? []).map(([at, seq, who, words]) => ({ at, seq, who, words }));
     this.verdicts = data?.verdicts ?? [];
     this.marks = data?.marks ?? []; // where a server's log lost or replaced a committed entry
     this.refusals = data?.refusals ?? {}; // the docker CLI's errors for a missing daemon or leader

@@ -225,7 +225,8 @@ export class Page extends EventTarget {
   stepToImportant(direction) {
     this.stop();
     const { story } = this.model;
-    const currentIndex = story.findIndex((line) => line.seq === this.seq);
+    const seqs = story.map((line) => line.seq); // several rows may rest on one event
+    const currentIndex = direction > 0 ? seqs.lastIndexOf(this.seq) : seqs.indexOf(this.seq);
     const times = story.map((line) => line.at);
     const pastCount = bisectRight(times, this.time);
     const nearestIndex = direction > 0 ? pastCount : pastCount - 1;
