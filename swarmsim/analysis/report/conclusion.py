@@ -63,9 +63,12 @@ def sum_up(result: RunResult) -> str:
     subjects = []
     if count:
         subjects.append("the expectation" if total == 1 else f"{count} of {total} expectations")
-    if names := [v.name for v in result.verdicts if v.state == result.state and v not in expectations]:
-        subjects.append(f"the check `{names[0]}`" if len(names) == 1 and not count else count_of(len(names), "check"))
-    return f"{' and '.join(subjects)} {'failed' if result.state == FAIL else 'could not be decided'}"
+    checks = [verdict for verdict in result.verdicts if verdict.state == result.state and verdict not in expectations]
+    if len(checks) == 1 and checks[0].always and not count:
+        subjects.append(f"the check `{checks[0].name}`")
+    elif checks:
+        subjects.append(count_of(len(checks), "check"))
+    return f"{' and '.join(subjects)} {'failed' if result.state == FAIL else 'stayed undecided'}"
 
 
 def describe_not_back(history: History, state: str) -> str:

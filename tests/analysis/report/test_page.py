@@ -156,8 +156,13 @@ def test_quiet_prints_only_verdicts_that_did_not_pass_and_the_footer() -> None:
 
     words = [line.split()[0] for line in text.splitlines() if line[:1].strip()]
     assert words[:3] + words[-2:] == ["UNKNOWN:", "UNKNOWN:", "FAIL:", "again:", "FAIL:"]
-    assert len(words) == 6  # one line has the digest
-    assert [line.split()[0] for line in page(worker_crash(), quiet=True).splitlines()] == ["digest", "again:", "PASS:"]
+    assert len(words) == 7  # one line has the worst outage, and one the digest
+    assert [line.split()[0] for line in page(worker_crash(), quiet=True).splitlines()] == [
+        "worst:",
+        "digest",
+        "again:",
+        "PASS:",
+    ]
 
 
 def test_characters_that_the_terminal_cannot_encode_are_replaced() -> None:
