@@ -23,15 +23,15 @@ class Excerpt(NamedTuple):
         return (self.name or self.file) + (f":{self.line}" if self.line else "")
 
 
-def block_lines(headline: str, excerpts: Sequence[Excerpt], details: Sequence[str]) -> list[str]:
+def block_lines(headline: str, excerpts: Sequence[Excerpt], details: Sequence[str], width: int = WIDTH) -> list[str]:
     margin = margin_of(excerpts)
-    out = paragraph(headline)
+    out = paragraph(headline, width=width)
     for file in dict.fromkeys(excerpt.file for excerpt in excerpts):
         in_file = list(dict.fromkeys(excerpt for excerpt in excerpts if excerpt.file == file))
         out.append(f"{margin}--> {one_line(in_file[0].location)}")
         out += [f"{e.line or '':>{len(margin)}} | {one_line(e.text)}" for e in in_file if e.text]
     for detail in details:
-        out += paragraph(detail, f"{margin} = ", f"{margin}   ")
+        out += paragraph(detail, f"{margin} = ", f"{margin}   ", width)
     return out
 
 
@@ -40,9 +40,9 @@ def margin_of(excerpts: Sequence[Excerpt]) -> str:
     return " " * max([2, *(len(str(excerpt.line)) for excerpt in excerpts)])
 
 
-def paragraph(text: str, first: str = "", then: str = "  ") -> list[str]:
+def paragraph(text: str, first: str = "", then: str = "  ", width: int = WIDTH) -> list[str]:
     """Wrap text that may contain names from the user's file. `first` and `then` start the first and the later lines."""
-    return wrap(one_line(text), WIDTH, first, then)
+    return wrap(one_line(text), width, first, then)
 
 
 def one_line(text: str) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import islice
 from typing import Any, NamedTuple
 
-from swarmsim.blocks import Excerpt, block_lines, join_sections, paragraph
+from swarmsim.blocks import WIDTH, Excerpt, block_lines, join_sections, paragraph
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.swarm.ablation import RULES
 from swarmsim.text import capitalize_first, join_and
@@ -32,10 +32,10 @@ class Failure(NamedTuple):
     excerpts: tuple[Excerpt, ...]
     findings: tuple[Finding, ...] = ()  # the limitations, advice and blame that `explanation` includes
 
-    def lines(self) -> list[str]:
+    def lines(self, width: int = WIDTH) -> list[str]:
         texts = (self.explanation.headline, *self.explanation.sentences)
         headline, *sentences = (with_short_digests(strip_error(text)) for text in texts)
-        return block_lines(f"{self.verdict.state}: {headline}", self.excerpts, sentences)
+        return block_lines(f"{self.verdict.state}: {headline}", self.excerpts, sentences, width)
 
     def without(self, sentences: Collection[str]) -> Failure:
         causes = tuple(cause for cause in self.explanation.causes if cause not in sentences)
@@ -97,12 +97,12 @@ def _advise_waiver(result: RunResult, verdict: Verdict) -> Iterator[str]:
             yield "If that is the state that you expect, add `{convergence: waived}`; its key `services` limits it."
 
 
-def failure_lines(failures: list[Failure], everything: bool = False) -> list[str]:
+def failure_lines(failures: list[Failure], everything: bool = False, width: int = WIDTH) -> list[str]:
     """Return the blocks with the main one last, because a terminal shows the end of a report."""
     shown, others = (failures, []) if everything else (failures[:MAX_BLOCKS], failures[MAX_BLOCKS:])
     names = join_and([f"`{failure.verdict.name}`" for failure in others], MAX_BLOCKS)
-    rest = paragraph(f"`--all` explains {len(others)} more that did not pass: {names}") if others else []
-    return join_sections([rest, *(failure.lines() for failure in reversed(shown))])
+    rest = paragraph(f"`--all` explains {len(others)} more that did not pass: {names}", width=width) if others else []
+    return join_sections([rest, *(failure.lines(width) for failure in reversed(shown))])
 
 
 def _shared_causes(result: RunResult, main: Explanation) -> list[str]:

@@ -33,7 +33,7 @@ from ..history import History
 from ..history.constraints import explain_unplaced_services
 from ..history.long_runs import is_long
 from ..history.missing import main_phase
-from .columns import WIDTH, fill_lines, wrap_each
+from .columns import fill_lines, page_width, wrap_each
 from .conclusion import (
     describe_not_back,
     describe_verdict,
@@ -214,7 +214,7 @@ def _ending(result: RunResult, footer: list[Line], everything: bool = False, has
     if has_times and len(outages) == 1:
         repeated = set(bare_durations(history, *outages[0]))
         failures = [failure.without(repeated) for failure in failures]
-    return [*map(Line, failure_lines(failures, everything)), Line(""), *footer]
+    return [*map(Line, failure_lines(failures, everything, page_width())), Line(""), *footer]
 
 
 def _wrapped(texts: Iterable[str]) -> list[Line]:
@@ -247,7 +247,7 @@ def _outcome_section(result: RunResult, is_brief: bool) -> list[Line]:
     lines = []
     for text in _outcome_texts(result, is_brief):
         indent = " " * (len(text) - len(text.lstrip()))
-        lines += wrap(text.lstrip(), WIDTH, indent, indent + "    ")
+        lines += wrap(text.lstrip(), page_width(), indent, indent + "    ")
     causes = _lasting_causes(result.history) if has_passed or not is_brief else []
     return [Line(line) for line in [*lines, *wrap_each(causes, "    ")]]
 
@@ -288,8 +288,8 @@ def _join_sections(sections: list[list[Line]]) -> list[Line]:
 
 def header_lines(result: RunResult) -> list[Line]:
     scenario = result.scenario
-    texts = wrap_each([scenario.describe_now()]) + wrap(capitalize_first(scenario.question), WIDTH)
-    texts += wrap(" · ".join(facts(result)), WIDTH)
+    texts = wrap_each([scenario.describe_now()]) + wrap(capitalize_first(scenario.question), page_width())
+    texts += wrap(" · ".join(facts(result)), page_width())
     texts += wrap_each([describe_assumed_cluster(scenario)])
     texts += node_assumptions(scenario) + _image_assumptions(scenario) + _measured_times(scenario)
     texts += wrap_each(describe_modifications(result))
@@ -335,7 +335,7 @@ def _image_assumptions(scenario: Any) -> list[str]:
         text = f"images are assumed to support {join_and(platform_names)} as well; if one does not, write for example"
         example = f'cluster: {{images: {{"{undeclared[0]}": linux/amd64}}}}'
         example += " in the file that you pass to --nodes" if scenario.stack.name else ""
-        out += wrap(f"{text} {example}", WIDTH, then="  ")
+        out += wrap(f"{text} {example}", page_width(), then="  ")
     return out
 
 
@@ -429,10 +429,10 @@ def footer_lines(
     start = f"{result.state}: {not_back}; " if not_back else f"{result.state}: "
 
     summary, listed, sole = start + sum_up(result), expectations_of(result), sole_verdict(result)
-    if sole is not None and len(last_line(start + describe_verdict(sole), *kept, code=code)) <= WIDTH:
+    if sole is not None and len(last_line(start + describe_verdict(sole), *kept, code=code)) <= page_width():
         summary = start + describe_verdict(sole)
         listed = [verdict for verdict in listed if verdict != sole]
-    while harm and len(last_line(summary, *kept, harm[0], code=code)) <= WIDTH:
+    while harm and len(last_line(summary, *kept, harm[0], code=code)) <= page_width():
         kept.append(harm.pop(0))
 
     texts = expectation_lines(listed) if with_answers else []

@@ -25,7 +25,7 @@ from ..history.tasks import TaskHistory
 from ..history.traffic import service_of
 from ..history.writers import TwoWriters, two_writers
 from . import tables
-from .columns import WIDTH, align_with_remarks, wrap_each
+from .columns import align_with_remarks, page_width, wrap_each
 from .end_states import end_states
 from .failing_nodes import affected_services, describe_failing_nodes
 from .hidden_outages import describe_hidden_outages
@@ -141,7 +141,7 @@ def _unaffected_lines(history: History, unaffected: list[str]) -> list[str]:
     looks_unharmed = unaffected or not history.services.by_name
     if looks_unharmed and history.why_not_measured and not history.is_raft_only:
         scope = f" for {join_commas(unaffected, MAX_LISTED_NAMES)}" if unaffected else ""
-        return wrap(f"outages not measured{scope}: {history.why_not_measured}", WIDTH, then="    ")
+        return wrap(f"outages not measured{scope}: {history.why_not_measured}", page_width(), then="    ")
     groups = group_by(unaffected, lambda name: _describe_unharmed(history.services.by_name[name]))
     return wrap_each(f"{join_and(names, MAX_LISTED_NAMES)} {text}" for text, names in groups.items())
 
@@ -241,7 +241,7 @@ def docker_lines(history: History) -> list[Line]:
     out = ["$ docker node ls"]
     error = tables.daemon_error(history)
     if error:
-        out += [*wrap(error, WIDTH), "last state in the store:"]
+        out += [*wrap(error, page_width()), "last state in the store:"]
     out += _node_table(history)
     row_count = 0
     omitted = []
@@ -271,7 +271,7 @@ def deadline_lines(history: History, service: str, at: Micros) -> list[Line]:
     tasks = [task for task in tables.tasks_of(then, service) if task.last.name in names][:MAX_TASKS_AT_DEADLINE]
     if not any(task.last.error for task in tasks):
         return []
-    table = tables.format_table(tables.TASK_COLUMNS, tables.task_rows(then, tasks), WIDTH)
+    table = tables.format_table(tables.TASK_COLUMNS, tables.task_rows(then, tasks), page_width())
     heading = f"$ docker service ps {service}    # at the deadline, {format_seconds(at)}; only the missing replicas"
     return [Line(text) for text in [heading, *table]]
 
@@ -288,7 +288,7 @@ def _node_table(history: History) -> list[str]:
     if len(nodes) > MAX_NODES:
         shown = [n for n in nodes if n.is_manager or _is_unavailable(n) or _has_changed(n)][:MAX_TASKS]
     rest = [n for n in nodes if n not in shown]
-    out = tables.format_table(tables.NODE_COLUMNS, tables.node_rows(history, shown), WIDTH)
+    out = tables.format_table(tables.NODE_COLUMNS, tables.node_rows(history, shown), page_width())
     if rest:
         unavailable = sum(_is_unavailable(n) for n in rest)
         status = f"{unavailable} not Ready and Active" if unavailable else "Ready and Active"
@@ -313,7 +313,7 @@ def _task_table(history: History, service: ServiceHistory) -> list[str]:
     shown = [task for task in tasks if task.last.name in slots][:MAX_TASKS]
     if not shown:
         return []
-    out = tables.format_table(tables.TASK_COLUMNS, tables.task_rows(history, shown), WIDTH)
+    out = tables.format_table(tables.TASK_COLUMNS, tables.task_rows(history, shown), page_width())
     states = Counter(task.last.now.name.capitalize() for task in tasks if task not in shown)
     if states:
         counts = ", ".join(f"{n} {state}" for state, n in states.items())

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from swarmsim.terminal import Line
 from swarmsim.text import wrap
 from ..checks.verdict import Verdict
-from .columns import STATE_WIDTH, WIDTH
+from .columns import STATE_WIDTH, page_width
 from .phrases import with_short_digests
 
 MAX_NAME_WIDTH = 44  # after a longer name, the observation starts on the next line
@@ -42,12 +42,12 @@ def _make_row(verdict: Verdict, file: str) -> VerdictRow:
 def _format_row(row: VerdictRow, width: int) -> list[Line]:
     column = STATE_WIDTH + width
     heading = f"{row.state:<{STATE_WIDTH}}{row.name}"
-    observation = wrap(row.observation, WIDTH - column) or [""]
+    observation = wrap(row.observation, page_width() - column) or [""]
     if len(row.name) + 4 > width:
-        out = [*wrap(heading, WIDTH, then=" " * STATE_WIDTH), *(" " * column + text for text in observation)]
+        out = [*wrap(heading, page_width(), then=" " * STATE_WIDTH), *(" " * column + text for text in observation)]
     else:
         out = [f"{heading:<{column}}{observation[0]}".rstrip(), *(" " * column + text for text in observation[1:])]
     for detail in row.details:
         indent = " " * (STATE_WIDTH + 2)
-        out += wrap(detail, WIDTH, indent, indent + "  ")
+        out += wrap(detail, page_width(), indent, indent + "  ")
     return [Line(text) for text in out]
