@@ -73,7 +73,7 @@ def _down_at_the_end(history: History) -> list[str]:
     return [name for name in services_by_downtime(history) if history.downtime[name].ends_down]
 
 
-def describe_uptime(history: History, subject: Subject) -> str:
+def describe_uptime(history: History, subject: Subject, with_degraded: bool = True) -> str:
     """Return a text such as `99.99946% uptime · down 9 times, 170.1 s in total · degraded for 19.6 s`."""
     uptime = measured_uptime(history, subject)
     if uptime is None:
@@ -87,7 +87,7 @@ def describe_uptime(history: History, subject: Subject) -> str:
     if starts := count_starts_without_data(history, subject):
         parts.append(f"{count_of(starts, 'start')} without data")
     if isinstance(subject, str) and subject != LEADER:
-        if degraded := history.downtime[subject].total_degraded:
+        if with_degraded and (degraded := history.downtime[subject].total_degraded):
             parts.append(f"degraded for {format_rough(degraded)}")
         if history.is_longer_unreachable(subject):
             parts.append(f"unreachable for {format_rough(history.unreachable[subject].total_down)}")

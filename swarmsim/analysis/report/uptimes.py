@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from swarmsim.api.grouping import group_by
-from swarmsim.text import count_of, join_commas, natural_key
+from swarmsim.text import count_of, format_rough, join_commas, natural_key
 from ..checks.uptime_summary import all_assumptions, describe_outage, describe_uptime, name_of, notes, worst_outages
 from ..history import History
 from ..history.down_causes import causes_in, shares, time_by_entry
@@ -50,18 +50,22 @@ def uptime_lines(history: History, room: int | None = None) -> list[str]:
 
 
 def _rows(history: History, subjects: Sequence[Subject], limit: int | None, noun: str) -> Iterator[tuple[str, str]]:
-    """Yield the names and the text of each row. Subjects share one if they went down together, with equal numbers."""
-    groups = list(group_by(subjects, lambda subject: _row_key(history, subject)).values())
+    """Yield the names and the text of each row. Subjects share one if they went down together, and for as long."""
+    groups = list(group_by(subjects, lambda subject: _row_key(history, subject, limit is None)).values())
     shown = groups if limit is None or len(groups) == limit + 1 else groups[:limit]
     for group in shown:
         names = join_commas(sorted(map(name_of, group), key=natural_key), max(2, limit or len(group)))
-        yield names, describe_uptime(history, group[0])
+        degraded = {history.downtime[name].total_degraded for name in group if isinstance(name, str)}
+        differs = len(set(map(format_rough, degraded))) > 1
+        text = describe_uptime(history, group[0], with_degraded=not differs)
+        yield names, f"{text} · degraded for up to {format_rough(max(degraded))}" if differs else text
     if hidden := len(subjects) - sum(map(len, shown)):
         yield "…", f"{count_of(hidden, noun)}, which did no worse"
 
 
-def _row_key(history: History, subject: Subject) -> tuple[str, tuple[int, ...]]:
-    return describe_uptime(history, subject), tuple(period.since for period in down_periods(history, subject))
+def _row_key(history: History, subject: Subject, is_exact: bool) -> tuple[str, tuple[int, ...]]:
+    starts = tuple(period.since for period in down_periods(history, subject))
+    return describe_uptime(history, subject, with_degraded=is_exact or not starts), starts
 
 
 def entry_points_to_json(history: History, short_name: Callable[[str], str]) -> Iterator[dict[str, Any]]:

@@ -63,6 +63,15 @@ def test_services_share_a_row_only_if_they_went_down_together(room):
     assert sorted(re.findall(r"  (.*) down for", "\n".join(lines))) == ["a, b", "c"]
 
 
+def test_a_shared_row_gives_the_longest_time_degraded_and_all_gives_each():
+    several = pinned("w1")
+    several["deploy"]["replicas"] = 3
+    history = history_of({"a": pinned("w1"), "b": several}, [{"at": "1h", "crash": "w1", "for": "2h"}], "30d")
+    degraded = format_rough(history.downtime["b"].total_degraded)
+    assert re.fullmatch(f"a, b .* degraded for up to {degraded}", uptime_lines(history, 30)[0])
+    assert any(re.fullmatch(f"b .* degraded for {degraded}", line) for line in uptime_lines(history))
+
+
 def test_the_assumptions_stand_in_one_list():
     web = pinned("w1") | {"ports": ["80:80"]}
     history = history_of({"web": web, "other": pinned("w1")}, [{"at": "1h", "crash": "w1", "for": "2m"}], "1d")
