@@ -12,7 +12,7 @@ from matplotlib.axes import Axes
 from matplotlib.transforms import ScaledTranslation
 
 from swarmsim.api.values import Micros
-from swarmsim.text import format_seconds
+from swarmsim.text import format_rough, format_seconds
 from swarmsim.trace.recorder import Trace
 from ..checks.heading import Heading, make_heading
 from ..checks.result import RunResult
@@ -27,7 +27,7 @@ from .stages import HEIGHT as STAGES_HEIGHT
 from .stages import created_task, find_task, stages
 from .style import INK, LARGE, LEFT, NORMAL, RIGHT, SMALL, SOFT, WIDTH, Picture, styled, text_width, truncate, wrap_text
 from .tasks_by_node import build_rows, tasks_by_node, tasks_height
-from .time_axis import format_time, plot_end
+from .time_axis import plot_end
 from .topology import HEIGHT as TOPOLOGY_HEIGHT
 from .topology import topology
 
@@ -165,5 +165,5 @@ def _draw_heading(figure: Picture, heading: Heading) -> float:
 
 
 def _alt_text(heading: Heading, until: Micros) -> str:
-    facts = ", ".join([*heading.facts, *heading.qualifiers, format_time(until)])
+    facts = ", ".join([*heading.facts, *heading.qualifiers, format_rough(until)])
     return f"{heading.question or 'A run of swarmsim'} ({facts})"

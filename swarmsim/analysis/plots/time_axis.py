@@ -1,4 +1,4 @@
-"""Draws the time axis, in seconds or, for long runs, in minutes, hours or days. Also formats durations."""
+"""Draws the time axis, in seconds or, for long runs, in minutes, hours or days."""
 
 from __future__ import annotations
 
@@ -64,16 +64,3 @@ def tick_label(at: float, step: float, seconds: float) -> str:
     if kind == "days":
         return f"{at / DAY:g}"
     return f"{int(at // HOUR)}:{round(at % HOUR / MINUTE):02}"
-
-
-def format_time(time: Micros) -> str:
-    """Format a duration: `0.3 s`, `16.4 s`, `12 min 5 s`, `2 h 3 min` or `40 d 1 h`."""
-    seconds = time / 1e6
-    if seconds < 100:
-        return f"{seconds:.3g} s" if seconds < 0.1 else f"{seconds:.1f} s"
-    whole = round(seconds)
-    if whole < HOUR:
-        return f"{whole // MINUTE} min {whole % MINUTE} s"
-    if whole < 3 * DAY:
-        return f"{whole // HOUR} h {whole % HOUR // MINUTE} min"
-    return f"{whole // DAY} d {whole % DAY // HOUR} h"

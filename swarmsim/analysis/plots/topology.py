@@ -14,6 +14,7 @@ from matplotlib.axes import Axes
 from matplotlib.patches import Circle, FancyArrowPatch, Rectangle
 
 from swarmsim.api.values import Micros
+from swarmsim.text import format_seconds
 from swarmsim.trace.partitions import CONTROL
 from swarmsim.trace.recorder import Trace
 from ..history import History, read
@@ -21,7 +22,6 @@ from ..history.reachability import PORTS, Split, checked_port
 from . import style
 from .names import short_names
 from .style import INK, OFF, SMALL, SOFT, VERMILLION, LegendKey, Props
-from .time_axis import format_time
 
 #: In inches: the height of the panel, the radius of the circle of hosts, and half the width of a symbol.
 HEIGHT, RADIUS, SYMBOL_RADIUS = 2.05, 0.55, 0.075
@@ -117,7 +117,7 @@ def _draw_graph(axes: Axes, history: History, choice: GraphChoice, middle: float
         name = symbol.hosts[0]
         _draw_symbol(axes, symbol, places[name], angles[name], _label(symbol, names, width / 2 - RADIUS - 0.2))
     used_by = "Raft" if history.is_raft_only and port == CONTROL else PORTS[port]
-    caption = f"at {format_time(at)}, {'ESP' if port == 'esp' else f'port {port}'}: {used_by}"
+    caption = f"at {format_seconds(at)}, {'ESP' if port == 'esp' else f'port {port}'}: {used_by}"
     axes.text(middle, HEIGHT - 0.2, style.truncate(caption, width - 0.1, SMALL + 0.5), size=SMALL + 0.5, ha="center")
     if hidden:
         axes.text(middle, HEIGHT - 0.06, f"{hidden} more hosts are not shown", size=SMALL, ha="center", color=SOFT)
