@@ -232,9 +232,9 @@ def test_with_enables_a_rule_that_the_file_disables(folder: Path, capsys: pytest
     off, on = capsys.readouterr().out.split("again: ")[:2]
     assert codes == [0, 1]
     assert "without persist-vote: a server that restarts must not vote a second time" in off
-    assert "✗ election safety" in off
+    assert "VIOLATION  election safety" in off
     assert "with persist-vote, which the file disables: a server that restarts" in on
-    assert "✗" not in on
+    assert "VIOLATION" not in on
     assert "FAIL: expected the check `raft safety` to fail, but it passed" in on
 
 
@@ -280,7 +280,7 @@ def test_a_stack_file_runs_on_a_default_cluster(folder: Path, capsys: pytest.Cap
     out = "\n".join(lines_of(capsys))
     assert code == 0
     assert "3 managers, 3 workers" in out
-    assert "! crash w1 for 30 s" in out
+    assert "w1 loses power for 30 s" in out
     assert out.splitlines()[-2] == "again: swarmsim run stack.yml --crash w1@10s+30s --seed 1"
 
 
@@ -323,7 +323,7 @@ def test_the_deploy_option_redeploys_a_stack(folder: Path, capsys: pytest.Captur
 
     out = "\n".join(lines_of(capsys))
     assert code == 0
-    assert "> deploy shop: two.v2.yml, prune (deploy-1)" in out
+    assert "runs deploy shop: two.v2.yml, prune (deploy-1)" in out
     assert "Removing service shop_old" in out
     assert "Updating service shop_web" in out
     assert out.splitlines()[-2] == "again: swarmsim run two.yml --stack shop --deploy two.v2.yml@20s --prune --seed 1"

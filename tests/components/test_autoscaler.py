@@ -48,7 +48,7 @@ def test_reports_name_the_component_as_the_cause() -> None:
     report = "\n".join(line.text for line in full_lines(result))
     _, second = result.trace.of(ComponentCommand)
 
-    assert "> Autoscaler: scale web to 8" in report
+    assert "Autoscaler runs scale web to 8" in " ".join(report.split())
     assert "after Autoscaler's scale command" in report
     assert [link.text for link in chain(result.history, second.seq)] == [
         "the component Autoscaler runs scale web (to 2)"

@@ -64,7 +64,7 @@ def test_an_outage_cascades_and_why_follows_the_chain_to_the_fault() -> None:
         "FaultStarted",
     ]
     assert "crash w1" in " ".join(explain_causes(result.history, result.verdicts, "api", 12 * SECOND))
-    assert "api.1 fails requests: no answer from db" in page(result)
+    assert "api.1 fails its requests: no answer from db" in page(result)
 
 
 @pytest.mark.slow

@@ -131,4 +131,4 @@ def test_a_run_waits_for_an_engine_that_tries_to_stop_an_unkillable_container(re
 
 
 def test_the_report_does_not_say_that_an_unkillable_container_has_stopped() -> None:
-    assert "all its containers have stopped" not in page(alone(STUCK, {"at": "20s", "remove": "db"}))
+    assert "stops db.1" not in page(alone(STUCK, {"at": "20s", "remove": "db"}))

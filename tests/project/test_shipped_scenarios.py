@@ -34,7 +34,6 @@ from swarmsim.analysis.web.updates import LiveUpdates
 from swarmsim.cli.commands.times import parse_time
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.terminal import Line
 from swarmsim.text import format_length as duration
 from swarmsim.tools.suite.mutants import MUTANTS
 from swarmsim.tools.suite.mutate import mutate
@@ -64,18 +63,18 @@ class Page:
         self.rows: list[tuple[int, str]] = []
         printed = NodeGrid.row
 
-        def row(grid: NodeGrid, *args: Any) -> list[Line]:
-            lines = printed(grid, *args)
+        def row(grid: NodeGrid, *args: Any) -> str:
+            cells = printed(grid, *args)
             self.grid = grid
-            self.rows.append((grid._at, lines[0].text))
-            return lines
+            self.rows.append((grid._at, cells))
+            return cells
 
         with patch.object(NodeGrid, "row", row):
             self.text = "\n".join(line.text for line in full_lines(result))
 
     def timeline_rows(self) -> Iterator[TimelineRow]:
         """Yield each row's state. A cell keeps its value until a new one is printed."""
-        starts = [self.grid.time_width + 2 + sum(self.grid.widths[:i]) for i in range(len(self.grid.widths) + 1)]
+        starts = [sum(self.grid.widths[:i]) for i in range(len(self.grid.widths) + 1)]
         known: dict[str, tuple[str, int]] = {}
         for at, text in self.rows:
             for name, start, stop in zip(self.grid.shown, starts, starts[1:], strict=False):

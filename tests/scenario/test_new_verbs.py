@@ -13,6 +13,7 @@ from swarmsim.scenario.faults.base import Fault, Injection, RawSelector
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.steps.base import ApiCalls, Step, StepContext, call
 from swarmsim.trace.disturbs import Disturbs
+from tests.support.rows import rows
 
 
 class Unplug(Fault):
@@ -81,11 +82,11 @@ def test_a_new_verb_is_run_and_may_be_a_target(result: Any) -> None:
 
 def test_a_new_verb_appears_in_the_report(result: Any) -> None:
     (unplugged,) = result.history.entries.affected_nodes["cable"]
-    page = swarmsim.story(result)
+    page = "\n".join(rows(result))
 
-    assert f"! unplug {unplugged}: the red cable" in page
-    assert f"> inspect {unplugged}" in page
-    assert "! unplug m2, m3: the red cable" in page
+    assert f"FAULT: unplug {unplugged}: the red cable" in page
+    assert f"operator: runs inspect {unplugged}" in page
+    assert "FAULT: unplug m2, m3: the red cable" in page
     assert "until the end" not in page  # the fault is instantaneous
 
 

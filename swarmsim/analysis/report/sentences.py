@@ -219,6 +219,8 @@ def actor(event: Any, action: StageAction | None = None) -> str:
     """Return who caused the event, or "" if nobody did."""
     if isinstance(event, ev.ComponentCommand):
         return event.component
+    if isinstance(event, ev.StepSent) and event.entry.partition(" ")[0] == "api":  # the default name of an `api` step
+        return "program"
     return str(action.stage) if action else _ACTORS.get(type(event), "")
 
 

@@ -23,6 +23,7 @@ from swarmsim.runner.result import Result
 from swarmsim.trace.events import HostCrashed, HostStarted
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.sim.network import MESSAGE, Network, Packet
+from tests.support.rows import rows
 
 SECOND = 1_000_000
 HOSTS = ["m1", "m2", "m3", "w1", "w2"]
@@ -164,7 +165,7 @@ def test_the_timeline_and_why_explain_a_partition() -> None:
 
     why = explain_causes(result.history, result.verdicts, "leader")
 
-    assert sentence in swarmsim.story(result)
+    assert sentence in "\n".join(rows(result))
     assert f"    1.000  because {sentence}" in why
     assert why[-1] == f"network at 30.0 s: {sentence}"
 

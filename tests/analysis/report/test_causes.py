@@ -10,11 +10,11 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.report.causes import explain_causes
-from swarmsim.analysis.report.page import full_lines
 from swarmsim.cli import app
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.result import Result
 from swarmsim.trace.events import FaultStarted, StepSent
+from tests.support.rows import rows
 
 SCENARIOS = Path(__file__).parents[3] / "scenarios"
 
@@ -123,7 +123,7 @@ def test_running_node_that_is_not_active_in_the_swarm_is_explained() -> None:
 
     result = swarmsim.run(scenario)
 
-    lines = [line.text for line in full_lines(result) if "is not active in the swarm" in line.text]
+    lines = [row for row in rows(result) if "not active in the swarm" in row]
     assert len(lines) == 1
     assert (
         "not active in the swarm: Swarm certificates have expired"

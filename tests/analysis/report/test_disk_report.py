@@ -22,27 +22,34 @@ def report_text(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, m
 @pytest.mark.parametrize(
     ("name", "phrases"),
     [
-        ("torn-record", ["power off in the middle of a write", "m2 truncates a torn record from its log: entry "]),
+        ("torn-record", ["loses power in the middle of a write", "m2 truncates a torn record from its log: entry "]),
         (
             "corrupt-log",
             [
-                "! corrupt m2: a record of its log",
+                "FAULT corrupt m2: a record of its log",
                 "m2's manager stops: can't initialize raft node: irreparable WAL error: walpb: crc mismatch",
-                "m2 marked DOWN",
+                "marks m2 DOWN",
             ],
         ),
         (
             "wiped-log",
             [
-                "! wipe m3: its Raft log and snapshots",
+                "FAULT wipe m3: its Raft log and snapshots",
                 "m3's engine panics",
                 "lastIndex(0)]. Was the raft log corrupted, truncated, or lost?",
-                "restarted 2 times until",
+                "engine panics (2 times)",
                 "systemd's restart limit is reached: the engine stays off",
                 "Unreachable",
             ],
         ),
-        ("wiped-disk", ["! wipe m3: all that it knew of the swarm", "> join m3: as manager", "m3~2 m3 Ready Drain"]),
+        (
+            "wiped-disk",
+            [
+                "FAULT wipe m3: all that it knew of the swarm",
+                "operator runs join m3: as manager",
+                "m3~2 m3 Ready Drain",
+            ],
+        ),
         ("full-disk", ["m1's manager stops: failed to save entries to storage: no space left on device"]),
     ],
 )

@@ -34,12 +34,12 @@ def test_repetitions_are_folded_and_counted() -> None:
     text = "\n".join(texts(result))
 
     assert text.count("\n") < MAX_LINES < len(full_lines(result))
-    assert text.count("! crash w") + sum(map(int, re.findall(r"(\d+) × crash", text))) == 30
-    assert "… rows that --all shows" in text
+    assert text.count("FAULT") + sum(map(int, re.findall(r"(\d+) × crash", text))) == 30
+    assert "… --all shows" in text
 
 
 def test_a_short_timeline_keeps_its_repetitions() -> None:
-    assert "\n".join(texts(run(CRASHES | {"times": 2}))).count("! crash w") == 2
+    assert "\n".join(texts(run(CRASHES | {"times": 2}))).count("FAULT") == 2
 
 
 def test_the_repetition_in_which_the_run_failed_is_shown() -> None:
@@ -48,8 +48,8 @@ def test_the_repetition_in_which_the_run_failed_is_shown() -> None:
 
     lines = texts(run(*kills, expect=[{"service": "web", "running": "5..", "from": "10s"}]))
 
-    assert any(line.startswith(" 260.000") and "! kill" in line for line in lines)
-    assert not any(line.startswith(" 240.000") for line in lines)
+    assert any(line.startswith("260.0 s") and "kill" in line for line in lines)
+    assert not any(line.startswith("240.0 s") for line in lines)
 
 
 def test_a_long_timeline_without_repetitions_is_cut_around_the_failure() -> None:
@@ -61,8 +61,8 @@ def test_a_long_timeline_without_repetitions_is_cut_around_the_failure() -> None
     result = run(*faults, *steps, *last, expect=[{"leader": "any", "restored_within": "5s"}])
 
     assert len(texts(result)) <= MAX_LINES
-    assert any("more rows to" in line for line in texts(result))
-    assert any("! crash m1" in line for line in texts(result))
+    assert any("more rows" in line for line in texts(result))
+    assert any("m1 loses power" in line for line in texts(result))
 
 
 def test_counts_during_an_update_are_in_the_order_of_time_and_the_recovery_has_a_row() -> None:
@@ -72,11 +72,11 @@ def test_counts_during_an_update_are_in_the_order_of_time_and_the_recovery_has_a
     text = "\n".join(texts(run(update, {"at": "16s", "crash": "w1", "for": "45s"}, deploy=deploy)))
 
     counts = [int(count) for count in re.findall(r"the new spec: (\d) of 6", text)]
-    times = [float(time) for time in re.findall(r"^ *(\d+\.\d{3})  ", text, re.MULTILINE)]
+    times = [float(time) for time in re.findall(r"^ *(\d+\.\d) s  ", text, re.MULTILINE)]
     assert counts == sorted(counts)
     assert counts[-1] == 6
     assert times == sorted(times)
-    assert re.search(r"web 6/6, [\d.]+ s after the crash", text)
+    assert re.search(r"6/6  agent.* start", text.partition("FAULT")[2])
 
 
 @pytest.mark.slow

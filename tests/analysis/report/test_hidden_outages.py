@@ -139,11 +139,13 @@ def test_the_command_does_not_look_healthy_while_the_only_manager_is_frozen() ->
 
 @pytest.mark.parametrize("fault", ["crash", "freeze"])
 def test_the_timeline_shows_no_count_while_no_leader_answers(fault: str) -> None:
-    assert "docker service ls shows 1/1" in swarmsim.story(run({"db": DB}, {"crash": "w2"}))
-    assert "docker service ls shows" not in swarmsim.story(run({"db": DB}, {"at": "10s", fault: "m1"}, {"crash": "w2"}))
+    assert "docker service ls: db 1 of 1" in swarmsim.story(run({"db": DB}, {"crash": "w2"}))
+    assert "docker service ls:" not in swarmsim.story(run({"db": DB}, {"at": "10s", fault: "m1"}, {"crash": "w2"}))
 
 
 def test_stale_tasks_are_shown_only_until_the_leader_is_lost() -> None:
     story = swarmsim.story(run({"web": WEB}, {"crash": "w2"}, {"at": "80s", "crash": "m1"}))
 
-    assert "docker service ls shows 5/4 until the leader is lost" in story
+    before, after = story.split("the leader m1 loses power")
+    assert "docker service ls: web 5 of 4" in before
+    assert "docker service ls" not in after

@@ -46,6 +46,6 @@ def test_a_leave_and_the_crash_of_another_manager_are_both_named(command: Comman
 def test_a_rejoined_node_is_named_only_once_it_exists(command: Command, steps: Any, has_rejoined: bool) -> None:
     text = report(command, {"leave": "w1"}, *steps)
 
-    assert "w1 removed from the swarm" in text
+    assert ("removes the old node w1" if has_rejoined else "removes node w1") in text
     assert ("the node that rejoined" in text) is has_rejoined
     assert "m1 and w1 are excluded." in text

@@ -34,4 +34,4 @@ def test_a_row_ends_before_the_next_episode(entry: dict[str, Any]) -> None:
         starts = list(result.trace.of(FaultStarted, StepSent))
         if issubclass(row.kind, NodeNote):
             starts += result.trace.of(BecameLeader)
-        assert not [start for start in starts if row.notes[0].at + DEFAULT_WINDOW < start.at < row.last_at], row.kind
+        assert not [start for start in starts if row.notes[0].at + DEFAULT_WINDOW < start.at < row.at], row.kind

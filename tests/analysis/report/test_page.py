@@ -20,6 +20,7 @@ from swarmsim.runner.result import Result
 from swarmsim.trace import events as ev
 from tests.analysis.report.story import Story, us
 from tests.support.entries import fault_ended, fault_started, step_sent
+from tests.support.rows import rows
 
 Golden = Callable[[str, str], None]
 
@@ -28,18 +29,6 @@ def page(result: Result, **options: Any) -> str:
     out = io.StringIO()
     report.print_run(result, file=out, **options)
     return out.getvalue()
-
-
-def rows(result: Result) -> list[str]:
-    """Return the texts of the timeline, without the node columns and with wrapped lines joined."""
-    texts: list[str] = []
-    for line in report.full_lines(result):
-        text = line.text[line.text_start :]
-        if line.text_start and text.startswith("    ") and texts:
-            texts[-1] += " " + text.strip()
-        elif line.text_start and text:
-            texts.append(text)
-    return texts
 
 
 # ---- whole pages ------------------------------------------------------------------------------------------
@@ -169,12 +158,12 @@ def test_characters_that_the_terminal_cannot_encode_are_replaced() -> None:
     """An ASCII-only locale must not cause a crash or misalign the columns."""
     raw = io.BytesIO()
     out = io.TextIOWrapper(raw, encoding="ascii")
-    report.print_run(worker_crash(), file=out)
+    report.print_run(worker_crash(), everything=True, file=out)
     out.flush()
 
     text = raw.getvalue().decode("ascii")
-    assert "   8.200  |    |    |    x    |    |    ! crash w1 for 30 s: power off; web 5/7" in text
-    assert "web.1 -> m2, web.7 -> w3" in text
+    assert " 8.200 s  5/7  |   |   |   x   |   |   FAULT         w1 loses power for 30 s" in text
+    assert "runs create web: 7 x web:1" in text
 
 
 class Terminal(io.StringIO):
@@ -250,11 +239,13 @@ def test_many_initial_services_share_one_line_and_a_few_get_one_each() -> None:
     for i in range(9):
         many.created(f"s{i}", 1, answered=0.004 + i / 1000)
 
-    assert rows(few.end(1))[1:3] == [
-        "> create a: 1 × a:1; m1 answers in 7 ms",
-        "> create b: 1 × b:1; m1 answers in 7 ms",
+    assert rows(few.end(1))[1:5] == [
+        "operator: runs create a: 1 × a:1",
+        "  m1 answers in 7 ms",
+        "operator: runs create b: 1 × b:1",
+        "  m1 answers in 7 ms",
     ]
-    assert rows(many.end(1))[1] == "> create 9 services (s0, s1 and 7 more); m1 answers in 4 ms to 12 ms"
+    assert rows(many.end(1))[1] == "operator: creates 9 services (s0, s1 and 7 more)"
 
 
 def test_step_row_includes_its_answer() -> None:
@@ -266,12 +257,16 @@ def test_step_row_includes_its_answer() -> None:
     s.add(60, step_sent("late", "pause", "w2", "", "m2"))
 
     assert rows(s.end(61))[1:-1] == [
-        "> drain w1; m1 answers in 10 ms",
-        "> scale web to 6; m1 refuses in 10 ms: service web not found",
-        "> remove web; waiting for m1",
-        "> remove web is refused after 20.0 s: context deadline exceeded",
-        "> remove_node w1, w2; m1 refuses in 10 ms: node w1 not found; and w2",
-        "> pause w2 (late); m2 does not answer before the run ends",
+        "operator: runs drain w1",
+        "  m1 answers in 10 ms",
+        "operator: runs scale web to 6",
+        "API: m1 refuses scale web: service web not found",
+        "operator: runs remove web",
+        "API: m1 refuses remove web after 20.0 s: context deadline exceeded",
+        "operator: runs remove_node w1, w2",
+        "API: m1 refuses remove_node w1, w2: node w1 not found; and w2",
+        "operator: runs pause w2 (late)",
+        "  m2 does not answer",
     ]
 
 
@@ -284,7 +279,7 @@ def test_random_choices_are_printed_below_their_entry() -> None:
     s.add(9, ev.EntryNotFired("second", "no leader at 9s"))
 
     assert rows(s.end(10))[1:-1] == [
-        "! crash w1 for 21.3 s: power off",
+        "FAULT: w1 loses power for 21.3 s",
         "  chosen at random: at 3.2s, target w1, for 21.3s",
         "  starts before `steady`",
         "`second` is skipped: no leader at 9s",
@@ -299,10 +294,13 @@ def test_only_events_with_one_cause_within_100_ms_share_a_line() -> None:
         s.down(at, name, 14, crash)
     s.down(12.31, "w4", 14, 0)
 
-    assert [row for row in rows(s.end(20)) if "DOWN" in row] == [
-        "w1 and w2 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
-        "w3 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
-        "w4 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
+    assert [row for row in rows(s.end(20)) if "DOWN" in row or "timeout" in row] == [
+        "dispatcher: marks w1 and w2 DOWN, as their heartbeats have stopped",
+        "  last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
+        "dispatcher: marks w3 DOWN, as its heartbeats have stopped",
+        "  last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
+        "dispatcher: marks w4 DOWN, as its heartbeats have stopped",
+        "  last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
     ]
 
 
@@ -313,9 +311,11 @@ def test_heartbeat_limit_follows_the_current_heartbeat_period() -> None:
     s.add(20, ev.ClusterChanged(9, "c", "UPDATE", 1_000_000))
     s.down(40, "w2", 3, 0)
 
-    assert [row for row in rows(s.end(50)) if "DOWN" in row] == [
-        "w1 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
-        "w2 marked DOWN: last heartbeat 3.0 s ago (random timeout 1.5 s to 4.5 s)",
+    assert [row for row in rows(s.end(50)) if "DOWN" in row or "timeout" in row] == [
+        "dispatcher: marks w1 DOWN, as its heartbeats have stopped",
+        "  last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
+        "dispatcher: marks w2 DOWN, as its heartbeats have stopped",
+        "  last heartbeat 3.0 s ago (random timeout 1.5 s to 4.5 s)",
     ]
 
 
@@ -327,7 +327,7 @@ def test_fault_on_a_server_that_is_not_yet_a_member_is_shown() -> None:
         duration="3s",
     )
 
-    assert "! partition s3 from all others for 1 s" in rows(swarmsim.run(scenario))
+    assert "FAULT: partition s3 from all others for 1 s" in rows(swarmsim.run(scenario))
 
 
 def test_repeated_event_is_printed_once_and_then_counted() -> None:
@@ -341,8 +341,8 @@ def test_repeated_event_is_printed_once_and_then_counted() -> None:
         s.exits(at + 1, "web.1", "w1", started, why="exited", code=3)
 
     assert [row for row in rows(s.end(60)) if "exits" in row] == [
-        "web.1 exits with code 3; web 0/1",
-        "web.1 exits with code 3, 9 times; web 0/1, the last at 56.0 s",
+        "container: web.1 exits with code 3",
+        "container: web.1 exits with code 3 (9 times)",
     ]
 
 
@@ -352,9 +352,10 @@ def test_election_row_has_the_voters_and_the_time_without_a_leader() -> None:
     s.add(14, ev.BecameCandidate("m3", 3), crash)
     s.elected(17.5, "m2", 4, ["m2", "m3"], crash)
 
-    assert [row for row in rows(s.end(20)) if "m2 " in row or "votes" in row] == [
-        "m3 asks for votes in term 3 but gets no majority",
-        "m2 elected in term 4 by m2 and m3, 12.5 s without a leader",
+    assert [row for row in rows(s.end(20)) if "without a leader" in row or "votes" in row] == [
+        "Raft: m3 asks for votes in term 3 but gets no majority",
+        "Raft: m2 becomes leader in term 4 with the votes of m2 and m3",
+        "  after 12.5 s without a leader",
     ]
 
 
@@ -365,11 +366,12 @@ def test_election_row_notes_that_a_cut_off_leader_still_acts_as_leader() -> None
     s.add(25, ev.SteppedDown("m1", 2, "no quorum heard in an election timeout"), cut)
 
     assert rows(s.end(30))[1:-1] == [
-        "! partition m1 from all others until the end",
+        "FAULT: partition m1 from all others",
         "  m1 cannot reach the quorum; m2 and m3 keep the quorum",
         "  starts before `steady`",
-        "m2 elected in term 3 by m2 and m3; m1 still acts as leader",
-        "m1 steps down: no quorum heard in an election timeout",
+        "Raft: m2 becomes leader in term 3 with the votes of m2 and m3",
+        "  m1 still acts as leader",
+        "Raft: m1 steps down as leader: no quorum heard in an election timeout",
     ]
 
 
@@ -383,10 +385,11 @@ def test_new_leader_waits_twice_as_long_for_a_node_that_has_not_registered() -> 
         s.node(17.3 + i / 2, name, "READY")
     s.down(46.3, "m1", 29.2, crash)
 
-    assert rows(s.end(60))[4:-1] == [
-        "m2 marks all 4 nodes UNKNOWN until they register",
-        "m2, m3 and w1 READY again",
-        "m1 marked DOWN: no contact with m2 for 29.2 s (random timeout 27 s to 33 s)",
+    assert rows(s.end(60))[5:-1] == [
+        "dispatcher: marks all 4 nodes UNKNOWN until they register with the new leader",
+        "dispatcher: marks m2, m3 and w1 READY again",
+        "dispatcher: marks m1 DOWN, as it has not registered with the new leader",
+        "  no contact with m2 for 29.2 s (random timeout 27 s to 33 s)",
     ]
 
 
@@ -395,9 +398,11 @@ def test_without_grace_the_limit_is_that_of_one_heartbeat() -> None:
     s.down(6, "w1", 4.7, s.crash(2, "w1"))
     s.down(40, "w2", 14.7, s.crash(26, "w2"))
 
-    assert [row for row in rows(s.end(60)) if "DOWN" in row] == [
-        "w1 marked DOWN: last heartbeat 4.7 s ago (random timeout 4.5 s to 5.5 s)",
-        "w2 marked DOWN: last heartbeat 14.7 s ago (random timeout 13.5 s to 16.5 s)",
+    assert [row for row in rows(s.end(60)) if "DOWN" in row or "timeout" in row] == [
+        "dispatcher: marks w1 DOWN, as its heartbeats have stopped",
+        "  last heartbeat 4.7 s ago (random timeout 4.5 s to 5.5 s)",
+        "dispatcher: marks w2 DOWN, as its heartbeats have stopped",
+        "  last heartbeat 14.7 s ago (random timeout 13.5 s to 16.5 s)",
     ]
 
 
@@ -430,10 +435,11 @@ def test_violated_property_gets_a_row_at_the_time_of_the_violation() -> None:
         Verdict("raft safety", FAIL, violations[0].describe("raft safety"), always=True, broken=tuple(violations))
     ]
 
-    assert rows(s.end(30))[-4:-1] == [
-        "✗ one vote a term: m3 voted for m2 and for m3 in term 3",
-        "m3 elected in term 3 by m1 and m3, 12.0 s without a leader",
-        "✗ state machine safety: index 18 differs; 2 more listed below",
+    assert rows(s.end(30))[-5:-1] == [
+        "VIOLATION: one vote a term: m3 voted for m2 and for m3 in term 3",
+        "Raft: m3 becomes leader in term 3 with the votes of m1 and m3",
+        "  after 12.0 s without a leader",
+        "VIOLATION: state machine safety: index 18 differs; 2 more listed below",
     ]
 
 
@@ -452,10 +458,11 @@ def test_surplus_containers_are_reported_with_their_nodes() -> None:
     s.exits(45.6, "web.1", "w1", ended, why="stopped", generation=1)
     s.task(45.7, "web.1", "SHUTDOWN", "w1", ended, desired="SHUTDOWN", generation=1)
 
-    assert rows(s.end(60))[6:-1] == [
-        "web 2/1: the old web.1 still runs on w1",
-        "! partition ends: w1 is reconnected",
-        "web 1/1, 40.6 s after the partition",
+    assert rows(s.end(60), everything=False)[5:-1] == [
+        "agent on w2: starts web.1",
+        "  still running as well: the old web.1 on w1",
+        "REPAIR: partition ends: w1 is reconnected",
+        "agent on w1: stops web.1",
     ]
 
 
@@ -466,8 +473,8 @@ def test_unplaced_task_is_reported_once_per_explanation() -> None:
         s.add(at, ev.TaskNotPlaced("web.2#1", "web.2", text))
 
     assert rows(s.end(5))[1:-1] == [
-        "web.1 and web.2 cannot be placed: no suitable node (a)",
-        "web.1 and web.2 cannot be placed: no suitable node (b)",
+        "scheduler: cannot place web.1 and web.2: no suitable node (a)",
+        "scheduler: cannot place web.1 and web.2: no suitable node (b)",
     ]
 
 
@@ -478,7 +485,11 @@ def test_many_placements_are_counted_by_node() -> None:
     for i, node in enumerate(["w1", "m1", "w2", "w1", "w2", "w1"], 1):
         s.add(1.02, ev.TaskPlaced(f"web.{i}#1", f"web.{i}", node, 3, 0, "", why), step)
 
-    assert rows(s.end(5))[2] == "6 web tasks → m1 1, w1 3, w2 2: fewest web tasks, 3 nodes tied"
+    assert rows(s.end(5))[3:6] == [
+        "scheduler: assigns 6 tasks of web to m1, w1 and w2",
+        "  6 web tasks → m1 1, w1 3, w2 2",
+        "  reason: fewest web tasks, 3 nodes tied",
+    ]
 
 
 def test_update_is_reported_by_the_tasks_that_run_the_new_spec() -> None:
@@ -495,11 +506,14 @@ def test_update_is_reported_by_the_tasks_that_run_the_new_spec() -> None:
         s.up(5.5 + i, f"web.{i}", f"w{i}", step)
     s.service(12, "web", 2, step, action="UPDATE", update=UpdateState.COMPLETED)
 
-    assert rows(s.end(20))[3:-1] == [
-        "> update web: image web:2; m1 answers in 10 ms",
-        "web.1 runs the new spec: 1 of 2",
-        "web.2 runs the new spec: 2 of 2",
-        "update of web completed, 7.0 s after the update command",
+    assert rows(s.end(20))[4:-1] == [
+        "operator: runs update web: image web:2",
+        "  m1 answers in 10 ms",
+        "agent on w1: stops web.1",
+        "agent on w1: starts web.1 with the new spec: 1 of 2",
+        "agent on w2: stops web.2",
+        "agent on w2: starts web.2 with the new spec: 2 of 2",
+        "orchestrator: completes the update of web",
     ]
 
 
@@ -520,7 +534,7 @@ def test_timeline_of_a_run_with_many_events_stays_short() -> None:
 
     texts = rows(s.end(70))
     assert len(texts) < 45
-    assert "! crash w1 for 5 s: power off (crash 1); s0 0/1, s1 0/1 and 38 more" in texts
+    assert "FAULT: w1 loses power for 5 s, and s0.1, s1.1 and 38 more with it (crash 1)" in texts
 
 
 def test_rejected_nodes_are_named_if_several_filters_rejected_some() -> None:
@@ -529,7 +543,7 @@ def test_rejected_nodes_are_named_if_several_filters_rejected_some() -> None:
     s.add(1, ev.TaskNotPlaced("web.1#1", "web.1", "no suitable node (x)", refusals))
 
     assert rows(s.end(2))[1:-1] == [
-        "web.1 cannot be placed: no suitable node (x)",
+        "scheduler: cannot place web.1: no suitable node (x)",
         "  filters: `ready` rejected w1; `resources` rejected m1, m2, m3 and 2 more",
     ]
 
@@ -547,7 +561,7 @@ def test_note_that_no_tasks_moved_back_names_only_nodes_that_were_unavailable() 
     s.node(9, "w1", "READY")
     s.node(9, "w2", "READY")
 
-    assert rows(s.end(10))[-1] == "end; no tasks were moved back to w1"
+    assert rows(s.end(10))[-1] == "the run ends; no tasks were moved back to w1"
 
 
 def test_joins_role_changes_and_removals_of_nodes_are_reported() -> None:
@@ -555,14 +569,17 @@ def test_joins_role_changes_and_removals_of_nodes_are_reported() -> None:
     join = s.step(5, "join", "w7", "as worker")
     s.add(5.01, created("w7", NodeState.UNKNOWN, NodeRole.WORKER, "CREATE"), join)
     s.add(5.1, created("w7", NodeState.READY, NodeRole.WORKER, "UPDATE"), join)
+    s.add(8, created("w7", NodeState.READY, NodeRole.WORKER, "UPDATE")._replace(desired_role=NodeRole.MANAGER))
     s.add(9, created("w7", NodeState.READY, NodeRole.MANAGER, "UPDATE"))
     s.add(20, created("w7", NodeState.READY, NodeRole.MANAGER, "REMOVE"))
 
     assert rows(s.end(30))[1:-1] == [
-        "> join w7: as worker; m1 answers in 10 ms",
-        "w7 READY for the first time",
-        "w7 is now a manager",
-        "w7 removed from the swarm",
+        "operator: runs join w7: as worker",
+        "  m1 answers in 10 ms",
+        "CA: accepts the worker join token of w7",
+        "dispatcher: marks w7 READY for the first time",
+        "role manager: sets the role of w7 to MANAGER",
+        "API: removes node w7",
     ]
     assert "w7" not in tables.node_ls(s.trace)
 
@@ -578,10 +595,10 @@ def test_crash_of_a_host_that_is_already_off_is_noted() -> None:
     s.add(6, fault_started("second", "crash", ("w1",), (), None, "power off"))
     s.add(9, fault_ended("first", "crash", ("w1",)))
 
-    assert [row for row in rows(s.end(10)) if row.startswith("!")] == [
-        "! crash w1 until the end: power off (first)",
-        "! crash w1 until the end: power off (second); already off",
-        "! crash (first) ends: w1 stays off because of another fault",
+    assert [row for row in rows(s.end(10)) if row.startswith(("FAULT", "REPAIR"))] == [
+        "FAULT: w1 loses power (first)",
+        "FAULT: w1 loses power (second); already off",
+        "REPAIR: crash (first) ends: w1 stays off because of another fault",
     ]
 
 
@@ -596,10 +613,11 @@ def test_global_service_does_not_recover_when_its_node_is_marked_down() -> None:
     down = s.down(19, "w1", 14, s.exits(5, "agent.w1", "w1", crash))
     s.task(19.01, "agent.w1", "RUNNING", "w1", down, desired="SHUTDOWN")
 
-    assert rows(s.end(30))[3:-1] == [
-        "! crash w1 until the end: power off; agent 2/3",
-        "  not detected yet: docker service ls shows 3/3",
-        "w1 marked DOWN: last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
+    assert rows(s.end(30))[4:-1] == [
+        "FAULT: w1 loses power, and agent.w1 with it",
+        "  docker service ls: agent 3 of 3 (1 stale)",
+        "dispatcher: marks w1 DOWN, as its heartbeats have stopped",
+        "  last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",
     ]
 
 
@@ -611,14 +629,14 @@ def test_removed_service_gets_no_docker_service_ls_note() -> None:
         timeline=[{"at": "10s", "crash": "w1", "for": "40s"}, {"at": "10s", "remove": "web"}],
     )
 
-    assert "docker service ls" not in swarmsim.story(swarmsim.run(scenario, seed=1))
+    assert "docker service ls" not in swarmsim.story(swarmsim.run(scenario, seed=1)).split("runs remove web")[1]
 
 
 # ---- columns ----------------------------------------------------------------------------------------------
 
 
 def heads(result: Result) -> list[str]:
-    return next(line.text for line in report.full_lines(result) if "seconds" in line.text).split()[1:]
+    return next(line.text for line in report.full_lines(result) if "what happened" in line.text).split()[1:-3]
 
 
 def test_managers_and_nodes_with_faults_get_columns_first() -> None:
@@ -626,7 +644,7 @@ def test_managers_and_nodes_with_faults_get_columns_first() -> None:
     s.crash(5, "w30")
     s.crash(6, "w17", entry="second")
 
-    assert heads(s.end(10)) == ["m1", "m2", "m3", "w1", "w2", "w17", "w30", "+33"]
+    assert heads(s.end(10)) == ["m1", "m2", "m3", "w1", "w2", "w3", "w4", "w5", "w17", "w30", "+30"]
 
 
 def test_long_host_names_lose_their_common_parts() -> None:
@@ -646,18 +664,20 @@ def test_cell_is_filled_on_a_change_and_blank_while_the_host_is_off() -> None:
     s.exits(5, "web.1", "w1", crash)
     s.down(19, "w1", 14, crash)
     s.node(25.1, "w1", "READY", s.back(25, "w1", crash))
-    lines = [line.text[:25].rstrip() for line in report.full_lines(s.end(30)) if line.text_start]
+    lines = [line.text[: line.text_start].rstrip() for line in report.full_lines(s.end(30)) if line.text_start]
 
     assert lines == [
-        "   0.000  L0    0    0",
-        "   0.000  │    │    │",
-        "   1.100  L0    1    1",
-        "   5.000  │    ×    │",
-        "          │         │",
-        "  19.000  │    D    │",
-        "  25.000  │    D0   │",
-        "  25.100  │     0   │",
-        "  30.000  L0    0    1",
+        " 0.000 s       L0   0   0",
+        " 0.000 s       │   │   │",
+        "               │   │   │",
+        " 1.100 s  2/2  L0   1   1",
+        " 5.000 s  1/2  │   ×   │",
+        "               │       │",
+        "19.000 s  1/2  │   D   │",
+        "               │       │",
+        "25.000 s  1/2  │   D0  │",
+        "25.100 s  1/2  │    0  │",
+        "30.000 s  1/2  L0   0   1",
     ]
 
 
@@ -668,5 +688,5 @@ def test_rejoined_host_has_only_the_role_of_its_new_node() -> None:
 
     text = report.story(swarmsim.run(scenario, seed=1))
 
-    assert "w2 marked DOWN" in text
-    assert "now a" not in text
+    assert "marks w2 DOWN" in text
+    assert "sets the role" not in text

@@ -76,7 +76,8 @@ def test_page_without_scripts_has_the_verdicts_and_the_timeline() -> None:
     assert "Are the replicas restored after a worker dies?" in text
     assert "web restored within 25s: after 19.4 s" in text
     assert result.again in text
-    assert "w1 marked DOWN: last heartbeat 16.4 s ago" in text
+    assert "dispatcher: marks w1 DOWN" in text
+    assert "last heartbeat 16.4 s ago" in text
 
 
 def test_lost_requests_appear_in_the_table_and_in_the_lanes() -> None:
@@ -111,7 +112,7 @@ def test_user_supplied_text_is_escaped() -> None:
     tags = [tag for tag, _ in elements.tags]
     assert tags.count("script") == 2  # the data and the page's own code
     assert "img" not in tags
-    assert f"steady: {evil} 12/12" in elements.text
+    assert f"runs create {evil}: 12" in elements.text
 
 
 def test_page_allows_only_its_own_script_and_loads_nothing() -> None:
@@ -235,7 +236,9 @@ def test_terms_and_containers_have_different_symbols_in_the_timeline() -> None:
 def test_timeline_of_a_join_shows_the_token_before_the_certificate() -> None:
     text = Elements(swarmsim.run("from-nothing").html()).text
 
-    assert text.index("the CA accepts the worker join token of w1") < text.index("w1 receives a worker certificate")
+    assert text.index("CA: accepts the worker join token of w1") < text.index(
+        "w1 gets a certificate for the role WORKER"
+    )
 
 
 def test_a_report_has_the_messages_of_its_own_run_or_none() -> None:

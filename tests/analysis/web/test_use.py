@@ -154,10 +154,10 @@ press(" "); say(byId("play").textContent);
 
     assert output == [
         "0.000 s",
-        "! crash w1 for 30 s: power off; web 10/12",
+        "FAULT: w1 loses power for 30 s, and web.2 and web.8 with it",
         "w1 goes down (power)",
         "a fault starts: crash w1 (power off) for 30 s",
-        "steady: web 12/12",
+        "steady: all replicas are running",
         "search",
         "60.000 s",
         "Pause",

@@ -28,6 +28,7 @@ from .notes import (
     StagePassed,
     StepNote,
     TaskStarted,
+    TaskStopped,
 )
 
 T = TypeVar("T")
@@ -41,7 +42,7 @@ MAX_SIMILAR_LINES, MAX_LINES = 4, 40
 #: Wider default windows for notes that trickle in from many nodes.
 WINDOW_BY_KIND: dict[type, Micros] = {
     **dict.fromkeys((NodeReady, ev.PeerDeclaredDead), 10_000_000),
-    **dict.fromkeys((TaskStarted, AddressSpread, ListedCount, ev.ContainerHealthChanged), 4_000_000),
+    **dict.fromkeys((TaskStarted, TaskStopped, AddressSpread, ListedCount, ev.ContainerHealthChanged), 4_000_000),
     StagePassed: 1_000_000,
 }
 #: The windows for the repetitions of a note, after its first line.
@@ -138,7 +139,7 @@ def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) ->
         key = (kind, note.root, note.key)
         group = open_groups.get(key)
         window = WINDOW_BY_KIND.get(kind, DEFAULT_WINDOW)
-        if kind is TaskStarted and (note.root or note.key):
+        if kind in (TaskStarted, TaskStopped) and (note.root or note.key):
             window = DEFAULT_WINDOW  # in an update or a loop, starts alternate with stops
         if group is not None and group.episode != episode:
             window = DEFAULT_WINDOW

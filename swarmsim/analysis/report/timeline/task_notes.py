@@ -57,7 +57,8 @@ def container_notes(history: History) -> Iterator[Note[Any]]:
         if type(event) is ev.ContainerExited:
             containers.pop(event.task, None)
             if event.why == "stopped":
-                yield Note(at, seq, TaskStopped(), history.roots[seq])
+                is_updating = history.services.by_name[event.service].is_updating(seq)
+                yield Note(at, seq, TaskStopped(), ANY_ROOT, event.service if is_updating else "")
             continue
         fact = TaskStarted(next(iter(containers.values()), ""), boot_times.get(event.task, 0))
         containers[event.task] = event.node

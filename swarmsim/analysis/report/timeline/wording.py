@@ -35,8 +35,16 @@ _OTHER_ACTORS: dict[type, str] = {
 def timeline_rows(
     history: History, verdicts: Sequence[Verdict], missing_data: Sequence[MissingData], with_details: bool = True
 ) -> list[NoteGroup[Any]]:
-    found = [*verdict_notes(history, verdicts), *collect_notes(history, missing_data)]
-    return group_notes([note for note in found if with_details or not isinstance(note.fact, _DETAILS)])
+    all_notes = [*verdict_notes(history, verdicts), *collect_notes(history, missing_data)]
+    groups = group_notes([note for note in all_notes if with_details or not isinstance(note.fact, _DETAILS)])
+    return [group for group in groups if with_details or not _is_plain_setup(group, history)]
+
+
+def _is_plain_setup(group: NoteGroup[Any], history: History) -> bool:
+    """Return whether the row only says which services the run begins with, as the header does."""
+    if group.kind is notes.StepNote and not group.first.event.entry:
+        return len(format_group(group, history, with_details=False)) == 1
+    return group.kind is ev.SteadyReached and not group.at
 
 
 def group_actor(group: NoteGroup[Any], history: History) -> str:
