@@ -695,7 +695,8 @@ class Convergence:
                 first, *others = first_reasons(unexcused)
                 return replace(verdict, seen=first, details=tuple(others), violations=unexcused)
         if expectation.waived:
-            return replace(verdict, state=PASS, seen=f"waived by the scenario; {seen}")
+            sentence = "the scenario waives the check `convergence`"
+            return replace(verdict, state=PASS, seen=f"waived by the scenario; {seen}", sentence=sentence)
         if self.converged_since is None and not (self.loop or self._churn or self._late):
             last = "the last fault or command" if self.bound.disturbed else "the start"
             headline = f"the swarm had not converged {format_length(end - self.bound.last_disturbance)} after {last}"
