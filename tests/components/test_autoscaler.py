@@ -49,7 +49,7 @@ def test_reports_name_the_component_as_the_cause() -> None:
     _, second = result.trace.of(ComponentCommand)
 
     assert "Autoscaler runs scale web to 8" in " ".join(report.split())
-    assert "after Autoscaler's scale command" in report
+    assert "8/8" in report.partition("runs scale web to 8")[2].partition("runs scale web to 2")[0]
     assert [link.text for link in chain(result.history, second.seq)] == [
         "the component Autoscaler runs scale web (to 2)"
     ]

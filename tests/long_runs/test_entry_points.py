@@ -202,8 +202,8 @@ def test_the_report_has_30_lines_and_ends_with_the_uptime(count: int, limit: str
     first_row = " ".join(lines[2:5])  # the ports share it
     assert re.match(r"port 8000[^%]* 96\.0\d% uptime · down 1 time, 1 h 54 min in total", first_row)
     assert re.search(r"96\.0\d% uptime \(port 80", lines[-1])
-    assert not re.search(r"\d h \d+ min \d|marked DOWN", " ".join(lines))
-    assert any("marked DOWN" in line.text for line in full_lines(result))
+    assert not re.search(r"\d h \d+ min \d|marks \w+ DOWN", " ".join(lines))
+    assert any(re.search(r"marks \w+ DOWN", line.text) for line in full_lines(result))
 
 
 def test_the_worst_outages_are_sorted_by_length() -> None:

@@ -29,7 +29,7 @@ def crash() -> Result:
     [
         ("w1", 25, ["marks w1 DOWN", "no heartbeat from w1", "w1 goes down (power)", "crash w1"]),
         ("w1", 60, ["marks w1 READY", "w1 restarts", "the fault ends: crash w1", "a fault starts: crash w1"]),
-        ("web", 60, ["the container of web", "marks w1 DOWN", "crash w1"]),
+        ("web", 60, ["agent starts web", "marks w1 DOWN", "crash w1"]),
         ("leader", 60, ["m1 is the leader"]),
     ],
 )
@@ -44,19 +44,19 @@ def test_the_chain_goes_back_to_the_fault(crash: Result, subject: str, at: int, 
 @pytest.mark.parametrize(
     ("name", "subject", "chain"),
     [
-        ("worker-crash", "web", ["starts the container", "marks w1 DOWN", "no heartbeat from w1", "crash w1"]),
+        ("worker-crash", "web", ["agent starts web", "marks w1 DOWN", "no heartbeat from w1", "crash w1"]),
         (
             "leader-crash",
             "leader",
             ["becomes leader", "asks for votes", "election timeout", "m1 goes down", "crash m1"],
         ),
         ("partition-leader", "leader", ["becomes leader", "asks for votes", "partition m1"]),
-        ("container-killed", "web", ["starts the container", "is FAILED", "code 137", "kill w1"]),
-        ("drain", "web", ["starts the container", "on w1 exits with code 143", "DRAIN", "drain w1"]),
+        ("container-killed", "web", ["agent starts web", "is FAILED", "code 137", "kill w1"]),
+        ("drain", "web", ["agent starts web", "on w1 exits with code 143", "DRAIN", "drain w1"]),
         ("scale", "web", ["exits with code 143", "to REMOVE", "scale web"]),
         ("situations/leader-demoted", "leader", ["becomes leader", "m1 steps down", "demote m1"]),
         ("situations/failed-update-rolled-back", "web", ["ROLLBACK_STARTED", "is FAILED", "update web"]),
-        ("situations/node-removed", "web", ["starts the container", "to ORPHANED", "remove_node w2"]),
+        ("situations/node-removed", "web", ["agent starts web", "to ORPHANED", "remove_node w2"]),
         ("incidents/etcd-13527-stalled-disk", "leader", ["becomes leader", "asks for votes", "disk m1 .stalled"]),
     ],
 )

@@ -43,14 +43,14 @@ def check_rows(result: swarmsim.Result) -> None:
     history, missing_data = result.history, find_missing_data(result)
     services = _most_affected(history)
     for room in (None, 10**6):
-        with_details = room is None or history.is_raft_only
+        is_exact = room is None or history.is_raft_only
         expected = []
-        for row in timeline_rows(history, result.verdicts, missing_data, with_details):
+        for row in timeline_rows(history, result.verdicts, missing_data, room is None):
             if row.kind is not MissedDeadline:
                 assert row.at == max(result.trace[note.seq].at for note in row.notes), row
                 assert len(set(map(type, row.events(history)))) == 1, row
             assert group_actor(row, history) or row.kind in WITHOUT_ACTOR, row
-            cells = [format_timestamp(row.at, " s") if with_details or row.at >= 3600e6 else f"{row.at / 1e6:.1f} s"]
+            cells = [format_timestamp(row.at, " s") if is_exact or row.at >= 3600e6 else f"{row.at / 1e6:.1f} s"]
             for name in services:
                 service, counts = history.services.by_name[name], history.replicas.of(name).counts
                 if service.stored.at(row.at):

@@ -237,7 +237,7 @@ def test_timeline_of_a_join_shows_the_token_before_the_certificate() -> None:
     text = Elements(swarmsim.run("from-nothing").html()).text
 
     assert text.index("CA: accepts the worker join token of w1") < text.index(
-        "w1 gets a certificate for the role WORKER"
+        "w3 get a certificate for the role WORKER"
     )
 
 

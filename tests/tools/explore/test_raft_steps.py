@@ -356,7 +356,7 @@ def test_raft_only_report_shows_terms_logs_and_members_but_no_swarm_state() -> N
     text = [" ".join(cells) for cells in page]
     assert "number: term · L leader F follower C candidate · × off" in text
     assert "0.000 s L2 F2 F2 m1 is the leader; the members are m1, m2, m3" in text
-    assert "1.100 s │ │ │ F2 Raft m1, m2 and m3 apply index 3: the members are m1, m2, m3, m4" in text
+    assert "1.150 s │ │ │ F2 Raft m1, m2 and m3 apply index 3: the members are m1, m2, m3, m4" in text
     assert "2.150 s F3 │ F3 F3 Raft m1 steps down as leader: higher term" in text
     assert "2.300 s │ │ │ │ Raft m2 commits index 4 of term 3" in text
     assert not [line for line in text if "READY" in line or "steady" in line]

@@ -184,7 +184,9 @@ class NoteCollector:
         is_cut_off = event.node in self.history.partitions.at(recorded.at).cut_off
         if is_cut_off not in self._dead.setdefault(event.peer, set()):
             self._dead[event.peer].add(is_cut_off)
-            self.add_note(recorded, event, str(is_cut_off), any_root=True)
+            peer = self.history.nodes.by_name.get(event.peer)
+            is_mistaken = peer is not None and peer.on.at(recorded.at)
+            self.add_note(recorded, event, event.node if is_mistaken else "", any_root=True)
 
     def _on_node_stopped(self, recorded: Recorded) -> None:
         """Note that a node is on but inactive, unless the answer to `docker swarm join` already gives the reason."""

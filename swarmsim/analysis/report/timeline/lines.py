@@ -43,7 +43,7 @@ MAX_SIMILAR_LINES, MAX_LINES = 4, 40
 WINDOW_BY_KIND: dict[type, Micros] = {
     **dict.fromkeys((NodeReady, ev.PeerDeclaredDead), 10_000_000),
     **dict.fromkeys((TaskStarted, TaskStopped, AddressSpread, ListedCount, ev.ContainerHealthChanged), 4_000_000),
-    StagePassed: 1_000_000,
+    **dict.fromkeys((StagePassed, ev.RoleTaken), 1_000_000),
 }
 #: The windows for the repetitions of a note, after its first line.
 REPEAT_WINDOW_BY_KIND: dict[type, Micros] = {

@@ -27,9 +27,9 @@ MIN_TEXT_WIDTH, MIN_NODES_WIDTH = 36, 17
 
 
 def timeline_lines(result: RunResult, missing_data: Sequence[MissingData], room: int | None) -> list[Line]:
-    """Return the timeline. With `room`, it takes at most that many lines, and a swarm's has no details or nodes."""
+    """Return the timeline. With `room`, it takes at most that many lines, and leaves out the details."""
     history = result.history
-    with_details = room is None or history.is_raft_only
+    with_details = room is None
     groups = timeline_rows(history, result.verdicts, missing_data, with_details)
     table = _Table(result, groups, with_details)
     shown: Collection[int] = range(len(groups))
@@ -50,6 +50,7 @@ class _Table:
 
     def __init__(self, result: RunResult, groups: Sequence[NoteGroup[Any]], with_details: bool) -> None:
         self.history, self.with_details = result.history, with_details
+        self.has_nodes = with_details or self.history.is_raft_only
         self.services = _most_affected(self.history)
         headings = ["time", *(_service_heading(name, result.scenario.stack.name) for name in self.services)]
         self.numbers = {group: self._numbers(group.at) for group in groups}
@@ -57,7 +58,7 @@ class _Table:
         self.actor_width = max(len(group_actor(group, self.history) or "who") for group in groups) + 2
         self.heading = self._align(headings)
         self.grid: NodeGrid | None = None
-        if with_details:
+        if self.has_nodes:
             free = page_width() - len(self.heading) - self.actor_width - MIN_TEXT_WIDTH
             self.grid = NodeGrid(self.history, result.scenario, max(MIN_NODES_WIDTH, free))
             self.heading += self.grid.align(self.grid.headings)
@@ -66,7 +67,7 @@ class _Table:
 
     def _numbers(self, at: Micros) -> list[str]:
         """Return the time, and the available and desired replicas of each service that exists then."""
-        cells = [format_timestamp(at, " s") if self.with_details or at >= UNITS["h"] else f"{at / 1e6:.1f} s"]
+        cells = [format_timestamp(at, " s") if self.has_nodes or at >= UNITS["h"] else f"{at / 1e6:.1f} s"]
         for name in self.services:
             service = self.history.services.by_name[name]
             available = self.history.replicas.of(name).counts[View.AVAILABLE].at(at)

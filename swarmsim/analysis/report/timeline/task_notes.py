@@ -21,8 +21,10 @@ def first_created_tasks(history: History) -> dict[str, int]:
     by_command: dict[int, list[str]] = {}
     for id, task in history.tasks.by_id.items():
         root = history.root(task.events[0].seq)
-        is_entry = type(root.event) is ev.StepSent and root.event.entry
-        if is_entry and root.event.verb in ("create", "scale", "deploy") and task.last.generation == 1:
+        if type(root.event) is not ev.StepSent or not root.event.entry or id in history.tasks.restarts:
+            continue
+        is_updating = history.services.by_name[task.last.service].is_updating(task.events[0].seq)
+        if root.event.verb in ("create", "scale", "deploy", "update") and not is_updating:
             by_command.setdefault(root.seq, []).append(id)
     first = min(by_command, default=0)
     return dict.fromkeys(by_command.get(first, ()), first)

@@ -95,7 +95,8 @@ def format_ready(group: NoteGroup[NodeReady], history: History) -> list[str]:
 
 
 def format_joined(group: NoteGroup[ev.NodeChanged], history: History) -> list[str]:
-    return [f"accepts the {group.key.lower()} join token of {_node_names(group)}"]
+    hosts = _join_sorted(fact.node.partition("~")[0] for fact in group.facts)  # `w1~2` is the second node of w1
+    return [f"accepts the {group.key.lower()} join token of {hosts}"]
 
 
 def format_removed(group: NoteGroup[NodeRemoved], history: History) -> list[str]:

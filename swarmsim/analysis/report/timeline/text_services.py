@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.stages import Stage
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, join_commas, natural_key
@@ -93,4 +94,6 @@ def format_update(group: NoteGroup[UpdateChanged], history: History) -> list[str
     if event.update is UpdateState.ROLLBACK_STARTED and event.image:
         text += f" to {event.image.partition('@')[0]}"
     is_complete = event.update in (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
-    return [text] if is_complete else [text, event.message]
+    if is_complete or history.actions[group.seq].stage is Stage.API:
+        return [text]
+    return [f"{text}, as a new task has failed", Detail(event.message)]

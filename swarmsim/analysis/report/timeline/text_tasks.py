@@ -38,18 +38,22 @@ def format_replaced(group: NoteGroup[RestartScheduled], history: History) -> lis
     old = for_count(task_count(group), "the old one has", "the old ones have")
     if not event.delay:
         text += f", to start once {old} stopped"
-    ends = dict.fromkeys(_describe_end(note.fact, history, note.at, group.is_repeat) for note in group.notes)
-    return [text + times_suffix(group, history), *[f"{old} ended as {end}" for end in ends if end][:2]]
+    is_new: dict[str, bool] = {}  # for each way in which an old task ended: whether it differs from the time before
+    for note in group.notes:
+        end, earlier = _describe_end(note.fact, history, note.at), history.tasks.restarts.get(note.fact.task)
+        if end:
+            is_known = group.is_repeat and earlier is not None and _describe_end(earlier, history, note.at) == end
+            is_new.setdefault(f"{old} ended as {end}", not is_known)
+    ends = [end if is_new[end] else Detail(end) for end in is_new]
+    return [text + times_suffix(group, history), *ends[:3]]
 
 
-def _describe_end(event: RestartScheduled, history: History, at: Micros, is_repeat: bool) -> str:
+def _describe_end(event: RestartScheduled, history: History, at: Micros) -> str:
     """Describe how the old task ended, if it did: `FAILED (task: non-zero exit (1))`."""
     old = history.tasks.by_id[event.task].at(at) if event.task in history.tasks.by_id else None
     if old is None or old.now <= TaskState.RUNNING:
         return ""
     error = with_short_digests(old.error.replace(f": {event.task}", ""))
-    if is_repeat and error.count(": ") > 4:  # each layer of Docker adds a prefix
-        error = ": ".join(["…", *error.split(": ")[-3:]])
     return f"{old.now.name} ({error})" if error else old.now.name
 
 
