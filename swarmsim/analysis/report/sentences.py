@@ -202,7 +202,6 @@ FIELD = re.compile(r"\{(\w+)(?::(\w))?\}")  # `{node}` or `{silent:s}`
 _OPTIONAL = re.compile(r"\[([^\[\]]*)\]")  # a part in brackets
 
 
-@cache
 def _template(kind: Any, action: StageAction | None = None) -> str:
     if kind in WRITES:
         change = action.change if action and action.change else StoreChange.OTHER
@@ -210,6 +209,7 @@ def _template(kind: Any, action: StageAction | None = None) -> str:
     return SENTENCES.get(kind) or " ".join([kind.__name__, *(f"[{name} {{{name}}}]" for name in kind._fields)])
 
 
+@cache
 def predicate(kind: Any, action: StageAction | None = None) -> str:
     """Return the template for one event of a class, without the stage as its subject."""
     return _FORMS.sub(r"\1", _template(kind, action))

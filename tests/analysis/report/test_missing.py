@@ -132,7 +132,7 @@ def test_replicas_without_a_task_are_explained_by_the_change_of_the_service() ->
 
 
 def test_a_service_with_all_its_replicas_is_explained_by_its_latest_event() -> None:
-    assert why(run({}, CRASH), 60).startswith("web at 60.0 s: the agent starts the container")
+    assert why(run({}, CRASH), 60).startswith("web at 60.0 s: the agent starts web.")
 
 
 def test_a_container_that_has_done_its_work_is_not_missing() -> None:

@@ -371,7 +371,7 @@ def test_election_row_notes_that_a_cut_off_leader_still_acts_as_leader() -> None
         "  starts before `steady`",
         "Raft: m2 becomes leader in term 3 with the votes of m2 and m3",
         "  m1 still acts as leader",
-        "Raft: m1 steps down as leader: no quorum heard in an election timeout",
+        "Raft: m1 steps down as leader: it no longer hears from a majority",
     ]
 
 
@@ -534,7 +534,7 @@ def test_timeline_of_a_run_with_many_events_stays_short() -> None:
 
     texts = rows(s.end(70))
     assert len(texts) < 45
-    assert "FAULT: w1 loses power for 5 s, and s0.1, s1.1 and 38 more with it (crash 1)" in texts
+    assert "FAULT: w1 loses power for 5 s, which takes down s0.1, s1.1 and 38 more (crash 1)" in texts
 
 
 def test_rejected_nodes_are_named_if_several_filters_rejected_some() -> None:

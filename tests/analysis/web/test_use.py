@@ -154,7 +154,7 @@ press(" "); say(byId("play").textContent);
 
     assert output == [
         "0.000 s",
-        "FAULT: w1 loses power for 30 s, and web.2 and web.8 with it",
+        "FAULT: w1 loses power for 30 s, which takes down web.2 and web.8",
         "w1 goes down (power)",
         "a fault starts: crash w1 (power off) for 30 s",
         "steady: all replicas are running",

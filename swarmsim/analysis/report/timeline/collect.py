@@ -57,9 +57,10 @@ def verdict_notes(history: History, verdicts: Sequence[Verdict]) -> list[Note[An
         notes.append(Note(first.at, first.seq, first._replace(text=text), key=first.property))
     for verdict in verdicts:
         if verdict.state == FAIL and verdict.deadline is not None and verdict.deadline <= history.end:
+            service = verdict.violations[0].service if verdict.violations else ""
             seq = bisect_right(history.trace.events, verdict.deadline, key=lambda recorded: recorded.at)
             notes.append(
-                Note(verdict.deadline, seq, kinds.MissedDeadline(verdict.name, verdict.line), key=verdict.name)
+                Note(verdict.deadline, seq, kinds.MissedDeadline(verdict.name, verdict.line, service), key=verdict.name)
             )
     return notes
 

@@ -61,6 +61,7 @@ class NotFired(NamedTuple):
 class MissedDeadline(NamedTuple):
     expectation: str
     line: int
+    service: str
 
 
 # ---- nodes and leaders -----------------------------------------------------------------------------------

@@ -24,6 +24,11 @@ from .notes import NodeDown, NodeReady, NodeRemoved, NodeUnknown
 #: without a heartbeat (dispatcher/period.go).
 HEARTBEAT_JITTER: Micros = 500_000
 GRACE_MULTIPLIER = 3
+#: Plain words for the reasons in `SteppedDown`. The trace keeps its own, because they are part of the digest.
+_STEP_DOWN_REASONS = {
+    "higher term": "a newer election has begun",
+    "no quorum heard in an election timeout": "it no longer hears from a majority",
+}
 
 
 def _join_sorted(names: Iterable[str]) -> str:
@@ -162,12 +167,15 @@ def _vote_refusals(group: NoteGroup[ev.BecameCandidate], history: History) -> li
         nodes.sort(key=natural_key)
         verb, reason = ("refuses", why) if len(nodes) == 1 else ("refuse", why.replace("itself", "themselves"))
         texts.append(f"{join_and(nodes, 5)} {verb}: {reason}")
-    return ["; ".join(texts)] if texts else []
+    if not texts:
+        return []
+    return ["; ".join(texts) if history.is_raft_only else Detail("; ".join(texts))]
 
 
 def format_stepped_down(group: NoteGroup[ev.SteppedDown], history: History) -> list[str]:
     gone = "" if history.nodes.leader.at(group.at) else gone_members(history.trace, group.seq)
-    return [*format_plain(group, history, term=""), *([gone] if gone else [])]
+    why = join_and([_STEP_DOWN_REASONS.get(fact.why, fact.why) for fact in group.facts])
+    return [*format_plain(group, history, term="", why=why), *([gone] if gone else [])]
 
 
 def format_overwritten(group: NoteGroup[LogOverwrite], history: History) -> list[str]:

@@ -48,7 +48,7 @@ def _unavailable_suffix(history: History) -> str:
     for setting in (Availability.DRAIN, Availability.PAUSE):
         names = [r.event.node for r in history.trace.of(ev.NodeChanged) if not r.at and r.event.availability is setting]
         if names:
-            out += f"; {join_and(names)} {'drained' if setting is Availability.DRAIN else 'paused'}"
+            out += f"; {join_and(names)} {'drained' if setting is Availability.DRAIN else 'paused'} from the start"
     return out
 
 
@@ -94,8 +94,13 @@ def format_violation(group: NoteGroup[Broken], history: History) -> list[str]:
 
 
 def format_deadline(group: NoteGroup[MissedDeadline], history: History) -> list[str]:
-    expectation, line = group.first
-    return [f"missed: {expectation}" + (f" (line {line})" if line else "")]
+    expectation, line, name = group.first
+    texts = [f"missed: {expectation}" + (f" (line {line})" if line else "")]
+    if service := history.services.by_name.get(name):
+        running = service.running.at(group.at)
+        if running > history.replicas.of(name).counts[View.AVAILABLE].at(group.at):
+            texts.append(f"{name} has {count_of(running, 'running container')}, including old or unavailable ones")
+    return texts
 
 
 # ---- timeline entries ------------------------------------------------------------------------------------
@@ -105,7 +110,7 @@ def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
     if group.key == INITIAL_CREATE_KEY:
         return _initial_creates(group)
     e, at, answer, draws = group.first
-    command = format_step(e) + label_suffix(e.entry, e.verb)
+    command = format_step(e).replace("x-sim", "new simulated behaviour") + label_suffix(e.entry, e.verb)
     is_forced_leave = e.verb == "leave" and e.variant == "force"
     gone_members_text = gone_members(history.trace, answer.seq) if answer is not None and is_forced_leave else ""
     return [
@@ -210,7 +215,9 @@ def _describe_fault(e: ev.FaultStarted, at: Micros, lost: Sequence[str], history
     if e.kind == "crash" and e.off == "power":
         nodes = join_and([f"the leader {node}" if node == leader else node for node in e.nodes], 6)
         text = f"{nodes} {for_count(len(e.nodes), 'loses', 'lose')} power{e.detail.removeprefix('power off')}{duration}"
-        return f"{text}, and {join_and(lost)} with {for_count(len(e.nodes), 'it', 'them')}" if lost else text
+        if len(lost) == len(e.nodes) == 1:
+            return f"{text}, and {lost[0]} with it"
+        return f"{text}, which takes down {join_and(lost)}" if lost else text
     text = f"{e.kind} {fault_targets(e, history)}{duration}" + (f": {e.detail}" if e.detail else "")
     if lost and not e.tasks:
         text += f", which makes {join_and(lost)} unavailable"

@@ -146,7 +146,7 @@ def format_not_placed(group: NoteGroup[TaskNotPlaced], history: History) -> list
     rejections = [f"`{name}` rejected {_refused_nodes(count, nodes)}" for name, count, nodes in event.refusals]
     text = sentence(group, history, holder="") + times_suffix(group, history)
     holder_notes = list(dict.fromkeys(fact.holder_explanation for fact in group.facts if fact.holder))
-    filters = [f"filters: {'; '.join(rejections)}"] if len(rejections) > 1 else []
+    filters = [Detail(f"filters: {'; '.join(rejections)}")] if len(rejections) > 1 else []
     # A group may have tasks of several services, whose constraints differ.
     first_notes = {service_of(note.fact.name): note for note in reversed(group.notes)}
     reasons = (explain_for_task(history, note.fact.task, note.at) for note in reversed(first_notes.values()))
