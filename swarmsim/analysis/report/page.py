@@ -173,6 +173,9 @@ def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief
     history = result.history
     warnings = _wrapped(f"warning: {text}" for text in overcommitted(result.scenario, history.trace))
     services = service_lines(history, result.scenario.services, missing_data, is_brief)
+    if history.without_leader and not history.worst_outage:
+        total = sum(min(until, history.end) - since for since, until in history.without_leader)
+        services += _wrapped([f"the cluster had no working leader for {format_run_time(total)} in total"])
     if result.state == "PASS" and history.worst_outage:  # otherwise the failure's block says it
         services += _wrapped(explain_probe_wait(history, history.worst_outage[0], result.container_specs))
     return _join_sections([[*services, *warnings], request_lines(history)])

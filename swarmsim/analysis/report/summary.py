@@ -102,14 +102,18 @@ def service_lines(
 
 
 def _outage_lines(history: History, name: str) -> list[str]:
-    """Describe the longest outage of a service, and its deepest if that is another."""
+    """Describe the longest outage of a service, and its lowest number of replicas."""
     outages = history.downtime[name].outages
     longest = max(outages, key=lambda outage: outage.length)
     deepest = min(outages, key=lambda outage: (outage.lowest, -outage.length))
     remarks = _outage_remarks(history, name)
-    if deepest is not longest:
-        remarks.append(f"at worst {OutageSummary.of(history, name, deepest).label('/')}")
-    subject = f"{name} was at {OutageSummary.of(history, name, longest).label('/')}"
+    worst = OutageSummary.of(history, name, deepest)
+    count = f"{deepest.lowest}/{deepest.desired}"
+    state = f"was at {count}"
+    if deepest is not longest or worst.at_lowest < longest.length:
+        state = "lacked replicas"
+        remarks.insert(0, f"was at its lowest, {count}, for {format_length(worst.at_lowest)}")
+    subject = f"{name} {state} for {format_length(longest.length)}{'' if longest.is_over else ', until the end'}"
     return [*time_lines(history, name, longest, subject), *wrap_each((f"{name} {text}" for text in remarks), "    ")]
 
 
@@ -214,7 +218,7 @@ def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, .
     outages = downtime.outages
     longest = max(outages, key=lambda outage: outage.length)
     worst = min(outages, key=lambda outage: outage.lowest)
-    remarks = [" + ".join(describe_parts(history, name, longest)), *_outage_remarks(history, name)]
+    remarks = [" + ".join(map(" ".join, describe_parts(history, name, longest))), *_outage_remarks(history, name)]
     down, degraded = (format_seconds(time) if time else "-" for time in (downtime.down, downtime.degraded))
     recovery = format_length(longest.length) if downtime.recovered else "never"
     return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery, "; ".join(remarks))

@@ -12,7 +12,7 @@ from ..history import History, ServiceOutage, View
 from ..history.missing import outage_phases, outage_statuses
 from ..history.reasons import Reason
 from ..history.step_function import Period
-from .columns import fill_lines, wrap_each
+from .columns import wrap_each
 
 #: A shorter wait for a health check's next probe is not explained.
 MIN_PROBE_WAIT = 10_000_000
@@ -21,17 +21,19 @@ WHOLE_SECONDS = 600_000_000
 
 
 def time_lines(history: History, name: str, period: ServiceOutage, subject: str) -> list[str]:
-    """Return a heading with the `subject`, and below it the sum of the period's phases."""
-    first, *others = describe_parts(history, name, period)
-    parts = fill_lines([f"  {first}", *(f"+ {part}" for part in others)], " ", indent="  ")
+    """Return a heading with the `subject`, and below it a line for each of the period's phases."""
+    lengths = describe_parts(history, name, period)
+    width = max((len(length) for length, _ in lengths), default=0)
+    parts = [f"  {length:>{width}}  {phrase}" for length, phrase in lengths]
     return [*wrap_each([f"Where the time went ({subject}):"]), *parts]
 
 
-def describe_parts(history: History, name: str, period: ServiceOutage) -> list[str]:
+def describe_parts(history: History, name: str, period: ServiceOutage) -> list[tuple[str, str]]:
+    """Return the length and the phrase of each phase."""
     phases = [(phase.phrase, phase.length) for phase in outage_phases(history, name, period)]
     parts = round_phases(phases, period.length) or phases
     format_part = format_length if period.length < WHOLE_SECONDS else format_run_time
-    return [f"{format_part(length)} {phrase}" for phrase, length in parts] or [format_length(0)]
+    return [(format_part(length), phrase) for phrase, length in parts]
 
 
 def round_phases(phases: list[tuple[str, Micros]], total: Micros) -> list[tuple[str, Micros]]:

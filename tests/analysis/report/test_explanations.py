@@ -62,7 +62,7 @@ def test_the_last_15_lines_have_the_line_of_the_file_both_causes_and_the_command
     assert "web.3 and web.4 were lost at 10.0 s, because of `crash m1, m2` (power off, for 60 s)." in text
     assert "For 71.0 s there was no leader, because of `crash m1, m2`." in text
     assert "only 1 of 3 managers was working, which is no quorum." in text
-    assert "web was at 1/4 for 72.6 s" in whole
+    assert "web was at its lowest, 1/4, for 72.6 s" in whole
     assert block[-2] == "again: swarmsim run q.yaml --seed 1"
     assert "hunter2" not in text
 

@@ -64,9 +64,7 @@ def _describe_state(e: BoundExpectation, q: Quantity, values: list[Any]) -> str:
         return f"{' or '.join(dict.fromkeys(values))} was the leader" if values[0] else "there was no leader"
     name = e.names[0] if len(e.names) == 1 else f"each of {join_and(e.names)}"
     if e.nodes is not None or e.per:
-        from .placement import describe_places
-
-        return f"{name} had {describe_wanted(e)} {describe_places(e)}"
+        return f"{name} had {describe_wanted(e)} {q.places}"
     if type(values[0]) is int:
         error = f" with the error `{e.error}`" if e.error else ""
         return f"{name} had {describe_wanted(e, (min(values), max(values)))}{error}"

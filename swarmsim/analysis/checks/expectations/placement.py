@@ -44,6 +44,7 @@ class PlacedContainers(LevelProperty):
             includes=partial(is_counted, e, history),
             service=e.names[0],
             holds_without=places.holds_without,
+            places=describe_places(e),
         )
         return [quantity]
 

@@ -25,6 +25,7 @@ class Quantity(NamedTuple):
     service: str = ""  # the service's name, if the value is a number of its containers
     #: Set if the containers are counted by place. Returns whether the condition holds without one on each given node.
     holds_without: Callable[[list[str]], bool] | None = None
+    places: str = ""  # where the containers are counted, such as `in each zone`, if not everywhere
 
 
 class Wording(NamedTuple):
