@@ -95,4 +95,4 @@ def offer_fault(result: RunResult) -> str:
     changes = (at for service in history.services.by_name.values() for at in service.running.times)
     at = min(max(changes, default=0), history.end * 3 // 4) // 1_000_000 + 1
     survive = "; `swarmsim survive` tries each failure" if scenario.stack.name else ""
-    return f"No fault was tried. To try one, add `--crash {node}@{at}s+60s`{survive}."
+    return f"No fault was injected. To try one, add `--crash {node}@{at}s+60s`{survive}."

@@ -231,7 +231,7 @@ def _outage_remarks(history: History, name: str) -> list[str]:
         total = format_length(downtime.total_down + downtime.total_degraded)
         remarks.append(f"had {len(downtime.outages)} outages, {total} in total")
     if not downtime.recovered and (why := describe_missing(history, name, history.end)):
-        remarks.append(f"at the end: {with_short_digests(why)}")
+        remarks.append(f"lacks replicas at the end: {with_short_digests(why)}")
     return remarks
 
 

@@ -101,7 +101,7 @@ def test_a_run_without_a_fault_offers_one_that_hits(tmp_path: Path, capsys: pyte
     stack = tmp_path / "site.yml"
     stack.write_text("services: {web: {image: 'web:1'}}")
     main(["run", str(stack), "--out", ""])
-    [fault] = re.findall(r"No fault was tried.*`--crash (\S+)`; `swarmsim survive`", capsys.readouterr().out)
+    [fault] = re.findall(r"No fault was injected.*`--crash (\S+)`; `swarmsim survive`", capsys.readouterr().out)
 
     assert main(["run", str(stack), "--out", "", "--crash", fault]) == 0
     assert "PASS: site_web had an outage of" in capsys.readouterr().out

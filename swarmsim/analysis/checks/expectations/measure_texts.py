@@ -39,7 +39,8 @@ def describe_level(e: BoundExpectation, quantities: list[Quantity], met_at: Micr
     is_range = type(values[0]) is int and len(set(counts_of(e))) > 1
     allowed = f"expected {format_counts(counts_of(e))}" if is_range else ""
     if e.within is None or e.is_moment:
-        return f"{state} {describe_timing(e)} ({allowed or 'as expected'})"
+        period = "" if e.until is None else " in the checked period,"
+        return f"{state}{period} {describe_timing(e)} ({allowed or 'as expected'})"
 
     low, high = map(format_run_time, e.within)
     limit = f"expected {low} to {high}" if e.within[0] else f"limit {high}"
