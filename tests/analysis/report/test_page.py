@@ -458,7 +458,7 @@ def test_surplus_containers_are_reported_with_their_nodes() -> None:
     s.exits(45.6, "web.1", "w1", ended, why="stopped", generation=1)
     s.task(45.7, "web.1", "SHUTDOWN", "w1", ended, desired="SHUTDOWN", generation=1)
 
-    assert rows(s.end(60), everything=False)[5:-1] == [
+    assert rows(s.end(60), everything=False)[4:-1] == [
         "agent on w2: starts web.1",
         "  still running as well: the old web.1 on w1",
         "REPAIR: partition ends: w1 is reconnected",

@@ -77,13 +77,13 @@ def test_rows_of_generated_scenarios_have_the_time_and_counts_of_their_last_even
 
 
 def test_a_create_shows_every_stage_and_one_commit() -> None:
-    assert actors(swarmsim.run("service-create"))[1:-1] == STAGES
+    assert actors(swarmsim.run("service-create"))[:-1] == STAGES
 
 
 def test_only_the_first_command_that_adds_tasks_shows_the_stages() -> None:
     names = actors(run(*({"at": f"{at}s", "scale": "web", "replicas": n} for at, n in ((10, 3), (20, 6), (30, 9)))))
 
-    assert names[4:13] == STAGES
+    assert names[3:12] == STAGES
     assert names.count("allocator") == names.count("Raft") == 1
 
 

@@ -55,7 +55,7 @@ class _Table:
         headings = ["time", *(_service_heading(name, result.scenario.stack.name) for name in self.services)]
         self.numbers = {group: self._numbers(group.at) for group in groups}
         self.widths = [max(map(len, column)) for column in zip(headings, *self.numbers.values(), strict=True)]
-        self.actor_width = max(len(group_actor(group, self.history) or "who") for group in groups) + 2
+        self.actor_width = max(map(len, ["who", *(group_actor(group, self.history) for group in groups)])) + 2
         self.heading = self._align(headings)
         self.grid: NodeGrid | None = None
         if self.has_nodes:

@@ -39,10 +39,10 @@ def format_swarm_ready(group: NoteGroup[ev.SwarmReady], history: History) -> lis
         return [f"{e.leader or 'nobody'} is the leader; the members are {', '.join(e.managers)}"]
     nodes = len(e.managers) + len(e.workers)
     readiness = "its only node is READY" if nodes == 1 else f"all {nodes} nodes are READY"
-    return [f"swarm ready: {e.leader} is the leader, {readiness}" + _unavailable_suffix(history)]
+    return [f"swarm ready: {e.leader} is the leader, {readiness}" + unavailable_suffix(history)]
 
 
-def _unavailable_suffix(history: History) -> str:
+def unavailable_suffix(history: History) -> str:
     """Name the nodes that are drained or paused from the start."""
     out = ""
     for setting in (Availability.DRAIN, Availability.PAUSE):

@@ -41,7 +41,9 @@ def timeline_rows(
 
 
 def _is_plain_setup(group: NoteGroup[Any], history: History) -> bool:
-    """Return whether the row only says which services the run begins with, as the header does."""
+    """Return whether the row only says how the run begins, as the header does. A leader matters only if it changes."""
+    if group.kind is ev.SwarmReady and not history.is_raft_only:
+        return len(history.nodes.leader.values) == 1 and not text_run.unavailable_suffix(history)
     if group.kind is notes.StepNote and not group.first.event.entry:
         return len(format_group(group, history, with_details=False)) == 1
     return group.kind is ev.SteadyReached and not group.at
