@@ -72,7 +72,7 @@ def test_counts_during_an_update_are_in_the_order_of_time_and_the_recovery_has_a
     text = "\n".join(texts(run(update, {"at": "16s", "crash": "w1", "for": "45s"}, deploy=deploy)))
 
     counts = [int(count) for count in re.findall(r"the new spec: (\d) of 6", text)]
-    times = [float(time) for time in re.findall(r"^ *(\d+\.\d) s  ", text, re.MULTILINE)]
+    times = [float(time) for time in re.findall(r"^ *(\d+\.\d) s +\d/6", text, re.MULTILINE)]
     assert counts == sorted(counts)
     assert counts[-1] == 6
     assert times == sorted(times)
