@@ -82,7 +82,8 @@ def test_counts_during_an_update_are_in_the_order_of_time_and_the_recovery_has_a
 @pytest.mark.slow
 @pytest.mark.parametrize("files", nightly.first(1, [FILES[::20], FILES]), ids=["some", "all"])
 def test_the_median_report_of_the_shipped_scenarios_has_at_most_35_lines(files: list[Path]) -> None:
-    lengths = [len(report_lines(swarmsim.run(file), "out/figure-1.svg")) for file in files]
+    """Each expectation also gets a line, which is not counted."""
+    reports = [report_lines(swarmsim.run(file), "out/figure-1.svg") for file in files]
 
-    assert median(lengths) <= 35
-    assert max(lengths) <= MAX_LINES
+    assert median(sum(not line.text.startswith("PASS  ") for line in lines) for lines in reports) <= 35
+    assert max(map(len, reports)) <= MAX_LINES

@@ -212,7 +212,7 @@ def test_an_error_in_the_file_keeps_its_line_beside_an_error_in_an_option(comman
 
     err = command("run wrong.yaml --crash w9@2s --crash m1@3s").err
 
-    assert [line.split()[0] for line in err.splitlines()] == ["--crash:", "wrong.yaml:3:"]
+    assert [line.split()[0] for line in err.splitlines() if line[0] != " "] == ["--crash:", "wrong.yaml:3:"]
 
 
 @pytest.mark.parametrize("image", ["api:${TAG:?}", "api${TAG}"])
