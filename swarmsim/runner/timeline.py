@@ -126,9 +126,6 @@ class ConditionWatcher(Protocol):
     nodes: dict[str, str]  # entry label -> the node named in the event that it waited for
     since: Micros  # when an entry most recently started to wait
 
-    @property
-    def awaits_node_view(self) -> bool: ...
-
     def wait(self, entry: TimelineEntry) -> simpy.Event: ...
 
     def give_up(self, bound: str) -> None: ...

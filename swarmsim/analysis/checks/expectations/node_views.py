@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.node_views import BEHIND, CAUGHT_UP, NOT_RUNNING
+from swarmsim.analysis.history.node_views import ALIVE, BEHIND, CAUGHT_UP, DEAD, NOT_RUNNING
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import HostCrashed
 from ..related import Disturbance, to_reachability
@@ -59,5 +59,8 @@ def _to_gossip(name: str, history: History, disturbance: Disturbance, change: Mi
     if getattr(disturbance.action.event, "verb", "") in ("promote", "demote"):
         return False  # gossip belongs to the engine, which keeps running
     before, now = (history.node_views.beliefs(name, at).items() for at in (change - 1, change))
+    is_back = disturbance.is_end and getattr(disturbance.action.event, "off", "") and name in _involved(disturbance)
+    if is_back and any((observer, DEAD) in now for observer, belief in before if belief == ALIVE):
+        return False  # a node is declared dead because it was off, even if it is starting again by then
     nodes = {name, *(observer for observer, _ in before ^ now)}
     return disturbance.disturbs.affects_nodes and not nodes.isdisjoint(_involved(disturbance))
