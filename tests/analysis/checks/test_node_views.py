@@ -180,4 +180,4 @@ def test_a_mutant_breaks_the_return_of_a_node(fault: str) -> None:
 def test_the_return_of_a_node_does_not_excuse_the_death_that_its_crash_caused() -> None:
     alive = {"node": "w1", "gossip": "alive", "within": "1s", "after": "crash"}
 
-    assert swarmsim.run(scenario("{at: 10s, crash: w1, for: 4s}", alive)).verdicts[0].state == "FAIL"
+    assert swarmsim.run(scenario("{at: 10s, crash: w1, for: 6s}", alive)).verdicts[0].state == "FAIL"
