@@ -46,7 +46,9 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "undisturbed": verdict.undisturbed,
         "violates": verdict.violates,
         "caveat_kind": verdict.caveat_kind,
-        "explanation": verdict.explanation,
+        "explanation": verdict.explanation[:3] if verdict.explanation else None,
+        "summary": verdict.explanation.summary if verdict.explanation else "",
+        "sentence": verdict.sentence,
         "hidden_from": verdict.hidden_from,
         "note": verdict.note,
     }
@@ -55,6 +57,8 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
 def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
     """Reverse `verdict_to_json`. Keys that were added later must be optional, so that older traces still open."""
     headline, details, causes = data.get("explanation") or ("", (), ())
+    summary = str(data.get("summary", ""))
+    explanation = Explanation(str(headline), tuple(map(str, details)), tuple(map(str, causes)), summary)
     return Verdict(
         name=str(data["name"]),
         state=State(data["state"]),
@@ -71,7 +75,8 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         undisturbed=bool(data.get("undisturbed")),
         violates=str(data.get("violates", "")),
         caveat_kind=str(data.get("caveat_kind", "")),
-        explanation=Explanation(str(headline), tuple(map(str, details)), tuple(map(str, causes))) if headline else None,
+        explanation=explanation if headline else None,
+        sentence=str(data.get("sentence", "")),
         hidden_from=None if data.get("hidden_from") is None else int(data["hidden_from"]),
         note=str(data.get("note", "")),
     )
