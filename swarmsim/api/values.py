@@ -7,7 +7,10 @@ durations instead, which `compose.units` parses.
 
 from __future__ import annotations
 
+import os
 import re
+import warnings
+from datetime import timedelta
 from fractions import Fraction
 from functools import lru_cache
 from typing import Any, TypeGuard
@@ -16,6 +19,8 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.text import truncate
 
 Micros = int
+#: A duration as a Python caller gives it, such as `"30s"` or `timedelta(seconds=30)`.
+Duration = str | timedelta
 
 #: The units of a duration, in the order in which they must appear.
 UNITS: dict[str, Micros] = {
@@ -41,6 +46,7 @@ _PART = re.compile(r"(\d{1,18}(?:\.\d{1,18})?)(us|ms|s|m|h|d|w|y)", re.ASCII)  #
 _DURATION = re.compile(rf"(?:{_PART.pattern})+", re.ASCII)
 _NUMBER = re.compile(r"\d+(\.\d+)?", re.ASCII)
 _TYPED_UNIT = re.compile(r"(?<=\d)\s*([A-Za-z]+)(?:\s+(?=\d))?")  # with the spaces that separate it from numbers
+_COMPUTED = re.compile(r"(\d{1,18}(?:\.\d{1,30})?(?:e-\d{1,3})?)(us|ms|s|m|h|d|w|y)", re.ASCII)  # as in f"{1 / 3}s"
 _MONTHS = re.compile(r"(\d{1,6}(?:\.\d{1,6})?)(M|(?i:mos?|mons?|months?))", re.ASCII)
 
 
@@ -53,12 +59,46 @@ def parse_duration(text: Any) -> Micros:
     return _parse_text(text)
 
 
-def as_micros(duration: Micros | str) -> Micros:
-    """Return a duration that a user's component gives either as text, such as `15s`, or in microseconds."""
+def read_duration(value: object, argument: str) -> Micros:
+    """Read a `Duration` from a Python caller. A computed one, such as `f"{1 / 3}s"`, is rounded to a microsecond."""
+    value = plain_value(value)
+    if isinstance(value, str) and (computed := _COMPUTED.fullmatch(value)):
+        return round(Fraction(computed[1]) * UNITS[computed[2]])
     try:
-        return _parse_text(duration) if isinstance(duration, str) else duration
+        return parse_duration(value)
     except ValueError as error:
-        raise SwarmsimError(f"a component gave an invalid duration: {error}") from None
+        raise SwarmsimError(f"{argument}: {error}") from None
+
+
+def as_micros(duration: Micros | Duration) -> Micros:
+    """Return a duration that a user's component gives either as a `Duration`, such as `15s`, or in microseconds."""
+    if type(duration) is int:
+        return duration
+    plain: Micros | str = plain_value(duration)
+    return read_duration(plain, "a component gave an invalid duration") if isinstance(plain, str) else plain
+
+
+def warn_about_unit(value: object, subject: str, stacklevel: int = 3) -> None:
+    """Warn if a bare number, which means microseconds, is so small that it was probably meant as seconds."""
+    number = plain_value(value)
+    if is_number(number) and 0 < number < UNITS["ms"]:
+        advice = f'write it with a unit, such as "{number:g}s"'
+        warnings.warn(f"{subject}: the number {number:g} means microseconds; {advice}", stacklevel=stacklevel)
+
+
+def plain_value(value: Any) -> Any:
+    """Convert paths, `timedelta` and NumPy's values to what a YAML file would have, also inside lists and dicts."""
+    kind = type(value)
+    if kind is dict:
+        return {plain_value(key): plain_value(item) for key, item in value.items()}
+    if kind in (list, tuple):
+        return kind(map(plain_value, value))
+    if isinstance(value, timedelta):
+        return format_duration(value // timedelta(microseconds=1))
+    if kind.__module__ == "numpy" and hasattr(value, "tolist"):
+        is_duration = value.dtype.kind == "m"  # in nanoseconds, it would become a bare number
+        return plain_value((value.astype("timedelta64[us]") if is_duration else value).tolist())
+    return os.fspath(value) if hasattr(kind, "__fspath__") else value
 
 
 def _short_form(text: str) -> str:
