@@ -32,6 +32,9 @@ from . import _compat
 from .version import __version__
 
 if TYPE_CHECKING:
+    from . import components as components
+    from . import machine as machine
+    from .analysis import plots as plots
     from .analysis.report.page import story
     from .errors import ScenarioError, SwarmsimError
     from .runner.interactive import Cluster
@@ -73,7 +76,7 @@ _DEFINED_IN = {
 _compat.install()
 
 
-def __getattr__(name: str) -> Any:
+def _import_name(name: str) -> Any:
     if name in _DEFINED_IN:
         return getattr(import_module(f".{_DEFINED_IN[name]}", __name__), name)
     # Public modules are available after a plain `import swarmsim`, also under their old names.
@@ -82,5 +85,9 @@ def __getattr__(name: str) -> Any:
     raise AttributeError(f"module 'swarmsim' has no attribute {name!r}")
 
 
+if not TYPE_CHECKING:  # or a type checker would accept every misspelled name
+    __getattr__ = _import_name
+
+
 def __dir__() -> list[str]:
-    return sorted(__all__)
+    return sorted([*__all__, "components", "plots"])

@@ -90,7 +90,8 @@ ALIASES = {
     "schema.ServiceWords": "ServiceExpectation",
     "schema.SwarmWords": "SwarmConfig",
     "schema.ViolatesWords": "ViolatesExpectation",
-    # Attributes of a class, and keyword arguments of a function. Their owner is decorated with `accepts_old_names`.
+    # Attributes of a class, and keyword arguments of a function. Their owner is decorated with `accepts_old_names`,
+    # or looks them up with `renamed_in`.
     "Cluster.all_names": "names",
     "Cluster.ask": "send",
     "Cluster.begun": "initialized",

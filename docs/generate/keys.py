@@ -43,7 +43,12 @@ def key_table(model: type[BaseModel], without: Container[str] = (), defaults: Ma
     `defaults` gives, by key, the defaults that are applied outside the model.
     """
     rows = [
-        (f"`{key}`", _values(field), _default(field, (defaults or {}).get(key)), linked(field.description or ""))
+        (
+            f"`{key}`",
+            values_text(field),
+            default_text(field, (defaults or {}).get(key)),
+            linked(field.description or ""),
+        )
         for key, field in sorted(keys_of(model).items(), key=lambda item: not item[1].is_required())
         if key not in without
     ]
@@ -84,7 +89,7 @@ def _alternatives(schema: Mapping[str, Any]) -> list[str]:
     return [_JSON_TYPES.get(name, name) for name in ([types] if isinstance(types, str) else types)]
 
 
-def _values(field: FieldInfo) -> str:
+def values_text(field: FieldInfo) -> str:
     annotation = field.rebuild_annotation()
     kind = _kind(annotation)
     return kind.name if kind else schema_values(TypeAdapter(annotation).json_schema())
@@ -96,7 +101,7 @@ def _kind(annotation: Any) -> _Kind | None:
     return _KINDS.get(annotation.func.__name__) if hasattr(annotation, "func") else None
 
 
-def _default(field: FieldInfo, given: Any) -> str:
+def default_text(field: FieldInfo, given: Any) -> str:
     if field.is_required():
         return "required"
     value = field.get_default(call_default_factory=True) if given is None else given

@@ -7,7 +7,7 @@ from copy import deepcopy
 from dataclasses import replace
 from typing import Any
 
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import Micros, format_duration, plain_value
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.files.writer import relocate_paths
 from swarmsim.scenario.language.problems import ProblemCollector
@@ -48,7 +48,8 @@ class LiveActions:
             raise SwarmsimError(f'an action must be a mapping such as {{"crash": "w1"}}, not {describe_value(action)}')
         if "at" in action:
             raise SwarmsimError("an action takes effect immediately; remove `at`, and advance the simulation first")
-        data = {"at": format_duration(self.cluster.env.now), **deepcopy(dict(action)), "live": True}
+        settings = {key: _copy_setting(key, value) for key, value in action.items()}
+        data = {"at": format_duration(self.cluster.env.now), **settings, "live": True}
         self.known()  # called for its side effect: the reader must see the current roles and labels
         entry = self._read(data)
         if entry.action.uses_digests and not self.cluster.spec.digests:
@@ -142,6 +143,16 @@ class LiveActions:
 
 
 _REWRITTEN_KEYS = ("timeline", "expect", "duration", "stop_at", "seed")
+
+
+def _copy_setting(key: str, value: Any) -> Any:
+    """Return a setting as plain data that the caller cannot change later."""
+    if callable(value) and hasattr(value, "__name__"):
+        raise SwarmsimError(f"`{key}` needs a value, not a function; call it, as in {value.__name__}()")
+    try:
+        return deepcopy(plain_value(value))
+    except (TypeError, RecursionError):  # an iterator, or an object of the running simulation
+        raise SwarmsimError(f"`{key}` takes only plain values, such as names, numbers and lists of them") from None
 
 
 def _must_resolve_now(selector: Any) -> bool:

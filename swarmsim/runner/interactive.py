@@ -18,14 +18,17 @@ import os
 from collections.abc import Callable, Generator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from types import UnionType
+from typing import TYPE_CHECKING, Any, SupportsIndex
 
-from swarmsim._compat import accepts_old_names
+import simpy
+
+from swarmsim._compat import renamed_in
 from swarmsim.analysis.checks.verdict import Verdict
 from swarmsim.analysis.report import raft_state, tables
 from swarmsim.analysis.report.why import placement_or_causes
 from swarmsim.api.specs import ClusterSpec, Platform
-from swarmsim.api.values import Micros, parse_duration
+from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration, warn_about_unit
 from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import replace_file
 from swarmsim.scenario.faults.base import HostFault
@@ -42,12 +45,21 @@ from swarmsim.trace.events import StepSent
 from swarmsim.world.cluster import HostSpec
 from swarmsim.world.sim.links import Normal
 from .live import Simulation
+from .method_calls import must_be_called
 from .replay import adjust_session
 from .result import Result
+from .verb_methods import Selector, VerbMethods
 
 if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
     from swarmsim.analysis.web import Page
     from swarmsim.swarm.raft.raft import RawNode
+    from swarmsim.swarm.store import MemoryStore
+    from swarmsim.trace.recorder import Trace
+    from swarmsim.world.node import SwarmNode
+    from swarmsim.world.sim.container import Container
+    from swarmsim.world.sim.host import Host
     from .timeline import EntryState
 
 #: How often `run_until` evaluates its condition.
@@ -57,10 +69,11 @@ ProcessGenerator = Generator[Any, Any, Any]
 
 #: Settings that are top-level keys of a scenario. All other settings are keys of its `cluster:`.
 _TOP_LEVEL_KEYS = ("without", "components", "checks", "env")
+#: Released names that still work, but that completion and `help` do not offer.
+_HIDDEN_NAMES = {"run": "_run_to", "settings": "_settings", **renamed_in("Cluster")}
 
 
-@accepts_old_names
-class Cluster:
+class Cluster(VerbMethods):
     """A swarm that runs while you act on it.
 
     `managers` and `workers` are numbers (3 each by default) or lists of names. `settings` are the other keys of a
@@ -73,8 +86,8 @@ class Cluster:
 
     def __init__(
         self,
-        managers: int | Sequence[str] | None = None,
-        workers: int | Sequence[str] | None = None,
+        managers: SupportsIndex | Sequence[str] | None = None,
+        workers: SupportsIndex | Sequence[str] | None = None,
         seed: int | None = None,
         *,
         scenario: Scenario | str | os.PathLike[str] | None = None,
@@ -83,6 +96,8 @@ class Cluster:
     ) -> None:
         if _looks_like_a_scenario(managers):
             raise SwarmsimError("`managers` is a number or a list of names; for a scenario, write scenario=...")
+        managers, workers, seed, gossip, settings = plain_value((managers, workers, seed, gossip, settings))
+        _check_type("gossip", gossip, int | None, "True or False")
         self._overrides = {key: settings.pop(key) for key in list(settings) if _is_override(key, settings[key])}
         data = _to_scenario_data({"managers": managers, "workers": workers, **settings}, seed)
         if scenario is None:
@@ -106,22 +121,26 @@ class Cluster:
             self._check_exportable()
         self.simulation = Simulation(adjust_session(initial, seed), seed, gossip=gossip, overrides=self._overrides)
 
-    def __getattr__(self, name: str) -> Any:
-        """Provide the faults and steps, and the attributes of the simulated cluster, such as `trace` and `hosts`."""
+    def _undeclared_attribute(self, name: str) -> Any:
+        """Provide hidden names, the simulated cluster's attributes, and verbs whose methods are not generated yet."""
         if name in VERBS:
-            act = partial(self.do, name)
-            act.__doc__ = VERBS[name].__doc__
-            return act
+            return partial(self.do, name)
         if name == "simulation" or name.startswith("__"):
             raise AttributeError(name)
+        if name in _HIDDEN_NAMES:
+            return getattr(self, _HIDDEN_NAMES[name])
         if hasattr(self.simulation.cluster, name):
             return getattr(self.simulation.cluster, name)
-        suggestion = "" if name.startswith("_") else closest_match(name, dir(self))
-        raise AttributeError(f"a cluster has no `{name}`" + (f"; did you mean `{suggestion}`?" if suggestion else ""))
+        first_word = name.partition("_")[0]  # as in `create_service`
+        suggestion = closest_match(name, dir(self), cutoff=0.75) or closest_match(first_word, dir(self), cutoff=1)
+        hint = f"did you mean `{suggestion}`?" if suggestion else "see help(swarmsim.Cluster)"
+        raise AttributeError(f"a cluster has no `{name}`; {hint}")
+
+    if not TYPE_CHECKING:  # or a type checker would accept every misspelled name
+        __getattr__ = _undeclared_attribute
 
     def __dir__(self) -> list[str]:
-        inner = [name for name in dir(self.simulation.cluster) if not name.startswith("_")]
-        return sorted({*super().__dir__(), *inner, *VERBS})
+        return sorted(name for name in {*super().__dir__(), *VERBS} if not name.startswith("_"))
 
     # -- time --
     @property
@@ -134,20 +153,28 @@ class Cluster:
         """Seconds since the swarm was ready."""
         return self.simulation.now / 1e6
 
-    def run_for(self, duration: str) -> None:
-        """Advance the simulation by a duration such as "30s"."""
-        self.simulation.advance(_duration(duration))
+    def run_for(self, duration: Duration) -> None:
+        """Advance the simulation by a duration such as "30s", or by a `timedelta`."""
+        self.simulation.advance(read_duration(duration, "`duration`"))
         self.simulation.check_running()
 
     step = run_for  # the name that `ServedSwarm` and `swarmsim inject` use
 
-    def run_until(self, condition: Callable[[], bool], within: str = "10m") -> float:
+    def _run_to(self, until: Any) -> None:
+        """Advance to a time since the start, or to a SimPy event. A bare number means microseconds."""
+        warn_about_unit(until, "run")
+        until = plain_value(until)
+        if not (until is None or is_number(until) or isinstance(until, simpy.Event)):
+            until = read_duration(until, "`until`")
+        self.simulation.cluster.run(until)
+
+    def run_until(self, condition: Callable[[], object], within: Duration = "10m") -> float:
         """Run until `condition()` is true, and return the elapsed seconds. Raise `SwarmsimError` after `within`."""
         if not callable(condition):
             raise SwarmsimError("the condition must be a function; write lambda: swarm.running('web') == 6")
         simulation = self.simulation
         started = simulation.now
-        limit = started + _duration(within)
+        limit = started + read_duration(within, "`within`")
         while not condition():
             if simulation.now >= limit:
                 raise SwarmsimError(f"the condition did not hold within {within}")
@@ -156,17 +183,17 @@ class Cluster:
         return (simulation.now - started) / 1e6
 
     # -- your own SimPy processes --
-    def process(self, generator: ProcessGenerator) -> Any:
+    def process(self, generator: ProcessGenerator) -> simpy.Process:
         """Add a SimPy process and return it. Inside it, `yield swarm.sleep("10s")` and `yield swarm.crash("w1")`."""
         if not isinstance(generator, Generator):
             raise SwarmsimError("a process is a generator; write swarm.process(autoscaler(swarm)), with `yield` in it")
         return self.simulation.env.process(generator)
 
-    def sleep(self, duration: str) -> Any:
+    def sleep(self, duration: Duration) -> simpy.Timeout:
         """Return a SimPy timeout for a process to yield."""
         if self.simulation.env.active_process is None:
             raise SwarmsimError(f"`sleep` is for processes; outside of one, write swarm.run_for({duration!r})")
-        return self.simulation.env.timeout(_duration(duration))
+        return self.simulation.env.timeout(read_duration(duration, "`duration`"))
 
     def _perform(self, steps: ProcessGenerator) -> Any:
         """Carry out an action and return its value. Inside a process, return a process to yield instead."""
@@ -188,7 +215,10 @@ class Cluster:
         `swarm.do("crash", "one of workers", for_="30s")` is `{crash: one of workers, for: 30s}` in a scenario file, and
         the same as `swarm.crash("one of workers", for_="30s")`.
         """
+        _check_type("verb", verb, str, 'a name such as "crash"')
         settings = {key.rstrip("_"): value for key, value in kwargs.items() if value is not None}
+        if "x_sim" in settings:
+            settings["x-sim"] = settings.pop("x_sim")
         if verb == "deploy":
             target = self._relative_to_scenario(target)
         return self._perform(self._act({verb: target, **settings}))
@@ -226,12 +256,19 @@ class Cluster:
         return os.fspath(path) if folder == Path() or os.path.isabs(path) else relative_path(os.fspath(path), folder)
 
     def create(
-        self, name: str, image: str | None = None, replicas: int | None = None, via: str | None = None, **compose: Any
+        self,
+        name: str,
+        image: str | None = None,
+        replicas: SupportsIndex | None = None,
+        via: str | None = None,
+        **compose: Any,
     ) -> Any:
         """Run `docker service create`. `compose` holds the keys of a Compose service (`deploy`, `ports`, `x_sim` ...).
 
         Without an image, this creates a service that the scenario or an earlier call has defined.
         """
+        _check_type("image", image, str | None, 'a name such as "nginx:1.27"')
+        _check_type("replicas", replicas, int | float | str | None, "a number")
         step_keys = [field.alias or key for key, field in VERBS["create"].model_fields.items()]
         settings = {key: compose.pop(key) for key in step_keys if key in compose}
         service = {"x-sim" if key == "x_sim" else key: value for key, value in compose.items()}
@@ -241,35 +278,24 @@ class Cluster:
             service["deploy"] = {**service.get("deploy", {}), "replicas": replicas}
         return self.do("create", name, service=service or None, via=via, **settings)
 
-    def scale(self, name: str, replicas: int, via: str | None = None, **settings: Any) -> Any:
-        """Run `docker service scale`."""
-        return self.do("scale", name, replicas=replicas, via=via, **settings)
-
-    def join(self, name: Any, role: str | None = None, via: str | None = None, **settings: Any) -> Any:
-        """Run `docker swarm join` on a new host, or on one that is in no swarm. `role` is `worker` or `manager`."""
-        return self.do("join", name, **{"as_": role, "via": via, **settings})
-
-    def availability(self, node: str, value: str, via: str | None = None, **settings: Any) -> Any:
+    def availability(self, node: Selector, value: str, via: str | None = None, **settings: Any) -> Any:
         """Run `docker node update --availability active|pause|drain`."""
         verbs = {"active": "activate", "pause": "pause", "drain": "drain"}
-        if value not in verbs:
+        if str(value) not in verbs:
             raise SwarmsimError(f"`{value}` is not a valid availability; write {', '.join(verbs)}")
         return self.do(verbs[value], node, via=via, **settings)
 
-    def crash(self, node: Any, how: str | None = None, for_: str | None = None, **settings: Any) -> Any:
-        """Cut the host's power (`how="power"`, the default), or kill only its engine (`how="process"`)."""
-        return self.do("crash", node, how=how, for_=for_, **settings)
-
     def heal(self, host: str | None = None) -> Any:
         """End the faults that have no duration: all of them, or those that affect one host."""
+        _check_type("host", host, str | None, "the name of one host")
         return self._perform(self._heal(host))
 
     def _heal(self, host: str | None) -> ProcessGenerator:
         yield self.simulation.heal(host)
 
-    def start(self, node: Any) -> Any:
+    def start(self, node: Selector) -> Any:
         """Start hosts that are off, given as a name, list, range or group. Other hosts of the same fault stay off."""
-        parts = flatten(_as_user_error(lambda: parse_nodes(node, self.simulation.known)))
+        parts = flatten(_as_user_error(lambda: parse_nodes(plain_value(node), self.simulation.known)))
         if not all(hasattr(part, "names") for part in parts):
             raise SwarmsimError(f"`start` needs names of nodes, a range or a group, not {describe_value(node)}")
         return self._perform(self._start([name for part in parts for name in part.names]))
@@ -296,28 +322,68 @@ class Cluster:
         yield simulation.end(faults)
 
     # -- state --
+    @must_be_called
+    def leader(self) -> str | None:
+        """Return the name of the running manager that leads in the highest term, or None."""
+        return self.simulation.cluster.leader()
+
+    @property
+    def managers(self) -> list[str]:
+        """The names of the managers, including those that are off."""
+        return self.simulation.cluster.managers
+
+    @property
+    def workers(self) -> list[str]:
+        """The names of all hosts that are not managers."""
+        return self.simulation.cluster.workers
+
+    @property
+    def names(self) -> list[str]:
+        """The names of all hosts."""
+        return self.simulation.cluster.names
+
+    @property
+    def nodes(self) -> dict[str, SwarmNode]:
+        """The simulated nodes, by name."""
+        return self.simulation.cluster.nodes
+
+    @property
+    def hosts(self) -> dict[str, Host]:
+        """The simulated computers, by name. A host's `up` says whether it is running."""
+        return self.simulation.cluster.hosts
+
+    @property
+    def trace(self) -> Trace:
+        """The `Trace` so far."""
+        return self.simulation.cluster.trace
+
+    @property
+    def env(self) -> simpy.Environment:
+        """The SimPy environment. Its clock counts whole microseconds, and other delays are rounded."""
+        return self.simulation.cluster.env
+
     def running(self, service: str) -> int:
         """Return the number of the service's containers that really run, which may differ from the managers' count."""
         return len(self.containers(service))
 
-    def containers(self, service: str | None = None) -> list[Any]:
+    def containers(self, service: str | None = None) -> list[Container]:
         """Return the containers that really run, for one service or for all, oldest first."""
         return self.simulation.cluster.containers(None if service is None else self._service(service))
 
     def _service(self, name: str) -> str:
         return str(_as_user_error(lambda: self.simulation.service_name(name)))
 
-    def store(self, manager: str | None = None) -> Any:
+    def store(self, manager: str | None = None) -> MemoryStore:
         """Return a manager's copy of the replicated store. The default is the leader's copy."""
         cluster = self.simulation.cluster
-        if manager is not None and (manager not in cluster.nodes or cluster.nodes[manager].store is None):
+        if manager is not None and (str(manager) not in cluster.nodes or cluster.nodes[manager].store is None):
             raise _not_a_manager(manager, cluster.managers)
         return cluster.store(manager)
 
     def token_for(self, role: str) -> str:
         """Return the current join token for `worker` or `manager`."""
         cluster = self.simulation.cluster
-        if role not in ("worker", "manager"):
+        if str(role) not in ("worker", "manager"):
             raise SwarmsimError(f"{describe_value(role)} is not a valid role; write worker or manager")
         if cluster.store_recorder.swarm is None:
             raise SwarmsimError("there is no swarm yet, and so no join token")
@@ -336,7 +402,7 @@ class Cluster:
 
     def _raft(self, manager: str) -> RawNode:
         servers = dict(raft_state.list_servers(self.simulation.cluster))
-        if manager not in servers:
+        if str(manager) not in servers:
             raise _not_a_manager(manager, list(servers))
         raft = servers[manager]
         if raft is None:
@@ -378,10 +444,11 @@ class Cluster:
 
         For `leader`, a node, a service or a check, return the chain of causes that `swarmsim why` prints.
         """
+        _check_type("task", task, str | int, 'a name such as "web.3"')
         result = self.result()
         return placement_or_causes(result.history, result.verdicts, result.scenario.stack.name, str(task))
 
-    def settings(self) -> Mapping[str, Any]:
+    def _settings(self) -> Mapping[str, Any]:
         cluster = self.simulation.cluster
         return {"managers": list(cluster.managers), "workers": list(cluster.workers), "seed": cluster.seed}
 
@@ -399,10 +466,12 @@ class Cluster:
         """Return the HTML report of the run so far, which a notebook can display."""
         return self.result().html()
 
-    def plot(self, path: str | Path | None = None) -> Any:
+    def plot(self, path: str | Path | None = None) -> Figure:
         """Return the figure of the run so far, and save it to `path` if one is given."""
         from swarmsim.analysis.plots import run_figure
 
+        if not hasattr(path, "write"):
+            _check_type("path", path, str | None, "the name of a file")
         figure = run_figure(self.simulation.trace, end=max(self.now, 1.0))
         if path is not None:
             figure.savefig(path)
@@ -422,6 +491,7 @@ class Cluster:
 
     def save(self, path: str | os.PathLike[str], overwrite: bool = False) -> None:
         """Write `export()` as a scenario file for `swarmsim run`."""
+        _check_type("path", path, str, "the name of a file")
         file, scenario = os.fspath(path), self.export()
         if os.path.lexists(file) and not overwrite:
             raise SwarmsimError(f"{file} exists; choose another name, or pass overwrite=True")
@@ -493,5 +563,6 @@ def _as_user_error(read: Callable[[], Any]) -> Any:
         raise SwarmsimError(str(error)) from None
 
 
-def _duration(text: str) -> Micros:
-    return int(_as_user_error(lambda: parse_duration(text)))
+def _check_type(argument: str, value: object, types: type | UnionType, expected: str) -> None:
+    if not isinstance(plain_value(value), types):
+        raise SwarmsimError(f"`{argument}` must be {expected}, not {describe_value(value)}")

@@ -10,6 +10,8 @@ from textwrap import indent
 from typing import Any
 
 from swarmsim._public import DESCRIPTIONS, MEMBERS, NAMES
+from swarmsim.scenario.faults import Fault
+from swarmsim.scenario.language.vocabulary import VERBS
 from ..markdown import docstring, linked, summary
 
 #: Users receive or subclass these classes, so their constructors are left out.
@@ -35,10 +37,21 @@ def page() -> Iterator[str]:
                 yield _entry(module, name, value)
                 for member in MEMBERS[name].split():
                     yield _item(_entry(name, member, getattr(value, member, None)))
+                if name == "Cluster":
+                    yield _verb_methods()
             else:
                 yield _item(_entry(module, name, value))
     yield "## `swarmsim.trace.events`"
     yield "This module has a class for each of the [events](events.md)."
+
+
+def _verb_methods() -> str:
+    """Link to the page of each fault and step that has no entry of its own."""
+    links = []
+    for verb, model in VERBS.items():
+        if verb not in MEMBERS["Cluster"].split():
+            links.append(f"[`{verb}`]({'faults' if issubclass(model, Fault) else 'steps'}.md#{verb})")
+    return f"These faults and steps are methods too: {', '.join(links)}."
 
 
 def _item(text: str) -> str:
