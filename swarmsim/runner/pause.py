@@ -54,6 +54,7 @@ class Pause:
             yield self.env.timeout(POLL_INTERVAL)
         self.until = self.env.now
         for client in clients:
+            assert client.event.until is not None, f"client {client.seq} has no end to postpone"
             trace.amend(client.seq, client.event._replace(until=client.event.until + self.until - self.since))
         self._over.succeed()
 

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from enum import IntEnum
 from itertools import chain, islice
 from json.encoder import encode_basestring_ascii
-from typing import Any, NamedTuple, get_type_hints
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, get_type_hints, overload
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.states import TaskState
@@ -23,17 +23,24 @@ from swarmsim.api.values import Micros
 from . import events as catalogue
 from .application import Application
 
+if TYPE_CHECKING:
+    import typing_extensions  # type checkers include it; `typing.TypeVar` has no `default` before Python 3.13
+
+    EventT_co = typing_extensions.TypeVar("EventT_co", covariant=True, default=Any)
+else:
+    EventT_co = TypeVar("EventT_co", covariant=True)
+
 #: Lines are hashed in chunks, because the whole trace as one string would be the largest object in a long run.
 DIGEST_CHUNK_LINES = 1_000
 
 
-class Recorded(NamedTuple):
+class Recorded(NamedTuple, Generic[EventT_co]):
     """An event with its sequence number, time and cause. `at` is in microseconds since the swarm was ready."""
 
     seq: int
     at: Micros
     cause: int
-    event: Any
+    event: EventT_co
 
 
 def to_json_value(value: Any) -> Any:
@@ -196,8 +203,14 @@ class Trace:
         swarm_events = (catalogue.NodeChanged, catalogue.ServiceChanged)
         return any(self.of(catalogue.SwarmReady)) and not any(self.of(*swarm_events))
 
+    @overload
+    def of(self, kind: type[EventT_co], /) -> Iterator[Recorded[EventT_co]]: ...
+
+    @overload
+    def of(self, *kinds: type) -> Iterator[Recorded]: ...
+
     def of(self, *kinds: type) -> Iterator[Recorded]:
-        """Iterate over the recorded events of these classes, in order."""
+        """Iterate over the recorded events of these classes, in order. With one class, `.event` has that type."""
         by_kind = self._by_kind
         for recorded in self.events[self._indexed_count :]:
             by_kind.setdefault(type(recorded.event), []).append(recorded)

@@ -69,7 +69,7 @@ class Disturbance(NamedTuple):
         if isinstance(event, events.HostCrashed):
             return Disturbs.ENGINE
         # A paused node keeps its tasks, so a pause alone changes no count.
-        return Disturbs.NOTHING if _verb(self) == "pause" else event.disturbs
+        return Disturbs.NOTHING if self.action.verb == "pause" else event.disturbs
 
     def __str__(self) -> str:
         event = self.action.event
@@ -156,7 +156,8 @@ def root_of(history: History, seq: int) -> Disturbance | None:
 
 def _had_effect(history: History, disturbance: Disturbance) -> bool:
     """Return False for a command that updates a node or service without changing any value, and otherwise True."""
-    verb = _verb(disturbance)
+    verb = disturbance.action.verb
+    writes: Iterator[Recorded[events.ServiceChanged | events.NodeChanged]]
     if verb in SERVICE_UPDATES:
         writes = history.trace.of(events.ServiceChanged)
     elif verb in NODE_UPDATES:
@@ -167,7 +168,7 @@ def _had_effect(history: History, disturbance: Disturbance) -> bool:
     for write in writes:
         e = write.event
         value: tuple[object, ...]
-        if verb in SERVICE_UPDATES:
+        if isinstance(e, events.ServiceChanged):
             update = None if verb == "scale" else e.update  # scaling clears the update's status, which changes no task
             key = e.service
             value = (e.action == "REMOVE", e.replicas, e.completions, e.iteration, e.template, e.ports, update)
@@ -194,7 +195,7 @@ def to_node_state(name: str, history: History, disturbance: Disturbance, change:
 
 def to_reachability(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
     """While the leader stays, only an entry that involves the node or the leader is related."""
-    if _verb(disturbance) not in ("promote", "demote") and not _affects_a_manager(history, disturbance, change):
+    if disturbance.action.verb not in ("promote", "demote") and not _affects_a_manager(history, disturbance, change):
         return False
     leader = history.nodes.leader
     return _changes_between(leader, disturbance.at, change) or bool({name, leader.at(change)} & {*_nodes(disturbance)})
@@ -265,7 +266,7 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
     # A leak can fill the memory of its node, so `oom` is treated as a fault of that node.
     if isinstance(event, events.FaultStarted) and event.tasks and event.kind != "oom":
         return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
-    verb = _verb(disturbance)
+    verb = disturbance.action.verb
     if verb == "registry":
         return any(_pulls_during(task, disturbance.action, change) for task in tasks)
     if verb == "fail_tasks":
@@ -401,15 +402,8 @@ def _changes_between(steps: StepFunction[Any], start: Micros, end: Micros) -> bo
     return any(start <= at <= end for at in steps.times[1:])
 
 
-def _verb(disturbance: Disturbance) -> str:
-    event = disturbance.action.event
-    if isinstance(event, events.HostCrashed):
-        return "crash"
-    return event.verb if isinstance(event, events.StepSent) else event.kind
-
-
 def _nodes(disturbance: Disturbance) -> tuple[str, ...]:
     event = disturbance.action.event
     if isinstance(event, events.FaultStarted):
         return event.hit_nodes
-    return (event.node,) if isinstance(event, events.HostCrashed) else event.nodes
+    return disturbance.action.nodes

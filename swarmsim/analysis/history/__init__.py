@@ -51,7 +51,7 @@ from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Hashable
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -389,9 +389,21 @@ def _as_desired(history: History) -> History:
     return History(history.trace, desired_only=True)
 
 
-def read(source: Trace | History) -> History:
+class HasTrace(Protocol):
+    """A `Result`, a `Cluster` or a `History`."""
+
+    @property
+    def trace(self) -> Trace: ...
+
+
+TraceSource = Trace | HasTrace
+
+
+def read(source: TraceSource) -> History:
     """Return the history of a trace. A `History` is returned unchanged."""
-    return source if isinstance(source, History) else History(source)
+    if isinstance(source, History):
+        return source
+    return History(source if isinstance(source, Trace) else source.trace)
 
 
-__all__ = ["Downtime", "History", "ServiceOutage", "StepFunction", "View", "read"]
+__all__ = ["Downtime", "History", "ServiceOutage", "StepFunction", "TraceSource", "View", "read"]

@@ -66,11 +66,11 @@ class CrashLoops:
         self._loops: dict[tuple[str, View], list[Period]] = {}
         #: By service: the instants at which containers crashed, and the periods in which such containers served.
         self._crash_periods: dict[str, list[Period]] = {}
-        for recorded in history.trace.of(ContainerExited):
-            if has_reached_run_time(recorded, history.trace):
-                self._read_exit(recorded)
+        for exited in history.trace.of(ContainerExited):
+            if has_reached_run_time(exited, history.trace):
+                self._read_exit(exited)
         for recorded in history.trace.of(ContainerFailing):
-            failing: ContainerFailing = recorded.event
+            failing = recorded.event
             self._dependency_failures.setdefault(failing.service, {}).setdefault(failing.needs, []).append(recorded.at)
         for task in history.services.served:
             if (first_crash := self._first_crash.get(self._version(task))) is not None:

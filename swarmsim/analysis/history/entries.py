@@ -30,6 +30,16 @@ class TimelineAction:
     def label(self) -> str:
         return "" if isinstance(self.event, events.HostCrashed) else self.event.entry
 
+    @property
+    def verb(self) -> str:
+        if isinstance(self.event, events.HostCrashed):
+            return "crash"
+        return self.event.verb if isinstance(self.event, events.StepSent) else self.event.kind
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        return (self.event.node,) if isinstance(self.event, events.HostCrashed) else self.event.nodes
+
     def is_active_in(self, period: Period) -> bool:
         """Return whether a fault that lasts, or a step that awaits its answer, overlaps the period."""
         if isinstance(self.event, events.FaultStarted) and self.event.at_once:

@@ -15,7 +15,7 @@ from bisect import bisect_left, bisect_right
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerStarted, FaultStarted, HostCrashed
+from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerStarted, FaultStarted
 from . import History
 from .downtime import first_loss
 from .entries import TimelineAction
@@ -76,12 +76,9 @@ def verb_and_nodes(entry: TimelineAction | None) -> tuple[str, tuple[str, ...]]:
     """Return no nodes for a fault that selects containers, because their placement makes no difference to it."""
     if entry is None:
         return "", ()
-    event = entry.event
-    if isinstance(event, HostCrashed):
-        return "crash", (event.node,)
-    if isinstance(event, FaultStarted):
-        return event.kind, () if event.tasks else event.nodes
-    return event.verb, event.nodes
+    if isinstance(entry.event, FaultStarted) and entry.event.tasks:
+        return entry.verb, ()
+    return entry.verb, entry.nodes
 
 
 def _last_losses(history: History, name: str, since: Micros, until: Micros) -> list[Loss]:

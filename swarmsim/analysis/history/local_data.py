@@ -35,10 +35,10 @@ class LocalData(NamedTuple):
 def read_data(trace: Trace) -> LocalData:
     locations: dict[tuple[str, str], str] = {}
     left_behind = []
-    for recorded in trace.of(StateRestored):
-        locations.update(((name, source), node) for name, node, sources in recorded.event.data for source in sources)
+    for restored in trace.of(StateRestored):
+        locations.update(((name, source), node) for name, node, sources in restored.event.data for source in sources)
     for recorded in trace.of(DataMounted):
-        e: DataMounted = recorded.event
+        e = recorded.event
         previous_nodes = {source: locations.get((e.name, source), e.node) for source in e.sources}
         for node in dict.fromkeys(previous_nodes.values()):
             if node != e.node:

@@ -79,10 +79,10 @@ def _fault_spans(history: History, kind: str) -> dict[str, list[Span]]:
     """Return when each node had a fault of this kind."""
     spans: dict[str, list[Span]] = {}
     for action in history.entries.actions:
-        if getattr(action.event, "kind", "") != kind:
+        if action.verb != kind:
             continue
         until = FOREVER if action.ended_at is None else action.ended_at
-        for name in getattr(action.event, "nodes", ()):
+        for name in action.nodes:
             spans.setdefault(name, []).append((action.at, until))
     return spans
 

@@ -56,10 +56,11 @@ def _to_role(name: str, history: History, disturbance: Disturbance, change: Micr
 
 def _to_gossip(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
     """An entry is related if it disturbs the engine or links of the node, or of one whose belief changes just then."""
-    if getattr(disturbance.action.event, "verb", "") in ("promote", "demote"):
+    if disturbance.action.verb in ("promote", "demote"):
         return False  # gossip belongs to the engine, which keeps running
     before, now = (history.node_views.beliefs(name, at).items() for at in (change - 1, change))
-    is_back = disturbance.is_end and getattr(disturbance.action.event, "off", "") and name in _involved(disturbance)
+    off = getattr(disturbance.action.event, "off", "")
+    is_back = disturbance.is_end and off and name in _involved(disturbance)
     if is_back and any((observer, DEAD) in now for observer, belief in before if belief == ALIVE):
         return False  # a node is declared dead because it was off, even if it is starting again by then
     nodes = {name, *(observer for observer, _ in before ^ now)}
