@@ -1,13 +1,13 @@
 """Draws matplotlib figures of a run, from its trace alone. Read `run_figure` first: it stacks the panels.
 
     figure = plots.save_run_figure(result, "out/run.svg")       # or result.plot()
-    axes = plots.lanes(trace)                                   # a single panel
-    axes = plots.replicas(trace, axes, end=60)                  # into your own axes, up to 60 s
+    axes = plots.lanes(trace)                                   # a single panel: the Raft roles
+    axes = plots.replicas(result, ax=ax, end=60)                # into your own axes, up to 60 s
     axes = plots.topology(trace, at=30, port=7946)              # reachability between hosts; it has no time axis
 
-Each panel has its own file, which first prepares the data and then draws it. A panel function takes a trace, optional
-axes (by default it creates a figure), and the time in seconds at which the plot ends. To add a panel, write its file
-and list it in `FIGURES`.
+Each panel has its own file, which first prepares the data and then draws it. A panel function takes a `Result`, a
+`Cluster` or a trace, optional axes as `ax` or `axes` (by default it creates a figure), and the time in seconds at which
+the plot ends. To add a panel, write its file and list it in `FIGURES`.
 
 All figures follow these rules:
 
@@ -23,6 +23,7 @@ from typing import Any
 
 from ..checks.heading import Heading
 from .entries import entries
+from .gossip import gossip
 from .lanes import lanes
 from .logs import logs
 from .replicas import replicas
@@ -36,6 +37,7 @@ from .topology import topology
 FIGURES: dict[str, Callable[..., Any]] = {
     "run": run_figure,
     "entries": entries,
+    "gossip": gossip,
     "lanes": lanes,
     "logs": logs,
     "replicas": replicas,
@@ -49,6 +51,7 @@ __all__ = [
     "Heading",
     "Picture",
     "entries",
+    "gossip",
     "lanes",
     "logs",
     "replicas",

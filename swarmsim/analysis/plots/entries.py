@@ -14,8 +14,7 @@ from matplotlib.axes import Axes
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ComponentCommand, EntryNotFired, HostCrashed, SteadyReached, StepSent
-from swarmsim.trace.recorder import Trace
-from ..history import History, StepFunction, read
+from ..history import History, StepFunction, TraceSource, read
 from ..history.entries import TimelineAction, describe_command, format_groups, format_step
 from ..history.step_function import running_total
 from . import style
@@ -200,11 +199,19 @@ def _row_count(placed: Sequence[PlacedLabel], left_out: int) -> int:
 
 
 @style.styled
-def entries(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
+def entries(
+    trace: TraceSource,
+    axes: Axes | None = None,
+    end: float | None = None,
+    labels: bool = True,
+    *,
+    ax: Axes | None = None,
+) -> Axes:
     """Plot faults and operator commands over time."""
     history = read(trace)
     until = plot_end(history, end)
     windows = entry_windows(history, until)
+    axes = axes or ax
     width = 8.35 if axes is None else style.width_of(axes)
     axes = style.panel_axes(axes, max(ROW_HEIGHT, strip_height(windows, until, width)))
     draw_strip(axes, windows, until)

@@ -13,8 +13,7 @@ from typing import NamedTuple
 from matplotlib.axes import Axes
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.recorder import Trace
-from ..history import History, read
+from ..history import History, TraceSource, read
 from ..history.nodes import NodeHistory, RaftRole
 from ..history.step_function import joint_spans
 from . import style
@@ -93,12 +92,19 @@ def lanes_height(managers: int) -> float:
 
 
 @style.styled
-def lanes(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
+def lanes(
+    trace: TraceSource,
+    axes: Axes | None = None,
+    end: float | None = None,
+    labels: bool = True,
+    *,
+    ax: Axes | None = None,
+) -> Axes:
     """Plot each manager's Raft role and term over time, in one lane per manager."""
     history = read(trace)
     until = plot_end(history, end)
     managers = raft_members(history)
-    axes = style.panel_axes(axes, lanes_height(len(managers)))
+    axes = style.panel_axes(axes or ax, lanes_height(len(managers)))
     windows, names = entry_windows(history, until), short_names(history)
     draw_time_axis(axes, history, until, labels)
     if not managers:

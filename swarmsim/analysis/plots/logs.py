@@ -22,8 +22,7 @@ from matplotlib.collections import PolyCollection
 from matplotlib.colors import to_hex, to_rgb
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.recorder import Trace
-from ..history import History, read
+from ..history import History, TraceSource, read
 from ..history.logs import CLASH, LOST, EntrySpan, LogAnomaly, LogHistories
 from . import style
 from .entries import entry_windows, shade_faults
@@ -187,12 +186,19 @@ def logs_height(layout: LogLayout) -> float:
 
 
 @style.styled
-def logs(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
+def logs(
+    trace: TraceSource,
+    axes: Axes | None = None,
+    end: float | None = None,
+    labels: bool = True,
+    *,
+    ax: Axes | None = None,
+) -> Axes:
     """Plot each server's log entries over time, by index and term, and show which of them it has applied."""
     history = read(trace)
     until = plot_end(history, end)
     layout = lay_out_logs(history, until)
-    axes = style.panel_axes(axes, logs_height(layout))
+    axes = style.panel_axes(axes or ax, logs_height(layout))
     draw_time_axis(axes, history, until, labels)
     shade_faults(axes, entry_windows(history, until))
     if not layout.ends:

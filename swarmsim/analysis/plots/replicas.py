@@ -15,9 +15,8 @@ from matplotlib.collections import PolyCollection
 
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length
-from swarmsim.trace.recorder import Trace
 from ..checks.expectations.outage_summary import OutageSummary
-from ..history import History, ServiceOutage, StepFunction, read
+from ..history import History, ServiceOutage, StepFunction, TraceSource, read
 from ..history.downtime import Downtime, read_downtime
 from ..history.services import ServiceHistory
 from ..history.step_function import joint_spans
@@ -93,12 +92,19 @@ def replicas_height(services: int) -> float:
 
 
 @style.styled
-def replicas(trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True) -> Axes:
+def replicas(
+    trace: TraceSource,
+    axes: Axes | None = None,
+    end: float | None = None,
+    labels: bool = True,
+    *,
+    ax: Axes | None = None,
+) -> Axes:
     """Plot each service's serving tasks, desired tasks, and tasks that are RUNNING in the store."""
     history = read(trace)
     until = plot_end(history, end)
     services = list(history.services.by_name.values())
-    axes = style.panel_axes(axes, replicas_height(len(services)))
+    axes = style.panel_axes(axes or ax, replicas_height(len(services)))
     draw_time_axis(axes, history, until, labels)
     shade_faults(axes, entry_windows(history, until))
     downtimes = history.downtime if until == history.end else read_downtime(history, until)

@@ -13,10 +13,9 @@ from matplotlib.transforms import ScaledTranslation
 
 from swarmsim.api.values import Micros
 from swarmsim.text import format_rough, format_seconds
-from swarmsim.trace.recorder import Trace
 from ..checks.heading import Heading, make_heading
 from ..checks.result import RunResult
-from ..history import History, read
+from ..history import History, TraceSource, read
 from ..history.long_runs import LONG_RUN, is_long
 from . import style
 from .entries import MARKERS, EntryWindow, draw_strip, entries, entry_windows, strip_height
@@ -54,9 +53,7 @@ def save_run_figure(result: RunResult, path: str | PathLike[str] | None = None) 
 
 
 @styled
-def run_figure(
-    trace: Trace | History, heading: Heading | None = None, end: float | None = None, task: str = ""
-) -> Picture:
+def run_figure(trace: TraceSource, heading: Heading | None = None, end: float | None = None, task: str = "") -> Picture:
     """Plot the whole run on one time axis: faults, managers, services and nodes, or the logs of a Raft-only cluster.
 
     A further panel has the stages of `task`, or else of the first task that a `create` in the timeline led to.

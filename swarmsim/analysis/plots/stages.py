@@ -11,8 +11,7 @@ from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import format_range
 from swarmsim.trace.events import ContainerStarted, StepSent, TaskChanged
-from swarmsim.trace.recorder import Trace
-from ..history import History, read
+from ..history import History, TraceSource, read
 from ..history.stages import Stage, StoreChange
 from . import style
 from .time_axis import plot_end
@@ -72,12 +71,14 @@ def stage_spans(history: History, task: str) -> list[StageSpan]:
 
 
 @style.styled
-def stages(trace: Trace | History, axes: Axes | None = None, end: float | None = None, task: str = "") -> Axes:
+def stages(
+    trace: TraceSource, axes: Axes | None = None, end: float | None = None, task: str = "", *, ax: Axes | None = None
+) -> Axes:
     """Plot the time that one task spent in each stage, from the API to its agent.
 
     `task` is a service, a slot such as `web.2`, or a task's ID. Of several tasks, the newest is shown.
     """
-    history, axes = read(trace), style.panel_axes(axes, HEIGHT)
+    history, axes = read(trace), style.panel_axes(axes or ax, HEIGHT)
     id = find_task(history, task)
     if task and not id:
         raise SwarmsimError(f"`task`: this run has no service or task `{task}`")

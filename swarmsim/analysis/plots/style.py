@@ -121,6 +121,7 @@ def _metadata(kind: str, title: str) -> dict[str, Any]:
 def panel_axes(axes: Axes | None, height: float) -> Axes:
     """Return `axes`, or if it is None, the axes of a new figure with a panel that is `height` inches high."""
     if axes is not None:
+        axes.spines[["top", "right"]].set_visible(False)  # a user's axes were created without `STYLE`
         return axes
     above, below = 0.35, 0.45
     total = above + height + below
@@ -228,19 +229,18 @@ class LegendKey(NamedTuple):
 
 
 def draw_header(axes: Axes, title: str, keys: Sequence[LegendKey] = ()) -> None:
-    """Draw the panel's title, with the legend to its right. Entries that do not fit go into a second line above."""
+    """Draw the panel's title, with the legend to its right. Entries that do not fit go into further lines above."""
     # `inch_x` and `inch_y` are one inch in axes coordinates.
     inch_x = 1 / width_of(axes)
     inch_y = 1 / (axes.get_position().height * _figure_of(axes).get_figheight())
     y = 1 + 0.13 * inch_y
     placement: Props = {"transform": axes.transAxes, "clip_on": False}
     axes.text(0, y, title, weight="bold", va="center", **placement)
-    x = 1.0
+    x, left = 1.0, text_width(title, NORMAL, "bold") * inch_x + 0.15 * inch_x
     for key in reversed(keys):
         x -= text_width(key.label, SMALL + 0.5) * inch_x
-        if x - 0.3 * inch_x < text_width(title, NORMAL, "bold") * inch_x + 0.15 * inch_x:
-            if y > 1 + 0.2 * inch_y:
-                break  # there is no room for a third line
+        if x - 0.3 * inch_x < left:
+            left = 0  # only the first line has the title
             x, y = 1 - text_width(key.label, SMALL + 0.5) * inch_x, y + 0.145 * inch_y
         axes.text(x, y, key.label, size=SMALL + 0.5, va="center", **placement)
         x -= 0.3 * inch_x

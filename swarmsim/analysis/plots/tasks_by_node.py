@@ -18,8 +18,7 @@ from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of
 from swarmsim.trace.events import FaultStarted
-from swarmsim.trace.recorder import Trace
-from ..history import History, StepFunction, read
+from ..history import History, StepFunction, TraceSource, read
 from ..history.nodes import NodeHistory
 from ..history.tasks_by_node import NO_NODE, ZERO_COUNTS, Counts, NodeTasks, TaskActivity
 from . import style
@@ -147,13 +146,18 @@ def tasks_height(count: int) -> float:
 
 @style.styled
 def tasks_by_node(
-    trace: Trace | History, axes: Axes | None = None, end: float | None = None, labels: bool = True
+    trace: TraceSource,
+    axes: Axes | None = None,
+    end: float | None = None,
+    labels: bool = True,
+    *,
+    ax: Axes | None = None,
 ) -> Axes:
     """Plot each node's tasks by state over time, and the changes in its status."""
     history = read(trace)
     until = plot_end(history, end)
     node_rows = build_rows(history)
-    axes = style.panel_axes(axes, tasks_height(len(node_rows)))
+    axes = style.panel_axes(axes or ax, tasks_height(len(node_rows)))
     windows, names = entry_windows(history, until), short_names(history)
     draw_time_axis(axes, history, until, labels)
     shade_faults(axes, windows)

@@ -7,7 +7,7 @@ from matplotlib.axes import Axes
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import HostsReady
 from ..history import History
-from .style import PALE
+from .style import PALE, width_of
 
 SECOND: Micros = 1_000_000
 MINUTE, HOUR, DAY = 60, 3_600, 86_400
@@ -15,6 +15,7 @@ MINUTE, HOUR, DAY = 60, 3_600, 86_400
 TICK_INTERVALS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, HOUR, 2 * HOUR, 3 * HOUR, 6 * HOUR, 12 * HOUR]
 TICK_INTERVALS += [days * DAY for days in (1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000)]
 MAX_TICKS = 12
+MIN_WIDTH = 5.0  # in inches; a narrower axis gets fewer ticks
 
 
 def plot_end(history: History, end: float | None = None) -> Micros:
@@ -26,7 +27,7 @@ def draw_time_axis(axes: Axes, history: History, end: Micros, labels: bool = Tru
     """Set up the x-axis from 0 s to `end`. Without `labels`, draw only the grid lines."""
     seconds = end / 1e6
     axes.set_xlim(0, seconds)
-    step = tick_interval(seconds)
+    step = tick_interval(seconds * max(1, MIN_WIDTH / width_of(axes)))
     ticks = [i * step for i in range(int(seconds / step + 1e-9) + 1)]
     axes.set_axisbelow(True)
     if not labels:  # ticks that only carry grid lines would take a quarter of the time to draw a run

@@ -16,8 +16,7 @@ from matplotlib.patches import Circle, FancyArrowPatch, Rectangle
 from swarmsim.api.values import Micros
 from swarmsim.text import format_seconds
 from swarmsim.trace.partitions import CONTROL
-from swarmsim.trace.recorder import Trace
-from ..history import History, read
+from ..history import History, TraceSource, read
 from ..history.reachability import PORTS, Split, checked_port
 from . import style
 from .names import short_names
@@ -25,7 +24,8 @@ from .style import INK, OFF, SMALL, SOFT, VERMILLION, LegendKey, Props
 
 #: In inches: the height of the panel, the radius of the circle of hosts, and half the width of a symbol.
 HEIGHT, RADIUS, SYMBOL_RADIUS = 2.05, 0.55, 0.075
-MAX_GRAPHS, MAX_SYMBOLS = 3, 12
+MIN_GRAPH_WIDTH = 2.4  # in inches, so the figure of a run has room for three graphs
+MAX_SYMBOLS = 12
 
 # None of these looks like a Raft role, which the same figure shows.
 QUORUM = LegendKey("quorum", SOFT)
@@ -59,10 +59,11 @@ def graph_choices(history: History, until: Micros) -> list[GraphChoice]:
 
 @style.styled
 def topology(
-    trace: Trace | History,
+    trace: TraceSource,
     axes: Axes | None = None,
     end: float | None = None,
     *,
+    ax: Axes | None = None,
     at: float | None = None,
     port: int | str | None = None,
 ) -> Axes:
@@ -81,10 +82,10 @@ def topology(
         splits = [] if chosen_port else history.reachability.splits(until)
         choices = [GraphChoice(until, split.port) for split in splits]
     choices = choices or [GraphChoice(until, chosen_port or CONTROL)]
-    shown = choices[:MAX_GRAPHS]
-    axes = style.panel_axes(axes, HEIGHT)
+    axes = style.panel_axes(axes or ax, HEIGHT)
     width = style.width_of(axes)
-    axes.set(xlim=(0, width), ylim=(HEIGHT, 0))
+    shown = choices[: max(1, int(width / MIN_GRAPH_WIDTH))]
+    axes.set(xlim=(0, width), ylim=(HEIGHT, 0), aspect="equal", anchor="N")
     axes.set_axis_off()
     graph_width = width / len(shown)
     used: list[LegendKey] = []

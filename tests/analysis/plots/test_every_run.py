@@ -102,7 +102,9 @@ def test_panel_can_be_drawn_alone(story: Callable[[], Trace], name: str) -> None
     assert not overlaps(texts(figure))
 
 
-@pytest.mark.parametrize("name", [name for name in PANELS if name not in ("topology", "stages")])  # other axes
+@pytest.mark.parametrize(
+    "name", [name for name in PANELS if name not in ("topology", "stages", "gossip")]
+)  # other axes
 def test_panel_can_be_drawn_into_existing_axes(name: str) -> None:
     figure = Figure(figsize=(5, 3))
     existing = figure.add_subplot()
@@ -111,6 +113,29 @@ def test_panel_can_be_drawn_into_existing_axes(name: str) -> None:
 
     assert axes is existing
     assert axes.get_xlim() == (0, 30)
+
+
+@pytest.mark.parametrize("keyword", ["ax", "axes"])
+@pytest.mark.parametrize("name", PANELS)
+def test_panel_fits_into_a_small_subplot(name: str, keyword: str) -> None:
+    figure = Figure(figsize=(4, 3), layout="constrained")
+    existing = figure.add_subplot()
+
+    assert FIGURES[name](worker_crash(), **{keyword: existing}) is existing
+    assert not overlaps(texts(figure))
+
+
+def test_gossip_counts_each_node_once() -> None:
+    swarm = swarmsim.Cluster(managers=1, workers=4)
+    swarm.create("web", image="nginx:1.27", replicas=2, ports=["8080:80"])
+    swarm.run_for("10s")
+
+    for source in (swarm, swarm.result(), swarm.trace):
+        (line,) = plots.gossip(source, task="web.1").lines
+        assert str(line.get_ydata()) == "[1 2 3 4 5]"
+    assert not plots.gossip(swarm, end=0.5).lines
+    with pytest.raises(swarmsim.SwarmsimError, match="`task`"):
+        plots.gossip(swarm, task="wbe")
 
 
 def test_the_same_run_gives_the_same_bytes() -> None:
