@@ -38,6 +38,7 @@ from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths
 from swarmsim.scenario.language.selectors import flatten, parse_nodes
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.options.seeds import read_seed
 from swarmsim.scenario.run_spec import load
 from swarmsim.scenario.steps.base import DirectStep
 from swarmsim.text import closest_match, describe_value, format_names
@@ -88,7 +89,7 @@ class Cluster(VerbMethods):
         self,
         managers: SupportsIndex | Sequence[str] | None = None,
         workers: SupportsIndex | Sequence[str] | None = None,
-        seed: int | None = None,
+        seed: SupportsIndex | None = None,
         *,
         scenario: Scenario | str | os.PathLike[str] | None = None,
         gossip: bool = True,
@@ -96,7 +97,8 @@ class Cluster(VerbMethods):
     ) -> None:
         if _looks_like_a_scenario(managers):
             raise SwarmsimError("`managers` is a number or a list of names; for a scenario, write scenario=...")
-        managers, workers, seed, gossip, settings = plain_value((managers, workers, seed, gossip, settings))
+        managers, workers, settings = plain_value((managers, workers, settings))
+        seed = None if seed is None else read_seed(seed)
         _check_type("gossip", gossip, int | None, "True or False")
         self._overrides = {key: settings.pop(key) for key in list(settings) if _is_override(key, settings[key])}
         data = _to_scenario_data({"managers": managers, "workers": workers, **settings}, seed)
@@ -114,8 +116,7 @@ class Cluster(VerbMethods):
                 loaded = initial.data.get("env") or {}
                 hidden = {name: text for name, text in loaded.items() if isinstance(text, Hidden)}
                 data["env"] = {**data["env"], **hidden}
-            # Call `but` if there are settings besides the seed, or to raise its error for a seed of the wrong type.
-            if data.keys() - {"seed"} or not isinstance(seed, int | None):
+            if data.keys() - {"seed"}:
                 initial = initial.but(**data)
         if initial.by_invariants:  # invariants are checked on a second run, of the exported scenario
             self._check_exportable()

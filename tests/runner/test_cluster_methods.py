@@ -176,7 +176,7 @@ def test_a_wrong_value_raises_an_error_that_names_the_argument(
 
     for position, name in enumerate(arguments):
         words = [name.rstrip("_"), SYNONYMS.get(name, name), *([method] if position == 0 else [])]
-        for value in random.sample(wrong, 8):
+        for value in random.sample(wrong, len(wrong)):
             if (name == "condition" and callable(value)) or (name in FREE_TEXT and isinstance(value, float)):
                 continue
             try:
