@@ -6,7 +6,7 @@ The events in `swarmsim.trace.events` are public too. `_compat.py` has the names
 #: The public names of each module, separated by spaces.
 NAMES = {
     "swarmsim": "run load story Scenario Result Cluster Simulation sweep run_grid shrink Measure Span SwarmsimError "
-    "ScenarioError __version__ crash_points",
+    "ScenarioError __version__ crash_points plots",
     "swarmsim.components": "Placement RestartSupervisor Orchestrator Updater Dispatcher Invariant Swarm ApiError "
     "RawNode BinPack Rebalancer Change Node NodeInfo NodeState Outbox Service Task TaskState Availability NodeRole "
     "UpdateState Replicated Transaction Autoscaler ComponentApi ServiceSpec",
@@ -15,7 +15,7 @@ NAMES = {
     "swarmsim.lab.reconciler": "ServiceReconciler Service Task",
     "swarmsim.tools.scripts.testing": "ServedSwarm",
     "swarmsim.analysis.checks": "verdicts_of",
-    "swarmsim.analysis.plots": "Heading lanes run_figure topology",
+    "swarmsim.analysis.plots": "Heading gossip lanes replicas run_figure stages topology",
     "swarmsim.analysis.plots.style": "Picture styled BLACK BLUE GREEN INK ORANGE PALE PURPLE SKY SOFT VERMILLION",
     "swarmsim.analysis.report.page": "story",
     "swarmsim.analysis.web.html": "live_page Extension",
@@ -39,7 +39,7 @@ NAMES = {
     "swarmsim.tools.play.viewer": "Viewer",
     "swarmsim.tools.suite.crash_point_report": "CrashPoints PointGroup",
     "swarmsim.tools.sweep.distributions": "deviation_of_share mean quantile",
-    "swarmsim.trace.recorder": "Trace",
+    "swarmsim.trace.recorder": "Recorded Trace",
 }
 
 #: The public attributes and methods of those classes.
@@ -49,7 +49,7 @@ MEMBERS = {
     "cluster html plot graph to_dataframe",
     "Cluster": "do create availability heal start run_for step run_until now now_seconds process sleep env running "
     "containers leader managers workers names nodes store token_for trace node_ls service_ls service_ps raft_ls "
-    "term log why result verdicts html plot export save simulation",
+    "term log why result verdicts html plot export save simulation hosts",
     "Simulation": "advance advance_to wait now next_turn act active end heal result export stopped trace env cluster",
     "CrashPoints": "state passed total tried not_judged groups",
     "PointGroup": "state points scenario",
@@ -90,13 +90,6 @@ DESCRIPTIONS = {
     "Result.seed": "The seed of the run.",
     "Result.ended_at": "The time at which the run ended, in microseconds.",
     "Result.cluster": "The simulated cluster. Its `store()` has the nodes, services and tasks.",
-    "Cluster.env": "The SimPy environment. Its clock counts whole microseconds, and other delays are rounded.",
-    "Cluster.leader": "Call `leader()` to get the leader's name, or None.",
-    "Cluster.managers": "The names of the managers.",
-    "Cluster.workers": "The names of the workers.",
-    "Cluster.names": "The names of all hosts.",
-    "Cluster.nodes": "The simulated nodes, by name.",
-    "Cluster.trace": "The `Trace` so far.",
     "Cluster.simulation": "The underlying `Simulation`.",
     "Simulation.stopped": "The reason why the simulation cannot continue, if there is one.",
     "Simulation.trace": "The `Trace` so far.",

@@ -132,13 +132,13 @@ def _seeds_option(config: pytest.Config) -> str:
 def _parse_seeds(text: str) -> list[int] | list[None]:
     if not text:
         return [None]
-    from .cli.commands.seeds import parse_seeds
     from .errors import SwarmsimError
+    from .scenario.options.seeds import parse_seeds
 
     try:
-        return parse_seeds(text)
+        return parse_seeds(text, "--swarmsim-seeds")
     except SwarmsimError as error:
-        raise pytest.UsageError(f"--swarmsim-seeds: {str(error).removeprefix('--seeds: ')}") from None
+        raise pytest.UsageError(str(error)) from None
 
 
 class ScenarioFile(pytest.File):

@@ -36,7 +36,9 @@ REQUIRED_METHODS: dict[type, str] = {Placement: "choose"}
 
 def load_component(name: Any, file: str) -> type:
     """Return the validated class for a name or a class. `file` is the scenario that lists it."""
-    cls = name if isinstance(name, type) else _find_class(name, file)
+    cls: object = getattr(name, "value", name) if isinstance(name, str) else name  # a `ClassText` has its class
+    if not isinstance(cls, type):
+        cls = _find_class(name, file)
     validate_component(cls)
     return cls
 
@@ -57,7 +59,12 @@ def describe_component(cls: type) -> str:
 
 def is_importable(cls: type) -> bool:
     """Return whether another process can import the class by name."""
-    return cls.__module__ != "__main__" and "<locals>" not in cls.__qualname__
+    return cls.__module__ != "__main__" and is_current(cls)
+
+
+def is_current(cls: type) -> bool:
+    """Return whether the class's name leads to it. That is not so for a local class, or one that was defined again."""
+    return getattr(sys.modules.get(cls.__module__), cls.__qualname__, None) is cls
 
 
 # ---- finding the class -----------------------------------------------------------------------------------

@@ -15,6 +15,7 @@ events of the current microsecond have already run, the next turn is one microse
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -36,6 +37,8 @@ from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.language.selectors import KnownNames
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.options.seeds import read_seed
+from swarmsim.scenario.run_spec import read_scenario
 from swarmsim.text import format_names
 from swarmsim.trace.events import FailuresEnded, RunEnded
 from swarmsim.trace.recorder import Recorded, Trace
@@ -75,7 +78,7 @@ class Simulation:
     @accepts_old_names
     def __init__(
         self,
-        scenario: Scenario,
+        scenario: Scenario | str | os.PathLike[str],
         seed: int | None = None,
         *,
         live: bool = True,
@@ -87,8 +90,8 @@ class Simulation:
         from swarmsim.analysis.checks import ConvergenceBound, ConvergenceWatch
 
         start_time = time.perf_counter()
-        self.scenario = scenario = scenario.with_drawn(())
-        self.seed = scenario.seed if seed is None else seed
+        self.scenario = scenario = read_scenario(scenario).with_drawn(())
+        self.seed = scenario.seed if seed is None else read_seed(seed)
         self.live = live
         self._calls = call_counts(scenario.components)
         self.stopped = ""  # the reason why a live simulation cannot continue, or ""

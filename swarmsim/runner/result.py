@@ -5,18 +5,20 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Any
+from math import isfinite
+from typing import TYPE_CHECKING, Any, Literal
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, Unused, unread
 from swarmsim.api.grouping import group_pairs
-from swarmsim.api.values import Micros, parse_duration
+from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
 from swarmsim.errors import SwarmsimError, import_pandas
 from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import repeat_command, script_suffix
 from swarmsim.trace.recorder import Trace, to_json_value
 from swarmsim.world.cluster import Cluster
+from .by_service import ByService
 from .comparison import compare_with_swarmkit
 from .gc_tuning import infrequent_gc
 from .invariant_setup import limits_of
@@ -278,7 +280,7 @@ class Result:
         return self.runner(scenario.copy_with(compares=False), seed, gossip=False)
 
     @property
-    def state(self) -> str:
+    def state(self) -> Literal["PASS", "FAIL", "UNKNOWN"]:
         """FAIL if any verdict fails, else UNKNOWN if any is unknown, else PASS (docs/running.md#exit-codes)."""
         states = {str(v.state) for v in self.verdicts}
         if "FAIL" in states:
@@ -329,7 +331,8 @@ class Result:
         from swarmsim.analysis.history.long_runs import measured_uptime
 
         uptimes = {name: measured_uptime(self.history, name) for name in self.history.services.by_name}
-        return {name: uptime.percent if uptime else None for name, uptime in uptimes.items()}
+        percents = {name: uptime.percent if uptime else None for name, uptime in uptimes.items()}
+        return ByService(percents, self.scenario.known.aliases)
 
     @cached_property
     def entry_point_uptime(self) -> dict[str, float | None]:
@@ -342,7 +345,8 @@ class Result:
     @property
     def starts_without_data(self) -> dict[str, int]:
         """How often each service started without its data, if it ever did. An uptime counts that time as up."""
-        return {name: len(times) for name, times in self.history.application.starts_without_data.items()}
+        counts = {name: len(times) for name, times in self.history.application.starts_without_data.items()}
+        return ByService(counts, self.scenario.known.aliases)
 
     @property
     def outages(self) -> dict[str, list[OutageRecord]]:
@@ -355,10 +359,11 @@ class Result:
         """
         from swarmsim.analysis.history.outage_records import outage_records
 
-        return {name: list(outage_records(self.history, name)) for name in self.history.services.by_name}
+        outages = {name: list(outage_records(self.history, name)) for name in self.history.services.by_name}
+        return ByService(outages, self.scenario.known.aliases)
 
     def outages_dataframe(self) -> Any:
-        """Return `outages` as a pandas DataFrame, with times in seconds. Needs the `pandas` extra."""
+        """Return `outages` as a pandas DataFrame (docs/reference/dataframes.md). Needs the `pandas` extra."""
         from swarmsim.analysis.history.outage_records import OutageRecord
 
         rows = [outage for outages in self.outages.values() for outage in outages]
@@ -368,7 +373,7 @@ class Result:
         return frame
 
     def to_dataframe(self) -> Any:
-        """Return the trace as a pandas DataFrame with a row for each event. Needs the `pandas` extra."""
+        """Return the trace as a DataFrame of events (docs/reference/dataframes.md). Needs the `pandas` extra."""
         rows = [
             {"seq": r.seq, "at": r.at / 1e6, "cause": r.cause, "event": type(r.event).__name__}
             | {name: to_json_value(value) for name, value in r.event._asdict().items()}
@@ -377,13 +382,16 @@ class Result:
         return import_pandas().DataFrame(rows)
 
     def plot(self, path: str | Path | None = None) -> Any:
-        """Draw the run's figure, and save it to `path` if one is given."""
+        """Draw the run's figure, and save it to `path` if one is given.
+
+        To draw a single panel into your own axes, use `swarmsim.plots`, as in `plots.replicas(result, ax=ax)`.
+        """
         from swarmsim.analysis import plots
 
         with infrequent_gc():
             return plots.save_run_figure(self, path)
 
-    def graph(self, at: float | str | None = None, port: int | str = 2377) -> networkx.DiGraph[str]:
+    def graph(self, at: float | Duration | None = None, port: int | str = 2377) -> networkx.DiGraph[str]:
         """Return the reachability graph, in which an edge from `a` to `b` means that `a` can reach `port` on `b`.
 
         `at` is a number of seconds or a duration such as "30s". The default is the end of the run.
@@ -397,13 +405,12 @@ class Result:
         A host that is off has no edges. Otherwise only `partition` and a `loss` of 100% remove them, so an edge does
         not prove that the connection works well.
         """
-        try:
-            if isinstance(at, str):
-                time = parse_duration(at)
-            else:
-                time = self.ended_at if at is None else round(at * 1e6)
-        except ValueError as error:
-            raise SwarmsimError(f"at: {error}") from None
+        if at is None:
+            time = self.ended_at
+        elif is_number(seconds := plain_value(at)) and isfinite(seconds):
+            time = round(seconds * 1e6)
+        else:
+            time = read_duration(at, "at")
         if not 0 <= time <= self.ended_at:
             raise SwarmsimError(f"at: {at} is outside the run, which ends at {self.ended_at / 1e6:.3f} s")
         return self.history.reachability.graph(time, port)

@@ -16,7 +16,7 @@ from swarmsim.scenario.faults.base import LinkRule
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.language.time_refs import TimeRef
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.run_spec import load
+from swarmsim.scenario.run_spec import read_scenario
 from swarmsim.trace.recorder import Recorded
 from .description import needs_gossip
 from .gc_tuning import infrequent_gc
@@ -32,12 +32,11 @@ def run(
     verbose: bool = False,
     until: Callable[[Recorded], bool] | None = None,
     on_event: Callable[[Recorded], None] | None = None,
-    components: Sequence[type | str] = (),
+    components: Sequence[type | str] | type = (),
     gossip: bool = True,
 ) -> Result:
     """Run a scenario, and judge it by its own keys. `tools.judged_run.run` adds the options, and explains the rest."""
-    if not isinstance(scenario, Scenario):
-        scenario = load(scenario)
+    scenario = read_scenario(scenario)
     if components:
         scenario = scenario.using(components)
     with infrequent_gc(), attribute_errors_to(scenario.components):

@@ -18,7 +18,7 @@ from swarmsim._compat import accepts_old_names
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.present import ServiceNow, describe_now
 from swarmsim.api.specs import Global, GlobalJob, ServiceSpec
-from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.api.values import Micros, format_duration, parse_duration, plain_value
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.world.sim.links import LinkOverride
 from .compose.reader import line_in, parse_yaml, read_text
@@ -38,6 +38,8 @@ from .language.selectors import KnownNames
 from .language.time_refs import AnchorResolver, OptionEntryName
 from .language.vocabulary import VERBS
 from .language.written_entries import written_entries
+from .options.arguments import read_list, wrong_argument
+from .options.class_text import reference_to
 from .options.overrides import Origin
 from .options.settings import Setting, changed_paths, lines_except, mentioning_settings, merged, with_settings
 from .sections import creations, cross_checks, entries, top_keys
@@ -109,7 +111,7 @@ class Scenario:
     adjustments: tuple[str, ...] = ()  # descriptions of the changes that a replay made to the session
 
     def __init__(self, **keys: Any) -> None:
-        self._build(keys, IN_PYTHON, no_line, "", None)
+        self._build(plain_value(keys), IN_PYTHON, no_line, "", None)
 
     @classmethod
     def from_data(cls, data: Mapping[str, Any], file: str) -> Scenario:
@@ -333,6 +335,7 @@ class Scenario:
 
     def then(self, timeline: Sequence[Mapping[str, Any]]) -> Scenario:
         """Return a copy with these entries appended to the timeline. The services are not read again."""
+        timeline = plain_value(read_list(timeline))
         existing = self.data.get("timeline") or []
         added = [("timeline", str(len(existing) + n)) for n in range(len(timeline))]
         scenario = self._rebuilt({**self.data, "timeline": [*existing, *timeline]}, added, self.stack)
@@ -347,6 +350,7 @@ class Scenario:
 
         For example: `scenario.but(cluster={"network": {"latency": "50ms"}}, timeline=None)`.
         """
+        changes = plain_value(changes)
         keys = merged(self.data, changes)
         changed = list(changed_paths(changes))
         size_options = tuple(f"--{role} " for role in ("managers", "workers") if ("cluster", role) in changed)
@@ -404,15 +408,21 @@ class Scenario:
         """Return a copy whose origin is `file`. The caller must write the scenario's keys to that file."""
         return self.copy_with(origin=Origin(file), stamp=None, recorded_end=None, adjustments=())
 
-    def using(self, components: Sequence[Any]) -> Scenario:
+    def using(self, components: Sequence[type | str] | type) -> Scenario:
         """Return a copy with more components, given as classes or as `module:Class`. Duplicates are skipped."""
         from swarmsim.components.loader import check_compatible, is_importable, load_component, name_of
 
+        components = read_list(components)
+        for item in components:
+            if not isinstance(item, type | str):
+                raise wrong_argument("components", item, 'a class, or a name such as "mine:BinPack"')
         classes = [load_component(item, self.file) for item in components]
         added = [kind for kind in classes if kind not in self.components]
         check_compatible([*self.components, *added])
         scenario = self.copy_with(components=(*self.components, *added))
-        references = [name_of(kind) if is_importable(kind) else kind for kind in added]
+        references = [
+            reference_to(kind) if kind in components or not is_importable(kind) else name_of(kind) for kind in added
+        ]
         earlier = self.data.get("components") or []
         scenario._record_override({"components": [*earlier, *references]}, with_component=added)
         return scenario

@@ -30,6 +30,7 @@ from .files.shipped import resolve_file
 from .files.writer import as_flow
 from .language.schema import COMPOSE_KEYS
 from .loader import IN_PYTHON, Scenario
+from .options.arguments import read_list, read_path, wrong_argument
 from .options.overrides import STACK_OPTIONS, Origin, Overrides, count_or_names, flags
 from .options.settings import Setting, mentioning_settings, merged, settings_remark, with_settings
 from .options.variables import Variables
@@ -55,6 +56,11 @@ class RunSpec:
         """Build a spec for a command that takes several files. Stack options are dropped if this file is a scenario."""
         is_scenario = overrides.stack_flags() and not is_stack_file(resolve_file(file, stack=True))
         return cls(file, overrides.dropping(*STACK_OPTIONS) if is_scenario else overrides, script=script)
+
+    @classmethod
+    def named(cls, scenario: object) -> RunSpec:
+        """Return the spec for a public function's argument `scenario`, if that is not a `Scenario`."""
+        return cls(read_path(scenario, "scenario", "a Scenario, or the name of a file or an example"))
 
     @classmethod
     def of(cls, scenario: Scenario) -> RunSpec:
@@ -285,9 +291,18 @@ def load(path: str | os.PathLike[str], more: Sequence[Keys] = (), **options: Any
 
     `options` are those of `swarmsim run`: `load("shop", workers=["a", "b"], env={"TAG": "1"}, crash="a@10s")`.
     A stack file gets a cluster that satisfies its constraints. `more` has timeline entries to add.
+    Values may also be paths, `timedelta`s or NumPy's numbers.
     """
-    scenario = RunSpec(os.fspath(path)).adding(**options).load()
-    return scenario.then(more) if more else scenario
+    scenario = RunSpec(read_path(path, "path")).adding(**options).load()
+    entries = read_list(more) if more else []
+    if not all(isinstance(entry, Mapping) for entry in entries):
+        raise wrong_argument("more", more, "a list of timeline entries")
+    return scenario.then(entries) if entries else scenario
+
+
+def read_scenario(value: object) -> Scenario:
+    """Read the argument `scenario` of a public function: a `Scenario`, or anything that `load` takes."""
+    return value if isinstance(value, Scenario) else RunSpec.named(value).load()
 
 
 def repeat_command(scenario: Scenario, seed: int, strict: bool = False) -> str:

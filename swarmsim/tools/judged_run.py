@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from typing import SupportsIndex
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.checks.warnings import FAULT, TARGET
@@ -16,6 +17,8 @@ from swarmsim.runner import run as runner
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.options.arguments import check_callbacks, check_switches
+from swarmsim.scenario.options.seeds import read_seed
 from swarmsim.trace.recorder import Recorded
 
 
@@ -31,12 +34,12 @@ def judged(result: Result, strict: bool = False) -> Result:
 @accepts_old_names
 def run(
     scenario: Scenario | str | os.PathLike[str],
-    seed: int | None = None,
+    seed: SupportsIndex | None = None,
     *,
     verbose: bool = False,
     until: Callable[[Recorded], bool] | None = None,
     on_event: Callable[[Recorded], None] | None = None,
-    components: Sequence[type | str] = (),
+    components: Sequence[type | str] | type = (),
     gossip: bool = True,
     strict: bool = False,
 ) -> Result:
@@ -52,6 +55,9 @@ def run(
 
     `strict=True` is the same as the option `--strict`.
     """
+    check_callbacks(until=until, on_event=on_event)
+    check_switches(verbose=verbose, gossip=gossip, strict=strict)
+    seed = None if seed is None else read_seed(seed)
     result = runner.run(
         scenario, seed, verbose=verbose, until=until, on_event=on_event, components=components, gossip=gossip
     )

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import field
 from enum import StrEnum
@@ -120,6 +121,13 @@ class Verdict:
     @property
     def passed(self) -> bool:
         return self.state is PASS
+
+    def __bool__(self) -> bool:
+        """Always True, because programs test for None this way. Warn if that could be mistaken for a PASS."""
+        if not self.passed:
+            advice = "write `verdict.passed`, or `verdict is not None`"
+            warnings.warn(f"a verdict is always true, although `{self.name}` is {self.state}; {advice}", stacklevel=2)
+        return True
 
     @property
     def deadline_label(self) -> str:

@@ -26,6 +26,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.batch.record import NamedRecord, exit_code, format_seeds, seeds_argument
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.scenario.options.seeds import parse_seeds
 from swarmsim.text import count_of, last_line, shell_path
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, folder_for_failures, write_numbered
@@ -34,7 +35,7 @@ from .parsing import reject_options
 from .progress import progress_bar
 from .report_options import Json, Junit, LogFile, Quiet, Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
-from .seeds import parse_seeds, seeds_option
+from .seeds import seeds_option
 from .termination import Terminated
 from .times import parse_time
 from .unused_options import echo_assumed_cluster, warn_of_unused

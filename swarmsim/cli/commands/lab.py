@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.options.seeds import parse_seeds
 from swarmsim.text import shell_quote
 from .lab_files import find_solution, lab_of
 from .lab_grade import grade
@@ -20,7 +21,6 @@ from .output import DEFAULT_FOLDER, Force, Outputs, checked_folder, echo, finish
 from .parallelism import Jobs
 from .parsing import CliCommand, reject_options
 from .report_options import Json, Junit, Quiet
-from .seeds import parse_seeds
 
 if TYPE_CHECKING:
     from swarmsim.lab.check import StageResult

@@ -7,13 +7,13 @@ from typing import Annotated
 
 import typer
 
+from swarmsim.scenario.options.seeds import parse_seeds
 from swarmsim.text import count_of
 from .lab_options import LabName, RubricFile, Seeds, Stage, select_stages, write_reports
 from .output import Force, Outputs, echo, finish, output_option
 from .parallelism import Jobs
 from .progress import progress_bar
 from .report_options import Json, Junit, Quiet
-from .seeds import parse_seeds
 from .termination import raising_on_termination
 
 

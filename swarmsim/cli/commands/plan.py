@@ -10,13 +10,14 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.scenario.options.seeds import parse_seeds
 from swarmsim.text import shell_path, shell_quote
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .report_options import Json, Junit, Markdown, Quiet, Sarif
-from .seeds import parse_seeds, seeds_option
+from .seeds import seeds_option
 from .times import parse_time
 from .unused_options import warn_of_unused
 

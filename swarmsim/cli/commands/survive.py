@@ -15,6 +15,7 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.scenario.options.seeds import parse_seeds
 from swarmsim.text import closest_match, join_and
 from .option_groups import FILE_OPTIONS, with_overrides
 from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option, safe_file_name
@@ -22,7 +23,7 @@ from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
 from .report_options import Json, Junit, Markdown, Quiet, Sarif, UpdateBaseline
-from .seeds import parse_seeds, seeds_option
+from .seeds import seeds_option
 from .times import parse_time
 from .unused_options import warn_of_unused
 

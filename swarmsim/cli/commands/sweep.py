@@ -12,13 +12,14 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.scenario.options.seeds import parse_seeds
 from swarmsim.text import count_of, last_line
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, figure_path, output_option, safe_file_name, write_figure
 from .parallelism import Dask, Jobs, runs_on
 from .progress import progress_bar
 from .report_options import FigureFile, FigureFolder, Json, LogFile
-from .seeds import parse_seeds, seeds_option
+from .seeds import seeds_option
 from .unused_options import echo_assumed_cluster, warn_of_unused
 
 if TYPE_CHECKING:

@@ -15,6 +15,7 @@ import typer
 from swarmsim.errors import InputError, SwarmsimError
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.scenario.options.seeds import parse_seeds
 from swarmsim.text import join_and
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_option
@@ -23,7 +24,7 @@ from .parsing import reject_options
 from .progress import progress_bar
 from .report_options import Json, Junit, Quiet, Strict, UpdateBaseline
 from .script import AllowDaemon, Controller, NoCopy, XSim, script_of, with_script_options
-from .seeds import parse_seeds, seeds_option
+from .seeds import seeds_option
 from .unused_options import warn_of_unused_in_files
 
 if TYPE_CHECKING:

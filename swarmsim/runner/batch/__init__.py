@@ -4,6 +4,7 @@ record.py        `RunRecord`, the result of one run, which each command extends.
 junit.py         writes records as JUnit XML
 parallel_map.py  the parallel loop that all these commands use
 processes.py     local worker processes; `dask_pool.py` replaces them with a Dask cluster
+pickling.py      sends the user's classes and functions to the workers
 time_limit.py    stops a run that takes too long
 log.py           saves records, so that an interrupted command can resume
 fingerprint.py   hashes code and input files, so that logs and Dask workers can detect changes

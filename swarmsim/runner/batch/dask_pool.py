@@ -30,6 +30,7 @@ from swarmsim.components.modules import unload_user_modules
 from swarmsim.errors import InputError, SwarmsimError, missing_extra_message
 from swarmsim.scenario.compose.reader import set_standard_input
 from .fingerprint import Fingerprint, ScenarioLoader, fingerprint, source_version
+from .pickling import serialize
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -71,7 +72,8 @@ class DaskPool(Executor):
     ) -> None:
         self._executor = client.get_executor(pure=False)
         fingerprints = _fingerprints(loaders, code)
-        setup = _serialize((prepare, loaders, code))
+        # Dask itself would unpickle values before the worker changes directory and drops old modules.
+        setup = serialize((prepare, loaders, code))
         self._context = _PoolContext(uuid4().hex, os.getcwd(), source_version(), setup, fingerprints, piped_input)
         self._client = client
         self._pending: set[Future[Any]] = set()
@@ -79,7 +81,7 @@ class DaskPool(Executor):
         threading.Thread(target=self._watch_workers, daemon=True).start()
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
-        pickled_call = map(_serialize, (fn, args, kwargs))
+        pickled_call = map(serialize, (fn, args, kwargs))
         dask_future: Future[T] = self._executor.submit(_run_on_worker, self._context, *pickled_call)
         future: Future[T] = Future()
         self._pending.add(future)
@@ -125,14 +127,6 @@ class DaskPool(Executor):
                 future.set_exception(BrokenProcessPool("every worker that started it died"))
             else:
                 future.set_exception(error)
-
-
-def _serialize(value: Any) -> bytes:
-    """Pickle a value. Left to Dask, it would be unpickled before the worker changes directory and drops old modules."""
-    import cloudpickle  # type: ignore[import-untyped]
-
-    pickled: bytes = cloudpickle.dumps(value)
-    return pickled
 
 
 def _fingerprints(loaders: Sequence[ScenarioLoader], code: Sequence[Any]) -> list[Fingerprint | str]:

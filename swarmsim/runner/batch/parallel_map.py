@@ -6,17 +6,20 @@ whether they belong to a Dask cluster. If a process dies, its unfinished items a
 
 from __future__ import annotations
 
+import pickle
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
-from concurrent.futures import Executor, Future, wait
+from concurrent.futures import Executor, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Generic, TypeVar
 
 from .fingerprint import ScenarioLoader
-from .processes import available_processors, worker_pool
+from .pickling import call_serialized, serialize
+from .processes import available_processors, worker_pool, workers_are_forked
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -97,7 +100,7 @@ class ParallelMap(Generic[T, R]):
             if not running and not has_more:
                 return
             for future in wait(running, return_when="FIRST_COMPLETED").done:
-                running[future].append(future.result())
+                running[future].append(self._result(pool, future))
                 del running[future]
 
     def _start_next(self, pool: Executor, running: dict[Future[R], list[R]]) -> bool:
@@ -107,13 +110,23 @@ class ParallelMap(Generic[T, R]):
             results = [] if cached is None else [cached]
             self._started.append(_StartedItem(item, results))
             if cached is None:
-                running[pool.submit(self.work, item)] = results
+                running[self._submit(pool, item)] = results
             return True
         return False
+
+    def _submit(self, pool: Executor, item: T) -> Future[Any]:
+        if not isinstance(pool, ProcessPoolExecutor):
+            return pool.submit(self.work, item)
+        is_just_forked = pool is not self.pool and workers_are_forked()
+        return pool.submit(call_serialized, serialize(partial(self.work, item), prefers_names=is_just_forked))
+
+    def _result(self, pool: Executor, future: Future[Any]) -> R:
+        result: R = pickle.loads(future.result()) if isinstance(pool, ProcessPoolExecutor) else future.result()
+        return result
 
     def _run_alone(self, item: T) -> R:
         """Retry an item in its own process, to find out whether it was the one that broke the pool."""
         for _ in range(MAX_CRASHES):
             with self._new_pool(1) as pool, suppress(BrokenProcessPool):
-                return pool.submit(self.work, item).result()
+                return self._result(pool, self._submit(pool, item))
         return self.on_crash(item)

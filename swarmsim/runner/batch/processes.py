@@ -19,6 +19,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Executor, Future, ProcessPoolExecutor
 from contextlib import contextmanager
+from functools import partial
 from multiprocessing.connection import wait
 from multiprocessing.context import BaseContext
 from typing import Any
@@ -26,6 +27,7 @@ from typing import Any
 from swarmsim.scenario.compose.reader import _PIPED, set_standard_input
 from swarmsim.signals import TERMINATION_SIGNALS, postponing
 from .fingerprint import ScenarioLoader
+from .pickling import call_serialized, serialize
 
 #: Python allows no more processes in one pool on Windows.
 MAX_PROCESSES_ON_WINDOWS = 61
@@ -86,6 +88,8 @@ def worker_pool(
         pool = _InlineExecutor(prepare)
     else:
         processes = min(processes, MAX_PROCESSES_ON_WINDOWS) if sys.platform == "win32" else processes
+        if prepare is not None and not workers_are_forked():
+            prepare = partial(call_serialized, serialize(prepare))
         pool = ProcessPoolExecutor(processes, _start_context(), _init_worker, (prepare, piped_input()))
     try:
         yield pool

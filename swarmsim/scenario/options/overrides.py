@@ -13,8 +13,11 @@ from dataclasses import Field, field, fields, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.api.records import dataclass
+from swarmsim.api.values import plain_value
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import format_names, shell_quote, suggest
+from .arguments import check_switches, read_list
+from .class_text import ClassText, with_classes_of
 
 if TYPE_CHECKING:
     from .settings import Setting
@@ -103,12 +106,16 @@ class Overrides:
                 raise SwarmsimError(f"there is no option `{name}`; {hint}")
             if value is None:
                 continue
+            value = plain_value(value)
             if OPTIONS[name].default == ():
                 changed[name] = (*getattr(self, name), *_repeatable_values(name, value))
+            elif OPTIONS[name].default is False:
+                check_switches(**{name: value})
+                changed[name] = bool(value)
             elif isinstance(value, list | tuple):  # names of nodes; an empty list means 0 nodes
                 changed[name] = ",".join(map(str, value)) or "0"
             else:
-                changed[name] = bool(value) if OPTIONS[name].default is False else str(value)
+                changed[name] = str(value)
         return replace(self, **changed)
 
     def given(self) -> dict[str, Any]:
@@ -263,13 +270,16 @@ def _repeatable_values(name: str, value: Any) -> list[Any]:
         from .settings import Setting
 
         if name == "set":
-            return [f"{key}={Setting.of(key, item).text}" for key, item in value.items()]
+            return [_join(Setting.of(str(key), item)) for key, item in value.items()]
         return [f"{key}={plain_text(item)}" for key, item in value.items()]
-    values = [value] if isinstance(value, str | os.PathLike | type) else value
-    values = ["=".join(item) if isinstance(item, tuple) else item for item in values]  # a `Setting` is a tuple
+    values = [_join(item) if isinstance(item, tuple) else item for item in read_list(value)]  # a `Setting` is a tuple
     if name == "env":  # read the shell now, because a worker on another machine has other variables
         values = [f"{item}={os.environ[item]}" if item in os.environ else item for item in map(str, values)]
-    return [item if isinstance(item, type) else str(item) for item in values]
+    return [item if isinstance(item, type | ClassText) else str(item) for item in values]
+
+
+def _join(pair: tuple[str, ...]) -> str:
+    return with_classes_of(pair[-1], "=".join(map(str, pair)))
 
 
 def printable_variable(text: str, shown: Collection[str] = ()) -> str:

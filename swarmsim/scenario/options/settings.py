@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from swarmsim.api.behaviour import has_similar_name
+from swarmsim.api.values import plain_value
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.text import closest_match, shell_quote
 from ..compose.edits import TEXT_MAPS, edited, keys_of, paths_in
@@ -24,6 +25,8 @@ from ..files.hidden_values import hide, hide_environment, with_placeholders
 from ..files.writer import as_flow
 from ..language.cluster_schema import ClusterConfig
 from ..language.schema import COMPOSE_KEYS
+from .arguments import wrong_argument
+from .class_text import ClassText, reference_to, with_classes_of
 
 #: Keys whose children are named by the user, and may therefore begin with `x-`.
 _USER_NAMED = (
@@ -51,21 +54,26 @@ class Setting(NamedTuple):
         path, equals, value = text.partition("=")
         if not equals or not path.strip():
             raise SwarmsimError(f"--set: `{text}` is not PATH=VALUE; for example, write cluster.managers=5")
-        return cls(path.strip(), value.strip())
+        return cls(path.strip(), with_classes_of(text, value.strip()))
 
     @classmethod
     def of(cls, path: str, value: Any) -> Setting:
         """Build a setting from a Python value, quoting the text only where necessary."""
         from swarmsim.components.loader import name_of  # imports the simulation, which `validate` does not need
 
-        if hasattr(value, "dtype"):  # a NumPy scalar
-            value = value.item()
-        elif isinstance(value, type):
-            value = name_of(value)
+        value = plain_value(value)
+        if isinstance(value, type):
+            return cls(path, ClassText.of(name_of(value), reference_to(value)))
+        try:
+            text = as_flow(value)
+        except TypeError:
+            raise wrong_argument(path, value, "a class, or a value that a YAML file can have") from None
+        if isinstance(value, list | tuple) and any(isinstance(item, type | ClassText) for item in value):
+            return cls(path, ClassText.of(text, [reference_to(item) for item in value]))
         is_plain = isinstance(value, str) and re.fullmatch(r"[\w%.:/+-]+", value)
         if is_plain and cls(path, value).value in (value, [value], None):  # it parses back without quotes
             return cls(path, value)
-        return cls(path, as_flow(value))
+        return cls(path, text)
 
     def __str__(self) -> str:
         return f"--set {shell_quote('='.join(self.printable()))}"
@@ -107,6 +115,9 @@ class Setting(NamedTuple):
             raise SwarmsimError(f"{self}: {error.problems[0].text}") from None
 
     def _parsed(self) -> Any:
+        if isinstance(self.text, ClassText):
+            is_item = self.path == "components" and isinstance(self.text.value, type | str)
+            return [self.text.value] if is_item else self.text.value
         value: Any = self.text
         *parents, last = self.keys
         # Some values stay text: TAG=1.10 must not become 1.1, and Compose requires `cpus` to be a string.

@@ -16,15 +16,18 @@ of `--failure`, and the option is applied to each candidate.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.values import format_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.language.rates import RATE_KEYS
+from swarmsim.scenario.options.arguments import check_callbacks
+from swarmsim.scenario.options.seeds import read_seed
 from swarmsim.trace.events import FaultStarted
 from .reductions import ALL_REDUCTIONS, FEWER_ENTRIES, Reduction, YamlDict, with_rounded_times
 
@@ -56,19 +59,22 @@ def failure_signature(result: Result) -> FailureSignature | None:
 
 @accepts_old_names
 def shrink(
-    scenario: Scenario,
-    seed: int,
+    scenario: Scenario | str | os.PathLike[str],
+    seed: SupportsIndex,
     progress: Callable[[int, int], None] | None = None,
     strict: bool = False,
     script: Sequence[str] = (),
 ) -> Shrunk | None:
-    """Remove everything from a loaded `Scenario` that its failure does not need. Return None if it passes.
+    """Remove everything from a `Scenario` or a file that its failure does not need. Return None if it passes.
 
     `progress(runs, entries_left)` is called after each run. With `strict`, SwarmKit limitations and unjudged runs count
     as failures. `script` is a user's command to run each time; only the timeline is minimized then.
     """
+    from swarmsim.scenario.run_spec import read_scenario
     from ..judged_run import judged, run
 
+    scenario, seed = read_scenario(scenario), read_seed(seed)
+    check_callbacks(progress=progress)
     if not script:
         return _shrink(scenario, seed, progress, lambda variant: run(variant, seed, strict=strict), False)
     from ..scripts.runs import NOT_REPEATED, CommandRunner, SearchEnded

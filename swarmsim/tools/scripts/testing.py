@@ -14,6 +14,7 @@ from contextlib import AsyncExitStack, ExitStack
 from dataclasses import replace
 from typing import Any, Self, TypeVar, cast
 
+from swarmsim.api.values import Duration, format_duration, plain_value, read_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import replace_file
 from swarmsim.runner.result import Result
@@ -208,7 +209,8 @@ class ServedSwarm:
     # -- faults --
     def inject(self, fault: str, target: Any, **settings: Any) -> None:
         """Start a fault, for example `inject("crash", "w1", for_="30s")`."""
-        self._call(self._control.inject({fault: target, **{key.rstrip("_"): value for key, value in settings.items()}}))
+        entry = {fault: target, **{key.rstrip("_"): value for key, value in settings.items()}}
+        self._call(self._control.inject(plain_value(entry)))
 
     def heal(self, host: str | None = None) -> None:
         """End the faults that have no duration: all of them, or only those that affect `host`."""
@@ -234,9 +236,9 @@ class ServedSwarm:
         """Start the clock again after `pause`."""
         self._call(self._control.resume())
 
-    def step(self, duration: str) -> None:
+    def step(self, duration: Duration) -> None:
         """Simulate a duration, such as "30s", as fast as possible."""
-        self._call(self._control.step(duration))
+        self._call(self._control.step(format_duration(read_duration(duration, "step"))))
 
     run_for = step  # the name that `Cluster` uses
 
@@ -303,7 +305,7 @@ def _write_new(file: str, text: str) -> None:
 def _load(source: Scenario | str | os.PathLike[str], managers: Hosts, workers: Hosts, hosts: Hosts) -> Scenario:
     spec = None
     if not isinstance(source, Scenario):
-        spec = RunSpec(os.fspath(source), script=()).adding(managers=managers, workers=workers)
+        spec = RunSpec(RunSpec.named(source).file, script=()).adding(managers=managers, workers=workers)
     has_sizes = managers is not None or workers is not None  # allowed only with a stack file
     if hosts is not None or (has_sizes and not (spec and is_stack(spec.path))):
         raise SwarmsimError("a scenario has its own cluster; leave out managers, workers and hosts")

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
+from typing import SupportsIndex
 
 from swarmsim.analysis.checks import UNKNOWN, Convergence
 from swarmsim.analysis.checks.explanations import explain_all
@@ -26,7 +27,8 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.language.resolved import Expectation
 from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.run_spec import RunSpec, load
+from swarmsim.scenario.options.arguments import read_count
+from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.text import capitalize_first, count_of, join_and
 from ..judged_run import run
@@ -40,9 +42,9 @@ _UNFINISHED = ("new", "pending", "assigned", "accepted", "preparing", "ready", "
 
 def crash_points(
     scenario: Scenario | str | os.PathLike[str],
-    seed: int | None = None,
+    seed: SupportsIndex | None = None,
     *,
-    components: Sequence[type | str] = (),
+    components: Sequence[type | str] | type = (),
     strict: bool = False,
     max_points: int = MAX_POINTS,
     jobs: int | None = None,
@@ -51,9 +53,10 @@ def crash_points(
 
     The result is true if the undisturbed run and all interrupted runs pass, so `assert` works on it.
     """
+    max_points = read_count(max_points, "max_points")
+    jobs = None if jobs is None else read_count(jobs, "jobs")
     if max_points < 1:
         raise SwarmsimError(f"max_points must be at least 1, not {max_points}")
-    scenario = scenario if isinstance(scenario, Scenario) else load(scenario)
     result = run(scenario, seed, components=components, gossip=False, strict=strict)
     report = CrashPoints(result.scenario.file, result.seed, result.is_strict)
     if result.scenario.crash_point is not None:

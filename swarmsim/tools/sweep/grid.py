@@ -25,10 +25,14 @@ from typing import Any
 
 from swarmsim.analysis.checks.warnings import Unused
 from swarmsim.analysis.history.metrics import METRICS, UPTIME
+from swarmsim.components.loader import is_current
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.runner.batch.log import RunLog
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.options.arguments import read_count, read_list, read_path, wrong_argument
+from swarmsim.scenario.options.class_text import ClassText, with_classes_of
+from swarmsim.scenario.options.seeds import Seeds, read_seeds
 from swarmsim.scenario.options.settings import Setting
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import suggest
@@ -61,31 +65,58 @@ _FIRST_METRICS = [name for name, metric in METRICS.items() if not metric.extends
 
 def run_grid(
     scenario: Scenario | str | os.PathLike[str],
-    axes: Mapping[str, Iterable[Any]],
-    seeds: Iterable[int] = range(1, 101),
+    axes: Mapping[str, Any],
+    seeds: Seeds = range(1, 101),
     *,
-    measures: Sequence[MeasureSpec] = (),
+    measures: Sequence[MeasureSpec] | MeasureSpec = (),
     service: str | None = None,
     jobs: int | None = None,
-    log: str | None = None,
+    log: str | os.PathLike[str] | None = None,
 ) -> SweepGrid:
     """Run a scenario or stack file with every combination of `axes`, which maps each path to its values.
 
-    `measures` are names of built-in measures, or functions of a `Result`. The default is all built-in ones. With
-    `jobs=1` everything runs in this process, so a measure may be a lambda.
+    For example, `axes` may be `{"cluster.managers": [1, 3], "components": [Old, New]}`. `seeds` are integers, or text
+    such as "1..100". The grid is true if all its runs passed, so `assert` works on it.
+
+    `measures` are names of built-in measures, or functions of a `Result`. The default is all built-in ones, and
+    `service` limits them to one service. `jobs` is the number of processes; with 1, everything runs in this process.
+    `log` is a file from which an interrupted sweep resumes.
     """
-    spec = _spec_of(scenario, axes) if isinstance(scenario, Scenario) else RunSpec(os.fspath(scenario))
-    # A string is one value.
-    value_lists = {path: [values] if isinstance(values, str) else values for path, values in axes.items()}
-    parsed_axes = [
-        Axis(path, [Setting.of(path, value).text for value in values]) for path, values in value_lists.items()
-    ]
-    plan = SweepPlan(spec, parsed_axes, list(dict.fromkeys(seeds)), measures, service)
+    if not isinstance(axes, Mapping) or not all(isinstance(path, str) for path in axes):
+        raise wrong_argument("axes", axes, 'a dict such as {"cluster.managers": [1, 3]}')
+    if not isinstance(service, str | None):
+        raise wrong_argument("service", service, "the name of one service")
+    jobs = None if jobs is None else read_count(jobs, "jobs")
+    log = None if log is None else read_path(log, "log")
+    spec = spec_of(scenario, axes) if isinstance(scenario, Scenario) else RunSpec.named(scenario)
+    parsed_axes = [_read_axis(spec, path, values) for path, values in axes.items()]
+    plan = SweepPlan(spec, parsed_axes, list(dict.fromkeys(read_seeds(seeds))), read_list(measures or ()), service)
     with ThreadPoolExecutor(1) if jobs == 1 else nullcontext() as pool:
         return plan.run(jobs, None if log is None else plan.open_log(log), pool=pool, raises=True)
 
 
-def _spec_of(scenario: Scenario, paths: Iterable[str]) -> RunSpec:
+def _read_axis(spec: RunSpec, path: str, values: object) -> Axis:
+    """Text such as `1..5` or `3,5` is read as by `sweep --set`, unless it is valid as one value."""
+    if isinstance(values, str) and re.fullmatch(r"\d[\w.%,: ]*", values):
+        try:
+            spec.adding(set={path: values}).load()
+        except ScenarioError:
+            return Axis.parse(f"{path}={values}")
+    texts: list[str] = []
+    versions: dict[str, list[Any]] = {}  # the different classes that have each name
+    for value in read_list(values):
+        text = Setting.of(path, value).text
+        if isinstance(text, ClassText):
+            same_name = versions.setdefault(text, [])
+            if value not in same_name:
+                same_name.append(value)
+            if earlier := same_name.index(value):
+                text = with_classes_of(text, f"{text} ({earlier + 1})")
+        texts.append(text)
+    return Axis(path, texts)
+
+
+def spec_of(scenario: Scenario, paths: Iterable[str]) -> RunSpec:
     """Return the spec to vary. A stack file is reloaded for each variant, so that its assumed nodes fit the variant."""
     options = scenario.origin.overrides
     if options.failure:
@@ -101,7 +132,8 @@ def _spec_of(scenario: Scenario, paths: Iterable[str]) -> RunSpec:
 def repeat_command(spec: RunSpec, settings: Sequence[Setting], seed: int, *more: Setting) -> str:
     """Return the command that repeats one run, or the Python call if the scenario exists only in memory."""
     settings = [*settings, *more]
-    if spec.keys is None:
+    has_local_class = any(isinstance(item, type) for setting in settings for item in read_list(setting.value))
+    if spec.keys is None and not has_local_class:
         return spec.adding(set=settings).command(seed)
     return f"run_grid(scenario, { {setting.path: [setting.value] for setting in settings} }, [{seed}])"
 
@@ -155,6 +187,9 @@ class SweepPlan:
 
     def open_log(self, path: str) -> RunLog[SweepRun]:
         """Open the sweep's log. The seeds are not part of its header, so a sweep can be extended with more seeds."""
+        for cls in (cls for load in self._loaders for cls in load().components):
+            if "." not in cls.__qualname__ and not is_current(cls):
+                raise SwarmsimError(f"log: a log cannot tell versions of `{cls.__name__}` apart; rename one of them")
         measures = {
             name: repr(getattr(measure, "args", "")) + repr(getattr(measure, "keywords", ""))
             for name, measure in self.measures.items()
@@ -196,6 +231,8 @@ class SweepPlan:
 def _measures_by_name(measures: Sequence[MeasureSpec]) -> dict[str, MeasureSpec]:
     named: dict[str, MeasureSpec] = {}
     reserved = (*_FIRST_METRICS, *SweepGrid.COLUMNS, "pass")
+    if not all(isinstance(measure, str) or callable(measure) for measure in measures):
+        raise wrong_argument("measures", measures, "names of measures, or functions of a Result")
     for measure in dict.fromkeys(measures):
         if isinstance(measure, str) and measure not in METRICS:
             advice = suggest(measure, METRICS, f"write one of {', '.join(METRICS)}, or MODULE:FUNCTION")

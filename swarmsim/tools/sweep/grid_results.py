@@ -47,6 +47,7 @@ from swarmsim.analysis.checks.warnings import Unused, unused_in_all
 from swarmsim.analysis.history.metrics import METRICS, UPTIME
 from swarmsim.analysis.history.uptime import LEADER
 from swarmsim.runner.batch.record import RunRecord
+from swarmsim.runner.by_service import ByService
 from swarmsim.scenario.language.selectors import TaskSelector
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
@@ -89,6 +90,7 @@ class Variant:
         self, settings: tuple[Setting, ...], again: Callable[..., str], scenario: Scenario | None = None
     ) -> None:
         self.settings = settings
+        self.aliases = scenario.known.aliases if scenario else {}  # the services' full names, by short name
         self.repair = longest_repair(scenario) if scenario else 0
         self.duration, self.mtbf = (scenario.duration or 0, _shortest_mtbf(scenario)) if scenario else (0, 0)
         self.rare: dict[str, RareOutage] = {}  # by subject
@@ -179,6 +181,14 @@ class SweepGrid:
     own_measures: Sequence[str] = ()  # the user's functions, of which one may be called `uptime`
     target: Target | None = None  # with one, a variant that is decided early has only the first seeds
 
+    @property
+    def passed(self) -> bool:
+        """Whether every run passed. This is also the truth value of the grid."""
+        return bool(self.seeds) and all(all(variant.passed) for variant in self.variants)
+
+    def __bool__(self) -> bool:
+        return self.passed
+
     def add_seed(self, runs: Sequence[SweepRun]) -> None:
         """Add the runs with one seed, of all variants that still need seeds."""
         self.seeds.append(runs[0].seed)
@@ -256,7 +266,8 @@ class SweepGrid:
     @property
     def uptimes(self) -> dict[str, list[MeanUptime]]:
         """The mean uptime of each service, and under `""` that of the managers. Empty without faults at a rate."""
-        return {name: rows for name, rows in self.all_uptimes.items() if not name.startswith(ENTRY_POINT)}
+        uptimes = {name: rows for name, rows in self.all_uptimes.items() if not name.startswith(ENTRY_POINT)}
+        return ByService(uptimes, self.variants[0].aliases)
 
     @property
     def entry_point_uptimes(self) -> dict[str, list[MeanUptime]]:
@@ -362,7 +373,7 @@ class SweepGrid:
                 yield settings | dict(zip((*self.COLUMNS, *self.measures), (*columns, *values), strict=True))
 
     def to_dataframe(self) -> Any:
-        """Return `runs` as a pandas DataFrame (needs the `pandas` extra)."""
+        """Return `runs` as a pandas DataFrame (docs/reference/dataframes.md). Needs the `pandas` extra."""
         from swarmsim.errors import import_pandas
 
         return import_pandas().DataFrame(self.runs())

@@ -160,7 +160,7 @@ class _SweepWorker:
         except SwarmsimError as error:
             raise SwarmsimError(f"{error}\nagain: {job.again(seed)}") from None
         return SweepRun(
-            job.source.spec,
+            RunSpec(scenario.file, keys={}),  # a class that is sent back would overwrite the caller's own
             seed,
             result.state if self.measures else "UNKNOWN",
             unused=result.unused if self.measures else (),

@@ -1,23 +1,27 @@
 """Runs one scenario with many seeds in parallel, and returns one measured value per seed.
 
-A worker process receives the scenario as plain data, builds it once, and runs one seed after another. It returns only
+A worker process receives the scenario as plain data, builds it, and runs a chunk of seeds with it. It returns only
 the measured values, never a trace. The result does not depend on the number of workers.
 """
 
 from __future__ import annotations
 
+import inspect
+import os
 from collections.abc import Callable, Iterable, Sequence
+from concurrent.futures import Executor
 from contextlib import AbstractContextManager
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from swarmsim._compat import method_of
+from swarmsim.scenario.options.arguments import check_callbacks, read_count, wrong_argument
+from swarmsim.scenario.options.seeds import Seeds, read_seeds
 from .measure import Measure
 
 if TYPE_CHECKING:
-    from concurrent.futures import Executor
-
     from swarmsim.runner.batch.fingerprint import ScenarioLoader
+    from swarmsim.runner.result import Result
     from swarmsim.scenario.loader import Scenario
 
 T = TypeVar("T")
@@ -29,9 +33,9 @@ CHUNK_SIZE = 25
 
 
 def sweep(
-    scenario: Scenario,
-    seeds: Sequence[int],
-    measure: Factory[T],
+    scenario: Scenario | str | os.PathLike[str],
+    seeds: Seeds,
+    measure: Factory[T] | Callable[[Result], T],
     *,
     pool: Executor | None = None,
     workers: int | None = None,
@@ -39,12 +43,41 @@ def sweep(
 ) -> list[T]:
     """Run the scenario with each seed, and return the measured values in the order of the seeds.
 
+    `scenario` may also be a file or an example. `seeds` are integers, or text such as "1..100". `measure` is a function
+    of a `Result`, or a class or function without arguments that creates a `Measure` for each run.
+
     `pool` is an executor to reuse, such as a `ProcessPoolExecutor`. Otherwise `workers` processes are started, by
     default one per processor. With `workers=1`, everything runs in this process.
     """
-    work = partial(_measure_seeds, scenario.data, scenario.file, measure)
-    load = partial(type(scenario).from_data, scenario.data, scenario.file)
-    return map_seeds(work, seeds, pool=pool, workers=workers, progress=progress, loaders=[load])
+    from swarmsim.scenario.run_spec import read_scenario
+
+    scenario = read_scenario(scenario)
+    workers = None if workers is None else read_count(workers, "workers")
+    check_callbacks(progress=progress)
+    if pool is not None and not hasattr(pool, "submit"):
+        raise wrong_argument("pool", pool, "an executor")
+    load: ScenarioLoader
+    if _takes_arguments(measure, 0):
+        load = partial(type(scenario).from_data, scenario.data, scenario.file)
+        work = partial(_measure_events, load, measure)
+    elif _takes_arguments(measure, 1):
+        from .grid import spec_of
+
+        load = spec_of(scenario, ()).load  # keeps the options that affect the verdicts
+        work = partial(_measure_results, load, measure)
+    else:
+        raise wrong_argument("measure", measure, "a function of a Result, or a function that creates a Measure")
+    return map_seeds(work, read_seeds(seeds), pool=pool, workers=workers, progress=progress, loaders=[load])
+
+
+def _takes_arguments(function: Any, count: int) -> bool:
+    try:
+        inspect.signature(function).bind(*range(count))
+    except TypeError:
+        return False
+    except ValueError:  # a built-in without a signature, such as `bool`
+        return count == 1
+    return True
 
 
 def map_seeds(
@@ -89,13 +122,11 @@ def workers_pool(workers: int | None = None) -> AbstractContextManager[Executor]
 
 # ---- in a worker -----------------------------------------------------------------------------------------
 
-_scenario_cache: dict[str, Any] = {}  # the scenario that this process built last, and its source data
 
-
-def _measure_seeds(data: dict[str, Any], file: str, measure: Factory[T], seeds: Sequence[int]) -> list[T]:
+def _measure_events(load: ScenarioLoader, measure: Callable[..., Any], seeds: Sequence[int]) -> list[Any]:
     from swarmsim.runner.run import run
 
-    scenario = _cached_scenario(data, file)
+    scenario = load()
     results = []
     for seed in seeds:
         instance = measure()
@@ -104,10 +135,8 @@ def _measure_seeds(data: dict[str, Any], file: str, measure: Factory[T], seeds: 
     return results
 
 
-def _cached_scenario(data: dict[str, Any], file: str) -> Scenario:
-    from swarmsim.scenario.loader import Scenario
+def _measure_results(load: ScenarioLoader, measure: Callable[..., Any], seeds: Sequence[int]) -> list[Any]:
+    from ..judged_run import run
 
-    if _scenario_cache.get("data") != data or _scenario_cache.get("file") != file:
-        _scenario_cache.update(data=data, file=file, scenario=Scenario.from_data(data, file))
-    scenario: Scenario = _scenario_cache["scenario"]
-    return scenario
+    scenario = load()
+    return [measure(run(scenario, seed)) for seed in seeds]

@@ -18,7 +18,7 @@ from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.records import dataclass
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.states import Availability, NodeState, TaskState, UpdateState
-from swarmsim.api.values import Micros, as_micros
+from swarmsim.api.values import Duration, Micros, as_micros, warn_about_unit
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
 from swarmsim.swarm.store.actions import CREATE, REMOVE, Change
@@ -94,14 +94,14 @@ class RestartSupervisor:
         self.on_successor(successor)
         self.record(service, slot_tuple(service, successor), successor, tx.now)
         drained = node is not None and node.spec.availability is Availability.DRAIN
-        delay = 0 if drained else as_micros(self.delay_of(task))
+        delay = 0 if drained else _checked_delay(self, task)
         trace_own_delay(self, successor, delay, out)
         node_down = node is not None and node.status.state is NodeState.DOWN
         old = None if node_down or task.status.state > TaskState.RUNNING else task
         self.delay_start(old, successor.id, delay, tx.now, cause, out)
         return RestartScheduled(task.id, successor.id, task_name(task, node), delay, _restart_reason(task, node))
 
-    def delay_of(self, task: Task) -> Micros | str:
+    def delay_of(self, task: Task) -> Micros | Duration:
         """Return how long the task's replacement waits before it starts (api/types.proto `RestartPolicy.Delay`)."""
         return restart_delay(task)
 
@@ -281,6 +281,13 @@ class RestartSupervisor:
         out.cause = cause
         yield out.update(self.attempt(task_id, service_to_restart, cause, events, out))
         emit_events(events, out)
+
+
+def _checked_delay(restarts: RestartSupervisor, task: Task) -> Micros:
+    delay = restarts.delay_of(task)
+    if delay != restart_delay(task):  # the service's own delay was written with a unit
+        warn_about_unit(delay, "the restart delay from `delay_of`")
+    return as_micros(delay)
 
 
 def trace_own_delay(restarts: RestartSupervisor, waiting: Task, delay: Micros, out: Outbox) -> None:
