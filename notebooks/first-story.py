@@ -164,6 +164,7 @@ plots.run_figure(swarm.trace, plots.Heading("What happens when a worker loses po
 #   line is the count in the store: twelve while only ten are running, and then fourteen while twelve are running.
 # * **Nodes**: the two tasks on `w1` are still `RUNNING` in the store, although their containers are gone. Their
 #   replacements wait on other nodes for the restart delay, and then run.
+# * **Stages**: the first task spent most of its start with the agent, which pulls the image and starts the container.
 #
 # ## The worker comes back
 #

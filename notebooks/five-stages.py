@@ -74,9 +74,9 @@ for recorded in swarm.trace.of(TaskChanged):
 from swarmsim.analysis import plots
 
 figure = plots.Picture(figsize=(7, 4.8), layout="constrained")
-for axes, latency in zip(figure.subplots(2, sharex=True), ("1ms", "50ms"), strict=True):
-    plots.stages(start_web(latency).trace, axes, task="web.1")
-    axes.set_ylabel(f"latency {latency}")
+for ax, latency in zip(figure.subplots(2, sharex=True), ("1ms", "50ms"), strict=True):
+    plots.stages(start_web(latency), ax=ax, task="web.1")
+    ax.set_ylabel(f"latency {latency}")
 figure
 
 # %% [markdown]

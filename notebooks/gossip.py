@@ -32,7 +32,7 @@
 
 # %%
 import swarmsim
-from swarmsim.analysis.plots.style import BLUE, GREEN, ORANGE, Picture
+from swarmsim.analysis import plots
 from swarmsim.trace.events import EndpointLearned, HeartbeatExpired, PeerDeclaredDead, PeerSuspected
 
 
@@ -43,16 +43,12 @@ def swarm_of(nodes, replicas=1):
     return swarm
 
 
-figure = Picture(figsize=(7, 3), layout="constrained")
-axes = figure.subplots()
-for nodes, colour in ((5, BLUE), (20, ORANGE), (80, GREEN)):
-    learned = [recorded.at / 1e6 for recorded in swarm_of(nodes).trace.of(EndpointLearned)]
-    delays = [at - learned[0] for at in learned]
-    print(f"{nodes:2} nodes: {len(delays)} know after {delays[-1]:.2f} s")
-    percentages = [100 * (i + 1) / nodes for i in range(len(delays))]
-    axes.step(delays, percentages, where="post", color=colour, label=f"{nodes} nodes")
-axes.set(xlabel="seconds after the container started", ylabel="nodes that know (%)")
-axes.legend(frameon=False)
+figure = plots.Picture(figsize=(9, 3), layout="constrained")
+for ax, nodes in zip(figure.subplots(1, 3, sharex=True), (5, 20, 80), strict=True):
+    swarm = swarm_of(nodes)
+    learned = [recorded.at / 1e6 for recorded in swarm.trace.of(EndpointLearned)]
+    print(f"{nodes:2} nodes: {len(learned)} know after {learned[-1] - learned[0]:.2f} s")
+    plots.gossip(swarm, ax=ax)
 figure
 
 # %% [markdown]

@@ -48,7 +48,10 @@ def run_with_rule(rule: str) -> swarmsim.Result:
 def first_violation(result: swarmsim.Result) -> str:
     """Return the first safety violation, or an empty string."""
     safety = next(verdict for verdict in result.verdicts if verdict.name == "raft safety")
-    return str(safety.broken[0]) if safety.broken else ""
+    if not safety.broken:
+        return ""
+    first = safety.broken[0]
+    return f"{first.property}: {first.text}"
 
 
 # %% [markdown]
