@@ -125,7 +125,7 @@ def test_no_released_name_has_been_withdrawn(owner: str) -> None:
 
 @pytest.mark.parametrize("module", ["swarmsim", "swarmsim.components"])
 def test_all_exports_of_a_package_are_documented(module: str) -> None:
-    assert set(import_module(module).__all__) == MODULES[module]
+    assert set(import_module(module).__all__) == MODULES[module] - {"plots"}  # `import *` must not load matplotlib
 
 
 def test_docs_notebooks_and_examples_import_only_public_names() -> None:
