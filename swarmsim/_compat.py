@@ -231,7 +231,7 @@ class MovedModuleImporter:
         return ForwardingModule(spec.name)
 
     def exec_module(self, module: ModuleType) -> None:
-        module.__doc__ = f"An old name of {current_path(module.__name__)}."
+        module.__doc__ = f"Another name of {current_path(module.__name__)}."
 
 
 def install() -> None:
