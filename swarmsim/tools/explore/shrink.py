@@ -60,7 +60,7 @@ def failure_signature(result: Result) -> FailureSignature | None:
 @accepts_old_names
 def shrink(
     scenario: Scenario | str | os.PathLike[str],
-    seed: SupportsIndex,
+    seed: SupportsIndex | None,
     progress: Callable[[int, int], None] | None = None,
     strict: bool = False,
     script: Sequence[str] = (),
@@ -73,7 +73,8 @@ def shrink(
     from swarmsim.scenario.run_spec import read_scenario
     from ..judged_run import judged, run
 
-    scenario, seed = read_scenario(scenario), read_seed(seed)
+    scenario = read_scenario(scenario)
+    seed = scenario.seed if seed is None else read_seed(seed)
     check_callbacks(progress=progress)
     if not script:
         return _shrink(scenario, seed, progress, lambda variant: run(variant, seed, strict=strict), False)

@@ -111,7 +111,7 @@ class ProgramPoints:
             return replace(run, result=replace(run.result, known_undisturbed=undisturbed))
         done, run = self._run_interrupted(scenario, seed, commit, undisturbed)
         if point.adds_label:
-            if verdict := self._verdict_on_label(scenario, seed, run):
+            if (verdict := self._verdict_on_label(scenario, seed, run)) is not None:
                 return replace(run, result=replace(run.result, command_verdict=verdict))
             scenario = scenario.but(command={"crash_point": {"adds_label": False}})
             if not run.passed:  # a correct program may react to the label

@@ -10,7 +10,7 @@ import pytest
 import swarmsim
 from swarmsim import Span, sweep
 from swarmsim.tools.sweep.grid import run_grid
-from swarmsim.tools.sweep.seeds import CHUNK_SIZE, _cached_scenario, workers_pool
+from swarmsim.tools.sweep.seeds import CHUNK_SIZE, workers_pool
 from swarmsim.trace.events import BecameFollower, BecameLeader, HostCrashed
 from swarmsim.trace.recorder import Recorded
 
@@ -59,7 +59,7 @@ def test_worker_rebuilds_the_same_scenario_from_its_data() -> None:
     """It also finds a stack file next to the scenario."""
     scenario = swarmsim.load(ROOT / "scenarios" / "voting-app.yaml")
 
-    rebuilt = _cached_scenario(scenario.data, scenario.file)
+    [rebuilt] = sweep(scenario, [2], lambda result: result.scenario)
 
     assert rebuilt is not scenario
     assert swarmsim.run(rebuilt, 2).digest == swarmsim.run(scenario, 2).digest
