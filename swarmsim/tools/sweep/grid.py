@@ -82,7 +82,7 @@ def run_grid(
     `service` limits them to one service. `jobs` is the number of processes; with 1, everything runs in this process.
     `log` is a file from which an interrupted sweep resumes.
     """
-    if not isinstance(axes, Mapping) or not all(isinstance(path, str) for path in axes):
+    if not hasattr(axes, "items") or not all(isinstance(path, str) for path in axes):
         raise wrong_argument("axes", axes, 'a dict such as {"cluster.managers": [1, 3]}')
     if not isinstance(service, str | None):
         raise wrong_argument("service", service, "the name of one service")
