@@ -17,11 +17,12 @@ only the warnings that apply to every seed, and `explore` only those about compo
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from swarmsim.analysis.checks.warnings import COMPONENT, CONDITION, FAULT, LOOP, METHOD, NO_WAIT, X_SIM, Unused
+from swarmsim.analysis.checks.warnings import COMPONENT, CONDITION, FAULT, LOOP, METHOD, NO_WAIT, ROLLOUT, X_SIM, Unused
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
@@ -33,7 +34,7 @@ from swarmsim.scenario.faults.base import Fault
 from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.steps.request import Request
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
-from swarmsim.trace.events import ContainerStarted
+from swarmsim.trace.events import ContainerStarted, ServiceChanged
 from .unused_repetitions import unused_repetitions
 
 if TYPE_CHECKING:
@@ -43,6 +44,7 @@ if TYPE_CHECKING:
     from .timeline import EntryState, TimelineRunner
 
 _NOT_STARTED, _NOT_STOPPED = "no container of the service started", "no container of the service was stopped"
+_ROLLOUTS = ("deploy", "update")
 _NO_MOUNT = "no container of the service mounts such a path"
 
 #: For each `x-sim` key: the acts that read it, and the message to show if none of them took place.
@@ -85,6 +87,7 @@ def find_unused(
     return (
         *unused_repetitions(scenario, timeline.targets),
         *_conditions_without_wait(timeline),
+        *_repeated_rollouts(timeline),
         *faults,
         *_early_conditions(timeline),
         *values,
@@ -92,6 +95,29 @@ def find_unused(
         *(Unused(METHOD, name, hint) for name, hint in never_called(calls)),
         *(_busy_loops(timeline.cluster) if scenario.components else ()),
     )
+
+
+def _repeated_rollouts(timeline: TimelineRunner) -> Iterator[Unused]:
+    """Yield a warning for each `deploy` or `update` whose repetitions send a spec that the swarm already has."""
+    repeated = [each for each in timeline.states.values() if each.entry.repeats and each.entry.verb in _ROLLOUTS]
+    if not repeated:
+        return
+    templates: dict[str, str] = {}
+    changes = []
+    for write in timeline.trace.of(ServiceChanged):
+        if templates.get(write.event.id) != write.event.template:
+            changes.append(write.at)
+        templates[write.event.id] = write.event.template
+    idle = []
+    for state in repeated:
+        if state.fired_at is None or state.ended_at is None or state.error:
+            continue
+        if bisect_left(changes, state.fired_at) == bisect_right(changes, state.ended_at):
+            idle.append(state.entry)
+    for label, entries in group_by(idle, lambda entry: entry.repeats).items():
+        advice = "for a new release each time, write update: SERVICE, force: true"
+        reason = f"{len(entries)} of its repetitions changed nothing in the tasks' spec; {advice}"
+        yield Unused(ROLLOUT, label, reason, entries[0].line)
 
 
 def _busy_loops(cluster: Cluster) -> Iterator[Unused]:

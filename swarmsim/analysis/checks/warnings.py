@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
 CONDITION, TARGET, COMPONENT, LOOP, NAME, COMMAND = "when", "target", "component", "loop", "name", "command"
-FILE, REPEATED, NO_WAIT = "file", "repeated", "no-wait"
+FILE, REPEATED, NO_WAIT, ROLLOUT = "file", "repeated", "no-wait", "rollout"
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
 MISSED = (FAULT, EXPECTATION, CONDITION, TARGET, COMPONENT)
 #: The kinds that `--strict` allows with `checks: invariants`, because they are normal in a generated scenario.
@@ -27,6 +27,7 @@ _MESSAGE_BY_KIND = {
     CONDITION: "began too early",
     NO_WAIT: "did not wait",
     REPEATED: "means only the first repetition",
+    ROLLOUT: "was repeated without effect",
     TARGET: "missed",
     COMPONENT: "was not tested",
     LOOP: "wakes thousands of times a second",
