@@ -19,7 +19,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.shapes import describe_nodes
 from swarmsim.scenario.workload.variable_mask import VariableMask
-from swarmsim.text import capitalize_first, printable
+from swarmsim.text import printable
 from .blocks import all_groups, as_finding, findings, total_counts, verdict
 from .report import Report, format_requests
 from .runs import run_until_settled
@@ -67,7 +67,6 @@ def page_of_run(spec: RunSpec, seed: int) -> str:
 
 def worst_runs(report: Report) -> list[Trial]:
     """Return the runs that get a viewer page: the worst for each finding, then the worst for each service."""
-    report = report.largest
     trials = [finding.symptoms[0].trial for finding in report.survey.findings]
     trials += [route.trial for route in lost_routes(report)]
     cells = filter(None, (report.worst(name, group) for name in report.services for group in FailureGroup))
@@ -89,11 +88,7 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_escape(verdict(report))}</h1>'
     if shown := findings(report):
         yield f'<p id="sentence"><b>The most serious finding:</b> {_escape(shown[0].message)}.</p>'
-    yield f"<p>{_escape(report.title)}</p>"
-    if now := report.survey.scenario.describe_now():
-        yield f"<p>{_escape(now)}</p>"
-    if report.assumed_cluster:
-        yield f'<p class="soft">{_escape(capitalize_first(report.assumed_cluster))}</p>'
+    yield from (f"<p>{_escape(text)}</p>" for text in report.opening)
     if report.assumed_nodes:
         yield f'<p class="soft">Assumed nodes: <code>{_escape(" ".join(report.assumed_nodes))}</code></p>'
     yield from (f'<p class="soft">Warning: {_escape(text)}</p>' for text in survey.scenario.warnings)
@@ -109,10 +104,11 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
         [heading] = sections(report.other_nodes, [finding]) if finding.is_folded else ["Findings"]
         if heading != previous:
             yield f"<h2>{heading}</h2>"
-        yield from _finding(finding, _link(symptoms[0].trial, pages) if own is report.largest else "")
+        yield from _finding(finding, _link(symptoms[0].trial, pages) if own is report else "")
         previous = heading
     yield f"<p>{_escape(report.not_checked)}</p>" if report.not_checked else ""
-    yield from _tables(report.largest, pages)
+    yield from _tables(report, pages)
+    yield from (f"<p>{_escape(text)}</p>" for text in report.closing)
     yield "</html>"
 
 

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 
 from swarmsim.advice.findings import markdown as findings_markdown
 from swarmsim.advice.findings.markdown import code, escape, table
-from swarmsim.text import capitalize_first
 from .blocks import findings, total_counts, verdict
 from .report import Report
 from .sentences import table_notes
@@ -19,11 +18,9 @@ def markdown(report: Report) -> str:
 
 def _lines(report: Report) -> Iterator[str]:
     survey = report.survey
-    yield from (f"## {escape(verdict(report))}", "", escape(report.title), "")
-    if now := survey.scenario.describe_now():
-        yield from (escape(now), "")
-    if report.assumed_cluster:
-        yield from (escape(capitalize_first(report.assumed_cluster)), "")
+    yield from (f"## {escape(verdict(report))}", "")
+    for text in report.opening:
+        yield from (escape(text), "")
     if report.assumed_nodes:
         yield from (f"Assumed nodes: {code(' '.join(report.assumed_nodes))}", "")
     problems = [trial.headline for trial in report.not_judged]
@@ -44,6 +41,8 @@ def _lines(report: Report) -> Iterator[str]:
     if routes := lost_routes(report):
         items = (f"- {escape(text)} again: {code(trial.command)}" for text, trial in routes)
         yield from (f"### {HEADING}", "", *items, "")
+    for text in report.closing:
+        yield from (escape(text), "")
     yield from ("<details><summary>Roles and assumptions</summary>", "")
     yield from (f"- Role {escape(line)}" for line in report.role_lines())
     yield from (f"- {escape(note)}" for note in report.notes())

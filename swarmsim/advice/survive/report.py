@@ -156,6 +156,18 @@ class Report:
         return f"{title}; {tried}"
 
     @property
+    def opening(self) -> list[str]:
+        """The paragraphs with which every format begins. Its tables are about the nodes that these name."""
+        return [text for text in (self.survey.scenario.describe_now(), self.title, self.assumed_cluster) if text]
+
+    @property
+    def closing(self) -> list[str]:
+        """The paragraphs with which every format ends."""
+        if self.exit_code:
+            return []
+        return ["A PASS means that no finding counts as an error. Any outages above still happen."]
+
+    @property
     def why_not_up(self) -> list[str]:
         """Lines that report that the stack does not come up. They include the reasons unless findings cover them."""
         if self.survey.ready_after is not None:

@@ -39,7 +39,6 @@ MAX_ROWS, MAX_ENTRIES, MAX_WARNINGS, MAX_NAMES = 10, 3, 4, 3
 MAX_ASSUMPTIONS = 3
 #: In a longer report of a PASS, only the first warning is shown in full.
 MAX_LINES = 60
-MEANING_OF_PASS = "A PASS means that no finding counts as an error. Any outages above still happen."
 _EXCUSING_ROLES = {
     WorkloadRole.MEMBER: "a cluster is judged as a whole, so it may lose one member",
     WorkloadRole.JOB: "a job is not judged",
@@ -70,7 +69,7 @@ def _lines(report: Report, elapsed: float, everything: bool, table: bool, brief:
         _override_summary(report),
         [
             *(start.spec.overrides.input_note(start.file) if shown or report.survey.ready_after is None else []),
-            *([] if report.exit_code else [MEANING_OF_PASS]),
+            *report.closing,
             _last_line(report, elapsed),
         ],
     )
@@ -118,7 +117,7 @@ def _head(report: Report, everything: bool) -> list[str]:
     else:
         nodes, warnings = _assumed(report.assumed_nodes), _without_externals(report)
         shown = warnings[:MAX_WARNINGS]
-    out = [*paragraph(scenario.describe_now()), report.title, *paragraph(report.assumed_cluster)]
+    out = [line for text in report.opening for line in paragraph(text)]
     if report.guess is None or everything or len(report.nodes) > 1:
         out += nodes
     for text in shown:
