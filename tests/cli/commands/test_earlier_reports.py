@@ -15,7 +15,7 @@ from tests.support.command import Command
 
 #: Command lines whose input is missing or wrong, by command.
 BAD_INPUTS = {
-    "run": "run needs-tag.yml",
+    "run": "run needs-tag.yml --strict",
     "test": "test missing.yaml",
     "validate": "validate missing.yaml",
     "survive": "survive missing.yml",
