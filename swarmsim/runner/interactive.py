@@ -81,6 +81,7 @@ class Cluster(VerbMethods):
     scenario's `cluster:`, such as `network="wan"` or `only="raft"`, and also `without`, `components`, `checks` and
     `env`. With `scenario=`, the swarm starts from a `Scenario`, a scenario file or a stack file instead. It plays that
     timeline, and ignores `duration`. To use `push` or `registry` with a scenario that has neither, pass `digests=True`.
+    A stack file gets nodes that satisfy its placement constraints; printing the cluster shows what was assumed.
 
     Every fault and step is also a method. Write `for_`, `as_`, `is_` and `from_` for Python's keywords.
     """
@@ -417,6 +418,8 @@ class Cluster(VerbMethods):
         status = f"at {self.now:.1f} s, {cluster.leader() or 'nobody'} leads"
         if cluster.spec.only:
             return f"Raft-only cluster {status}\n\n{self.raft_ls()}"
+        if assumed := self.simulation.scenario.assumed:
+            status += f"\nassumed, to satisfy the placement constraints: {' '.join(assumed)}"
         return "\n\n".join([f"swarm {status}", self.node_ls(), self.service_ls()])
 
     def raft_ls(self) -> str:

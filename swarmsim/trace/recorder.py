@@ -195,7 +195,7 @@ class Trace:
 
     def __getitem__(self, seq: int) -> Recorded:
         """Return the event with this `seq`, which starts at 1."""
-        assert 1 <= seq <= len(self.events), f"no event {seq}; the trace has {len(self.events)}"
+        assert 1 <= seq <= len(self.events), f"no event {seq}; the trace has 1 to {len(self.events)}"
         return self.events[seq - 1]
 
     def is_raft_only(self) -> bool:

@@ -187,3 +187,7 @@ def test_a_wrong_value_raises_an_error_that_names_the_argument(
                     problems.append(f"{name}={value!r:.20}: {type(error).__name__} {error!s:.110}")
 
     assert not problems, "\n".join(problems)
+
+
+def test_a_cluster_shows_the_labels_that_it_assumed_for_a_stack_file() -> None:
+    assert "disk=ssd" in repr(swarmsim.Cluster(scenario="shop"))
