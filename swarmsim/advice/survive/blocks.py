@@ -138,7 +138,7 @@ def _is_minor(report: Report, symptom: Symptom) -> bool:
     if cause is Cause.ONE_REPLICA and not report.role(service).declared and _states_its_replicas(report, service):
         return True  # the user may know that two cannot run at once
     if cause in BRIEF_CAUSES:
-        is_reached = any(service in step.services for entry in report.paths.entry_points for step in entry.path)
+        is_reached = any(service in step.services for entry in report.paths.entry_points for step in entry.steps)
         is_tool = _TOOL_IMAGE.search(report.facts(service).image)
         return not is_reached or bool(is_tool) or report.role(service).role is WorkloadRole.SINGLETON
     if cause is Cause.STALE_WRITER:
