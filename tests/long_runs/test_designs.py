@@ -11,6 +11,7 @@ import pytest
 
 from swarmsim.cli import app
 from swarmsim.tools.sweep.grid_results import SweepGrid
+from swarmsim.tools.sweep.ranking import Ranking
 
 SITE = """
 services:
@@ -169,3 +170,50 @@ def test_ctrl_c_reports_the_price_of_keeping_data_so_far(monkeypatch: pytest.Mon
     for text in (capsys.readouterr().out, Path("r.md").read_text()):
         assert "Keeps the data of db" in text
         assert "Costs " in text
+
+
+def test_a_variant_whose_runs_fail_misses_the_target(capsys: Capture) -> None:
+    options = "--set 'expect=[{uptime: 99.99999%, service: web}]' --set 'timeline.0.mtbf=1d' --seeds 1..2"
+
+    assert verdicts(f"kills.yaml {options} --target 90%", 1) == [("misses", 2)]
+    assert "misses: 2 runs failed a check" in capsys.readouterr().out
+
+
+def test_the_findings_come_before_the_ranking_begins(monkeypatch: pytest.MonkeyPatch, capsys: Capture) -> None:
+    printed: list[str] = []
+    monkeypatch.setattr(Ranking, "_measure", lambda *_: printed.extend(capsys.readouterr()))
+
+    main(f"{SURVIVE} power --workers 0 --mtbf 30d --mttr 1h")
+
+    assert "Assumptions and limits" in printed[0]
+    assert "may take about" in printed[1]
+    assert capsys.readouterr().out.strip().startswith("PASS")
+
+
+def test_a_limit_per_node_is_ranked_for_replicas_without_a_spare_node(capsys: Capture) -> None:
+    nodes = "--managers 1 --workers 2 --label w1..w2:web=yes"
+    deploy = "{replicas: 2, placement: {constraints: [node.labels.web == yes]}}"
+    Path("site.yml").write_text(f"services: {{web: {{image: web, ports: ['80:80'], deploy: {deploy}}}}}")
+
+    ranking = main(f"survive site.yml {nodes} --failure power --mtbf 73d --mttr 1h --seeds 1")["ranking"]
+
+    [limit] = [change for change in ranking["changes"] if "at most one replica" in change["change"]]
+    assert limit["saves"]["port 80"]["down_per_year"]["value"] > 0
+    assert "The added nodes have no labels" in capsys.readouterr().out
+
+
+def test_a_change_that_ends_the_downtime_gets_no_more_seeds(monkeypatch: pytest.MonkeyPatch) -> None:
+    def add_seed(grid: SweepGrid, runs: Any, add: Any = SweepGrid.add_seed) -> None:
+        add(grid, runs)
+        variants.append(len(runs))
+
+    variants: list[int] = []
+    monkeypatch.setattr(SweepGrid, "add_seed", add_seed)
+    Path("site.yml").write_text("services: {web: {image: web, ports: ['80:80'], deploy: {replicas: 3}}}")
+
+    ranking = main(f"{SURVIVE} power --workers 0 --mtbf 60d --mttr 1h")["ranking"]
+
+    assert variants[-1] < variants[0]
+    [managers] = [change["saves"]["port 80"] for change in ranking["changes"] if "3 managers" in change["change"]]
+    whole = ranking["uptime"]["port 80"]["down_per_year"]["value"]
+    assert managers["down_per_year"]["value"] == pytest.approx(whole, rel=0.02)

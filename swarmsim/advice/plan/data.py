@@ -243,7 +243,7 @@ def _fix(plan: Plan, old: ServiceFacts, name: str, risk: DataRisk) -> Fix | str:
         holders, is_known = plan.data_nodes(old.name)
         is_real = is_known and not plan.scenario.is_size_assumed and not has_copies
         return _pin(plan, old.name, name, holders[0] if is_real else "")
-    return plan.hide_variables(f"{capitalize_first(advice(risk, old.size))}.")
+    return plan.hide_variables(f"{capitalize_first(advice(risk, old))}.")
 
 
 def _fix_for_other_version(version: VersionRisk, kind: RiskKind) -> str:

@@ -128,7 +128,7 @@ def later_losses(plan: Plan, old: ServiceFacts, new: ServiceFacts, accepted: Seq
             level = "error"
         fix = " ".join(mount_hint(plan, new.name)) or _KEEP_THE_DATA[risk.kind]
     elif all(each.kind is not risk.kind for each in accepted):
-        message, fix = risk.predicate, f"{capitalize_first(advice(risk, new.size))}."
+        message, fix = risk.predicate, f"{capitalize_first(advice(risk, new))}."
     else:
         return
     report = partial(about, plan, new.name, subject=risk.kind, basis=Basis(risk.basis))

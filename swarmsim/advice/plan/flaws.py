@@ -8,15 +8,17 @@ from collections.abc import Iterator
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.api.specs import ContainerSpec
+from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.entry_points import addresses_in
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.flaws import Flaw, blocks_its_updates, moving_port, second_instance, split_data
+from swarmsim.scenario.workload.flaws import Flaw, blocks_its_updates, database_copies, moving_port, second_instance
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import Predicate, capitalize_first
 from .changes import Action
 from .locations import ORDER, about, suggest
 from .planner import Plan
 from .rules import RuleName
+from .writers import gets_second_replica
 
 #: Matches the commands that keep a container alive without its program, with or without `sh -c`.
 _IDLE_COMMAND = re.compile(r"(\S*sh -c )?(\S*/)?(sleep( [\w.]+)?|tail -[fF] /dev/null)")
@@ -27,8 +29,10 @@ def flaw_findings(plan: Plan) -> Iterator[Finding]:
     yield from _ended_routes(plan)
     for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
         new = ServiceFacts(plan.after, name)
-        if flaw := split_data(new):
-            yield _finding(plan, "split-data", name, flaw, "deploy.mode")
+        for cause, copies in database_copies(new):
+            if not gets_second_replica(plan, new):  # which has a finding of its own
+                rule: RuleName = "split-data" if cause is Cause.SPLIT_DATA else "two-writers"
+                yield _finding(plan, rule, name, copies, "deploy.replicas" if new.replicas else "deploy.mode")
         did_so = name in plan.running.services and blocks_its_updates(ServiceFacts(plan.before, name))
         if blocks_its_updates(new) and not did_so and not plan.why_blocked(name):
             yield _later_updates(plan, new)

@@ -91,8 +91,8 @@ RULES: dict[RuleName, Rule] = {
     "split-data": Rule(
         "each node has a database of its own",
         basis=Basis.CATALOGUE,
-        errors=("the deploy creates or changes a global database that is no cluster, and another service uses it",),
-        warnings=("the file names no client of that database",),
+        errors=("the deploy creates or changes a database that has several tasks, but is no cluster",),
+        warnings=("it is global and the file names no client of it, or its replicas may copy the data themselves",),
     ),
     "two-instances": Rule(
         "a singleton runs twice",

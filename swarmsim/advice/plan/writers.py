@@ -11,7 +11,7 @@ from swarmsim.api.specs import UpdateOrder
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import roles
-from swarmsim.scenario.workload.storage import data_mounts, label_of
+from swarmsim.scenario.workload.storage import label_of
 from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.text import Predicate, format_length
@@ -79,15 +79,20 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
     yield about(plan, new.name, "warning", "two-writers", message, *details, key=ORDER, fix=fix, subject="later")
 
 
+def gets_second_replica(plan: Plan, new: ServiceFacts) -> bool:
+    """Return whether the deploy scales up a database that has been a single server."""
+    was_single = new.name in plan.running.services and ServiceFacts(plan.before, new.name).replicas == 1
+    is_database = roles(plan.after)[new.name].is_single_database and not new.has_data_per_slot
+    return was_single and is_database and (new.replicas or 0) > 1
+
+
 def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
     role = roles(plan.after)[new.name]
-    has_one_per_slot = any(".Task.Slot" in mount.source for mount in data_mounts(new.container))  # meant to be scaled
-    is_single = role.is_single_database and not has_one_per_slot
     if old.replicas != 1 or (new.replicas or 0) < 2:
         return
     report = partial(about, plan, new.name, key="deploy.replicas", subject="replicas")
     message: str | Predicate
-    if is_single:
+    if gets_second_replica(plan, new):
         message = Predicate("gets", "get", f"{new.replicas} replicas, but a database needs a single writer")
         why = (
             "Swarm does not replicate data. Replicas get diverging copies of a volume, or corrupt one that they share."
@@ -114,8 +119,7 @@ def _two_writers(plan: Plan) -> Iterator[Finding]:
         cause = _cause(plan, new, overlap)
         if cause is None:
             continue
-        was_single = role.is_single_database and ServiceFacts(plan.before, name).replicas == 1
-        if cause is WriterCause.REPLICAS and was_single:
+        if cause is WriterCause.REPLICAS and gets_second_replica(plan, new):
             continue  # `_second_copy` reports it
         data = describe_sources(plan, list(map(label_of, mounts)))
         yield _describe(plan, new, WriterRisk(cause, role), overlap, data)
@@ -129,6 +133,8 @@ def _cause(plan: Plan, new: ServiceFacts, overlap: TwoWriters | None) -> WriterC
     """Return the cause of the overlap. Without one, return the cause that could lead to one in a real deploy."""
     is_replaced = plan.changes[new.name].action is Action.REPLACED
     starts_first = is_replaced and new.update.order is UpdateOrder.START_FIRST
+    if _are_replicas(overlap) and new.size > len(new.eligible):
+        return WriterCause.REPLICAS  # they share a node with any order
     if overlap is not None:
         # No node fails in a plan, so an old container can only remain because it is slow to stop.
         return cause_of_overlap(starts_first=starts_first, are_replicas=_are_replicas(overlap), outlasted_wait=True)

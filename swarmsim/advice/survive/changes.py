@@ -4,21 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from math import ceil
 from typing import NamedTuple
 
 from swarmsim.advice.findings.finding import Cost, Fix
 from swarmsim.advice.harm import judged
-from swarmsim.scenario.compose.findings import Category
+from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import default_cases
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and
 from .bench import Bench
 from .experiment import FixExperiment
 from .fixes import Candidate
-from .fixes.fix import QUIET_KEYS
+from .fixes.fix import QUIET_KEYS, as_manual
+from .fixes.fixer import ServiceFixer
 from .remedies import Remedy
 from .report import Report, confirmation, trade_off
 from .safety import with_costs
 from .sentences import action
+from .trial import ServiceProblem
+
+NO_LABELS = "The added nodes have no labels, so services that need a label cannot use them."
 
 
 class Change(NamedTuple):
@@ -46,6 +53,7 @@ class Change(NamedTuple):
 def list_changes(report: Report, bench: Bench, remedies: Iterable[Remedy]) -> list[Change]:
     """Return the tested fixes, more nodes, and quicker repairs. Of those with one effect, the simplest is kept."""
     changes = [
+        *_limits_per_node(report),
         *sorted((_of_remedy(report, remedy) for remedy in remedies), key=lambda change: -len(change.candidates)),
         *_more_nodes(report, bench),
         Change(judged(Fix("repair nodes in half the time"), []), repair_factor=0.5),
@@ -65,6 +73,21 @@ def _of_remedy(report: Report, remedy: Remedy) -> Change:
     caveats += [f"Trade-off: {trade_off(remedy)}."] if trade_off(remedy) else []
     fix = Fix(report.hide_variables("; ".join(texts)), caveats=tuple(map(report.hide_variables, caveats)))
     return Change(with_costs(fix, [remedy], report.survey.scenario, report.hide_variables), remedy.fixes)
+
+
+def _limits_per_node(report: Report) -> Iterator[Change]:
+    """Without a spare node, replicas move together after a failure and stay there. A single failure hides that."""
+    scenario = report.survey.scenario
+    for name, role in roles(scenario).items():
+        facts = ServiceFacts(scenario, name)
+        can_be_limited = role.may_run_twice and facts.capacity is None and not facts.starts_first
+        if can_be_limited and 1 < len(facts.eligible) <= (facts.replicas or 0):
+            problem = ServiceProblem(Cause.NOT_SPREAD, name, "", ())
+            key, limit = "deploy.placement.max_replicas_per_node", ceil(facts.size / len(facts.eligible))
+            fixer = ServiceFixer(problem, scenario, scenario)
+            fix = fixer.set_key(key, limit, "a replica stays pending when no node is free")
+            if fixer.stack.name == scenario.stack.name:
+                yield _of_remedy(report, Remedy((as_manual(replace(fix, service=name)),), ""))
 
 
 def _more_nodes(report: Report, bench: Bench) -> Iterator[Change]:
@@ -87,4 +110,5 @@ def _more_nodes(report: Report, bench: Bench) -> Iterator[Change]:
                 name = report.short_name(service)
                 effect = report.hide_variables(f"{name} {symptom.problem.effect}")
                 costs.append(Cost(str(cause), (name,), effect, symptom.problem.basis))
-        yield Change(judged(Fix(text), [], costs), (candidate,))
+        caveats = (NO_LABELS,) if has_labels else ()
+        yield Change(judged(Fix(text, caveats=caveats), [], costs), (candidate,))

@@ -45,9 +45,9 @@ from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.flaws import (
     PORT_REASON,
     Flaw,
+    database_copies,
     doubt_about_instances,
     second_instance,
-    split_data,
 )
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
@@ -435,12 +435,15 @@ class _Diagnosis:
             name = overlap.service
             if name not in self.scenario.services or not minds_two_writers(self.roles[name]):
                 continue
+            facts = ServiceFacts(self.scenario, name)
+            if facts.data_mounts and overlap.source in set(facts.local_data) - set(facts.data_sources):
+                continue  # such as a folder of logs, beside the data
             are_replicas = len(set(overlap.names)) > 1
             if are_replicas and self._is_from_the_start(overlap):
                 yield self._constant_writers(overlap)
                 continue
             cause = cause_of_overlap(
-                starts_first=(self.is_update or self.is_release) and ServiceFacts(self.scenario, name).starts_first,
+                starts_first=(self.is_update or self.is_release) and facts.starts_first,
                 are_replicas=are_replicas,
                 outlasted_wait=self._outlasted_the_wait(overlap),
             )
@@ -511,8 +514,9 @@ class _Diagnosis:
             if flaw := second_instance(facts):
                 severe = not flaw.doubt
                 yield ServiceProblem(Cause.TWO_INSTANCES, name, flaw.effect, (), severe, flaw.reason, doubt=flaw.doubt)
-            if flaw := split_data(facts):
-                yield _from_flaw(Cause.SPLIT_DATA, name, flaw)
+            for cause, copies in database_copies(facts):
+                problem = _from_flaw(cause, name, copies)._replace(subject="replicas")
+                yield problem._replace(keys="deploy.replicas" if facts.replicas else "deploy.mode")
         yield from (_from_flaw(Cause.NO_ROUTE, name, flaw) for name, flaw in unrouted(self.scenario))
 
     # -- managers --

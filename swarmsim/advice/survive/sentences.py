@@ -66,7 +66,7 @@ _ACTIONS = {
     "rollback_config.failure_action": "let a rollback continue after a failure",
     "placement.constraints": "pin the service to the node that has its data",
     "placement.preferences": "spread the replicas over the zones",
-    "placement.max_replicas_per_node": "run at most one replica on each node",
+    "placement.max_replicas_per_node=1": "run at most one replica on each node",
     "restart_policy.condition=any": "restart a container whenever it exits",
     "restart_policy.condition=on-failure": "restart a container that fails",
     "restart_policy.max_attempts": "remove the limit on restarts",

@@ -59,7 +59,6 @@ def _lines(report: Report, elapsed: float, everything: bool, table: bool, brief:
     shapes = report.all_shapes if everything else [report]
     sections = (
         _head(report, everything),
-        report.ranking,
         findings_text.lines(shown, everything, brief),
         _folded(report, everything),
         *(section for own in shapes for section in _tables(own, everything, table)),
@@ -84,7 +83,7 @@ def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[
     has_folded_error = any(finding.level == "error" for finding in findings(report, is_folded=True))
     folded = _folded(report, everything=False) if has_folded_error else []
     now = paragraph(report.survey.scenario.describe_now())
-    return join_sections([now, report.ranking, findings_text.lines(errors), folded, [_last_line(report, elapsed)]])
+    return join_sections([now, findings_text.lines(errors), folded, [_last_line(report, elapsed)]])
 
 
 def _folded(report: Report, everything: bool) -> list[str]:

@@ -177,7 +177,7 @@ WORDINGS = {
     Cause.SPLIT_DATA: Wording(
         "deploy.mode",
         "",
-        "A database in global mode has separate data on each node, and its clients reach any of them. Run one "
+        "A global or replicated database has separate data on each node, and its clients reach any of them. Run one "
         "replica that is pinned to its node, or declare a cluster with `x-sim: {role: member}`.",
         needs_detail=True,
     ),

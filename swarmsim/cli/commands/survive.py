@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import sys
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -142,16 +143,22 @@ def survive(
         examination.find_remedies(report, everything=shows_all_fixes)
         if fix is not None:
             examination.write_override(report, fix)
+        if baseline is not None and write_baseline:
+            _write_baseline(report, old_baseline, baseline, outputs)
+        if fix is not None and report.with_override is not None:
+            outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
+        elapsed = time.perf_counter() - started
+        format_report = text.quiet_lines if quiet else partial(text.lines, everything=all_)
+        lines = format_report(report, elapsed, table=bool(failure))
         if ranking is not None and report.survey.ready_after is not None:
-            report.ranking = ranking.run(examination, report, seed_list if seeds else RANKING_SEEDS, jobs, progress)
+            ranking_seeds = seed_list if seeds else RANKING_SEEDS
+            echo("\n".join(lines[:-1]).rstrip() + "\n")
+            sys.stdout.flush()
+            echo(ranking.announcement(report, len(ranking_seeds), elapsed), sys.stderr)
+            report.ranking = ranking.run(examination, report, ranking_seeds, jobs, progress)
+            lines = [*report.ranking, "", format_report(report, time.perf_counter() - started)[-1]]
 
-    if baseline is not None and write_baseline:
-        _write_baseline(report, old_baseline, baseline, outputs)
-    if fix is not None and report.with_override is not None:
-        outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
-    elapsed = time.perf_counter() - started
-    lines = text.quiet_lines if quiet else partial(text.lines, everything=all_)
-    echo("\n".join(lines(report, elapsed, table=bool(failure))))
+    echo("\n".join(lines))
     if junit is not None:
         outputs.write_junit(report.trials)
     if json_ is not None:

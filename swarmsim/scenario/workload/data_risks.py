@@ -116,7 +116,8 @@ _CONFIGURED = "It may keep its data on another of its mounts. If so, write x-sim
 _WHICH_PATH = "The files do not show which of the two paths the program uses. x-sim: {data: PATH} can say so."
 _UNCHECKED = "The data folder of this image has not been checked. x-sim: {data: PATH} can confirm it."
 _MEMBERS = "It can get the data from the other members of its cluster. If not, write x-sim: {role: stateful}."
-ONE_NODE_EACH = "run each replica as a service of its own, pinned to its node, or use `mode: global` on labelled nodes"
+ONE_PINNED_REPLICA = "merge the copies, and run one replica that is pinned to its node"
+_ONE_NODE_EACH = "run each replica as a service of its own, pinned to its node"
 _THEN_ACCEPT = "and write x-sim: {accept: empty-volume} for this deploy"
 _ADVICE = {
     RiskKind.NO_VOLUME: "back up the data, mount a named volume at its data folder, and restore the data there",
@@ -195,12 +196,20 @@ def masked_reason(risk: DataRisk, hide_variables: Callable[[str], str]) -> str:
     return hide_variables(risk.reason)
 
 
-def advice(risk: DataRisk, replicas: int) -> str:
+def advice_for_replicas(facts: ServiceFacts) -> str:
+    """Say how a service with several tasks keeps its data. Global mode would split a database that is no cluster."""
+    role = roles(facts.scenario)[facts.name]
+    if not role.is_single_database:
+        return f"{_ONE_NODE_EACH}, or use `mode: global` on labelled nodes"
+    return _ONE_NODE_EACH if role.may_replicate or facts.has_data_per_slot else ONE_PINNED_REPLICA
+
+
+def advice(risk: DataRisk, facts: ServiceFacts) -> str:
     """Say how to avoid a risk, as an order without capital letter and full stop."""
-    if risk.kind is RiskKind.HOSTNAME and replicas > 1:
-        return f"back up the data, and give each member a fixed `hostname`; {ONE_NODE_EACH}"
-    if risk.kind is RiskKind.ANY_NODE and replicas > 1:
-        return ONE_NODE_EACH
+    if risk.kind is RiskKind.HOSTNAME and facts.size > 1:
+        return f"back up the data, and give each member a fixed `hostname`; {_ONE_NODE_EACH}"
+    if risk.kind is RiskKind.ANY_NODE and facts.size > 1:
+        return advice_for_replicas(facts)
     if risk.setting in ("hostname", "RABBITMQ_NODENAME"):  # the name is also inside the files, so moving them fails
         return f"keep the name, or drain the queues, export the definitions for the new node, {_THEN_ACCEPT}"
     return _ADVICE[risk.kind]

@@ -25,7 +25,8 @@ from swarmsim.api.specs import (
     is_within,
 )
 from swarmsim.api.values import Micros
-from ..compose.origin import external_volumes
+from ..compose.findings import Cause
+from ..compose.origin import accepted_findings, external_volumes
 from ..deployment.placement_check import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
 from ..language.cluster_schema import HostConfig
 from ..loader import Scenario
@@ -89,6 +90,15 @@ class ServiceFacts:
         self.is_job = isinstance(mode, ReplicatedJob | GlobalJob)
         self.local_data = local_data(self.container)
         self.has_healthcheck = health_check(self.container) is not None
+
+    def accepts(self, cause: Cause) -> bool:
+        names = accepted_findings(self.scenario.stack.part_defining(self.name), self.name)
+        return cause in names or cause.category in names
+
+    @property
+    def has_data_per_slot(self) -> bool:
+        """True if each replica has storage of its own, which shows that the service is meant to be scaled."""
+        return any(".Task.Slot" in mount.source for mount in self.data_mounts)
 
     @property
     def size(self) -> int:

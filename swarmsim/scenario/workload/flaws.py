@@ -5,11 +5,13 @@ A *doubt* is the reason why a harm only warns, in complete sentences. It is "" f
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from swarmsim.api.specs import PublishMode, UpdateOrder
 from swarmsim.text import Predicate
-from ..compose.findings import WorkloadRole
+from ..compose.findings import Cause, WorkloadRole
+from .data_risks import ONE_PINNED_REPLICA
 from .dependencies import dependencies
 from .facts import ServiceFacts, doubt_about_nodes
 from .roles import ServiceRole, roles
@@ -17,6 +19,7 @@ from .roles import ServiceRole, roles
 PORT_REASON = "clients of the old address are not served until somebody changes DNS or a floating address"
 PORT_ADVICE = "pin it to the node that its clients use, let a floating address follow it, or use mode: ingress"
 _DOUBT_ABOUT_INSTANCES = "Its role is a guess. If it must not run twice, write x-sim: {role: singleton}."
+_DOUBT_ABOUT_COPIES = "Its replicas may copy the data themselves. If so, write x-sim: {accept: split-data}."
 _DOUBT_ABOUT_CLIENTS = "The file names no client of it. If each node needs its own, write x-sim: {accept: split-data}."
 
 
@@ -60,21 +63,31 @@ def moving_port(facts: ServiceFacts, leaves_its_node: bool) -> Flaw | None:
     return Flaw(Predicate(verb, verb, f"port {port.published_port} to another node"), PORT_REASON, PORT_ADVICE)
 
 
-def split_data(facts: ServiceFacts) -> Flaw | None:
-    """Report a global database that is no cluster. With a label in its constraints, it is usually on one node."""
+def database_copies(facts: ServiceFacts) -> Iterator[tuple[Cause, Flaw]]:
+    """Report several tasks of a database that is no cluster. Two on one local volume are left to `writers.py`."""
     role = roles(facts.scenario)[facts.name]
-    is_database = role.store == "database" and role.role is WorkloadRole.STATEFUL
-    if not is_database or facts.replicas is not None or facts.size < 2 or facts.option_for_nodes == "--label":
-        return None
-    if (facts.has_volume and not facts.data_sources) or facts.seems_to_share_its_data:
-        return None  # the tasks have the same files, or none that last
-    needed = (each.services for own in dependencies(facts.scenario).values() for each in own)
-    doubt = "" if any(facts.name in services for services in needed) else _DOUBT_ABOUT_CLIENTS
+    if not role.is_single_database or role.role is not WorkloadRole.STATEFUL or facts.size < 2:
+        return
+    if facts.replicas is None and facts.option_for_nodes == "--label":
+        return  # such a label is usually on one node
+    has_same_mounts = bool(facts.data_mounts) and not any("{{" in mount.source for mount in facts.data_mounts)
+    if has_same_mounts and (not facts.data_sources or facts.seems_to_share_its_data):
+        reason = f"its {facts.size} tasks use the same files, but a database needs a single writer"
+        doubt = doubt_about_nodes(facts.option_for_nodes) if facts.option_for_nodes and not facts.replicas else ""
+        yield Cause.TWO_WRITERS, Flaw(Predicate("has", "have", "several writers"), reason, "keep one replica", doubt)
+        return
+    is_in_memory = facts.has_volume and not facts.data_mounts
+    if is_in_memory or (has_same_mounts and len(facts.eligible) < 2):
+        return
+    predicate = Predicate("is", "are", f"a separate database {'in each replica' if facts.replicas else 'on each node'}")
+    reason = f"each of its {facts.size} tasks has its own data, and connections to its name are spread over them"
+    yield Cause.SPLIT_DATA, Flaw(predicate, reason, ONE_PINNED_REPLICA, _doubt_about_split(facts, role))
+
+
+def _doubt_about_split(facts: ServiceFacts, role: ServiceRole) -> str:
+    if facts.replicas:
+        return _DOUBT_ABOUT_COPIES if role.may_replicate or facts.has_data_per_slot else ""
     if facts.option_for_nodes:
-        doubt = doubt_about_nodes(facts.option_for_nodes)
-    return Flaw(
-        Predicate("is", "are", "a separate database on each node"),
-        f"each of its {facts.size} tasks has its own data, and connections to its name are spread over them",
-        "merge the copies, and run one replica that is pinned to its node",
-        doubt,
-    )
+        return doubt_about_nodes(facts.option_for_nodes)
+    needed = (each.services for own in dependencies(facts.scenario).values() for each in own)
+    return "" if any(facts.name in services for services in needed) else _DOUBT_ABOUT_CLIENTS

@@ -102,6 +102,7 @@ _FAILOVER = _any_of("patroni, spilo, repmgr, pg auto failover, pg autoctl, stolo
 _CLUSTER_NAME = re.compile(r"(?:\b(?:PATRONI_)?SCOPE=|_REPLICA_SET_NAME=|--replSet[= ])[\"']?([\w.-]+)")
 #: A setting with which a Redis replica names its primary.
 _REPLICA_OF = re.compile(r"(?:\b(?:replicaof|slaveof) +|_(?:MASTER|PRIMARY)_HOST=)[\"']?([\w.-]+)")
+_STANDBY = _any_of("slaves?, (?<!level=)replicas?, (?<!hot_)standbys?, secondary, followers?, pg basebackup")
 #: The parts in which the names of a primary and its standby differ.
 _REPLICA_NAME_PARTS = re.compile(r"master|primary|leader|slave|replica|standby|secondary|follower|arbiter|[-_.\d]")
 _CACHE_WORD, _STORE_WORD = _any_of(stores=["caches"]), _any_of(stores=_ALL_STORES)
@@ -177,6 +178,7 @@ class ServiceRole(NamedTuple):
     family: str = ""  # the store that its image name starts with, such as `redis` for `redis-sentinel`
     embeds_database: bool = False
     locks_data: bool = False
+    may_replicate: bool = False  # for a store: its settings or name suggest that it copies data from other servers
     runs_alone: bool = False  # for a singleton: it has no standby on purpose
     only_overlaps: bool = False  # for a stateless service: two containers are known to be safe only during an update
     keeps_data: bool = False  # a new version may convert data, so that the old version can no longer read it
@@ -237,6 +239,7 @@ class _Evidence(ServiceFacts):
             family=family[0].lower() if family else "",
             embeds_database=self.embeds_database,
             locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
+            may_replicate=bool(self.store and (self.has_peers or _STANDBY.search(f"{self.short_name} {self.command}"))),
             # A declared singleton runs alone on purpose. Other roles ignore this field.
             runs_alone=bool(self.declared or (must_be_single and not self._serves)),
         )

@@ -9,6 +9,7 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from ..compose.findings import WorkloadRole
+from .facts import ServiceFacts
 from .roles import ServiceRole
 
 _DOUBT = "Its role is a guess. If two must not write at once, write x-sim: {role: stateful}."
@@ -43,6 +44,16 @@ class WriterRisk(NamedTuple):
 
 def minds_two_writers(role: ServiceRole) -> bool:
     return role.role is not WorkloadRole.JOB and not role.may_run_twice
+
+
+def can_have_two_writers(facts: ServiceFacts, role: ServiceRole) -> bool:
+    """Return whether the file lets a second container open data that is known to need a single writer."""
+    if not (role.needs_one_writer and minds_two_writers(role) and facts.data_mounts):
+        return False
+    if not facts.data_sources:  # on shared storage, the nodes do not matter
+        return facts.starts_first and facts.replicas == 1 and facts.capacity != 1
+    has_replicas = (facts.replicas or 0) > 1 and not facts.has_data_per_slot
+    return (facts.starts_first or has_replicas) and facts.capacity != len(facts.eligible)
 
 
 def cause_of_overlap(*, starts_first: bool, are_replicas: bool, outlasted_wait: bool) -> WriterCause:

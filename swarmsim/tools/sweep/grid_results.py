@@ -51,6 +51,7 @@ from swarmsim.runner.by_service import ByService
 from swarmsim.scenario.language.selectors import TaskSelector
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
+from swarmsim.scenario.workload.data_safety import unsafe_data
 from swarmsim.text import align_table, count_of, spreadsheet_text
 from .axes import parse_number
 from .dense_runs import SEED, RareOutage, longest_repair
@@ -93,6 +94,7 @@ class Variant:
         self.aliases = scenario.known.aliases if scenario else {}  # the services' full names, by short name
         self.repair = longest_repair(scenario) if scenario else 0
         self.duration, self.mtbf = (scenario.duration or 0, _shortest_mtbf(scenario)) if scenario else (0, 0)
+        self.unsafe = unsafe_data(scenario) if scenario and scenario.has_rates else []
         self.rare: dict[str, RareOutage] = {}  # by subject
         self.downtimes: dict[str, dict[int, RunDowntime]] = {}  # by service and seed
         self.again = again  # returns the command that repeats the run of a seed, with any further settings
@@ -225,8 +227,9 @@ class SweepGrid:
 
     def samples(self, variant: Variant) -> dict[str, DowntimeSample]:
         unseen = {name: max(variant.repair, rare.unseen) for name, rare in variant.rare.items()}
+        losing = {name for name, rare in variant.rare.items() if rare.loses_data}
         return {
-            name: DowntimeSample(self.downtimes(variant, name), unseen.get(name, variant.repair))
+            name: DowntimeSample(self.downtimes(variant, name), unseen.get(name, variant.repair), name in losing)
             for name in self.subjects
         }
 
@@ -261,7 +264,10 @@ class SweepGrid:
     def judge(self, variant: Variant) -> TargetVerdict:
         """Judge a variant by the seeds that it has so far."""
         assert self.target is not None
-        return self.target.judge(self.samples(variant), self.main_subjects, variant.duration < variant.mtbf)
+        died = sum(self.variants[run.variant] is variant for run in self.died)  # these count as not measured
+        failed = sum(STATES[state] in ("FAIL", "BUG") for state in variant.states) - died
+        is_fresh = variant.duration < variant.mtbf
+        return self.target.judge(self.samples(variant), self.main_subjects, is_fresh, variant.unsafe, failed)
 
     @property
     def uptimes(self) -> dict[str, list[MeanUptime]]:

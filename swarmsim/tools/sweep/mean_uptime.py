@@ -103,7 +103,9 @@ class Difference(NamedTuple):
 class DowntimeSample:
     """The runs of one subject in one variant. An outage that none of them had may last for `unseen` seconds."""
 
-    def __init__(self, runs: Sequence[RunDowntime], unseen: float) -> None:
+    def __init__(self, runs: Sequence[RunDowntime], unseen: float, rare_loss: bool = False) -> None:
+        #: Whether it started without its data in any run. `rare_loss` says so for the dense runs.
+        self.loses_data = rare_loss or any(run.starts_without_data for run in runs)
         self.runs = runs
         self.unseen = max(unseen, *(run.longest for run in runs))
         self.years = sum(run.measured for run in runs) / YEAR
@@ -151,10 +153,9 @@ class DowntimeSample:
         count = [YEAR * (run.outages / run.measured - other.outages / other.measured) for run, other in pairs]
         # A few seeds can be alike by luck. A difference varies at least as much as the two deviations differ.
         own, other = (scale * sqrt(fmean(run.squares for run in runs)) for runs in zip(*pairs, strict=True))
-        return Difference(
-            mean_difference(down, scale * base.unseen, scale * self.unseen, (own - other) ** 2),
-            mean_difference(count, scale, scale),
-        )
+        value, low, high = mean_difference(down, scale * base.unseen, scale * self.unseen, (own - other) ** 2)
+        within_a_year = Estimate(value, low and max(low, -YEAR), high and min(high, YEAR))
+        return Difference(within_a_year, mean_difference(count, scale, scale))
 
 
 def mean_uptime(runs: Sequence[RunDowntime], unseen: float, z: float = Z) -> MeanUptime:

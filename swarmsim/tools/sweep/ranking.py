@@ -8,15 +8,15 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 from functools import cached_property, partial
+from math import ceil
 from typing import Any, NamedTuple
 
 from swarmsim.advice.findings.finding import Basis, Cost, Fix
 from swarmsim.advice.harm import is_lasting, judged
 from swarmsim.advice.survive.bench import Bench
-from swarmsim.advice.survive.changes import Change, list_changes
+from swarmsim.advice.survive.changes import NO_LABELS, Change, list_changes
 from swarmsim.advice.survive.examination import Examination
 from swarmsim.advice.survive.report import Report
-from swarmsim.analysis.checks.uptime_summary import SCOPE
 from swarmsim.api.values import UNITS, Micros, format_duration, parse_duration
 from swarmsim.blocks import paragraph
 from swarmsim.errors import SwarmsimError
@@ -28,16 +28,18 @@ from swarmsim.text import count_of, join_and
 from .formatting import format_number, format_time_estimate
 from .grid import repeat_command
 from .grid_results import MIN_MTBFS, SweepGrid, Variant, to_json_data
-from .mean_uptime import Difference
+from .mean_uptime import Difference, DowntimeSample
 from .run_downtime import subject_name
 from .seed_loop import Progress, SeedLoop, Source
 from .target import losing_data
 from .uptime_report import basis
 
-#: A change gets no more than these first seeds if it alters no downtime by more than this fraction in any of them.
+#: A change gets only these first seeds if it alters, or if it leaves, at most this fraction of the downtime in each.
 FIRST_SEEDS, NO_EFFECT = 3, 0.02
 #: A saving of more than this fraction of the downtime is worth naming, even if chance could explain it.
 SIZEABLE = 0.1
+#: The estimate of the time assumes this many variants, because finding the changes also takes a while.
+USUAL_VARIANTS = 8
 
 
 class Saving(NamedTuple):
@@ -95,6 +97,12 @@ class Ranking:
         self.is_interrupted = False
         self.grid = SweepGrid("", [], [], [], has_rates=True)
 
+    def announcement(self, report: Report, seeds: int, elapsed: float) -> str:
+        """Estimate the time. A node's failure costs about as much as one of the runs that took `elapsed` seconds."""
+        failures = USUAL_VARIANTS * seeds * len(report.nodes) * _duration(self._mtbf) / self._mtbf
+        minutes = ceil(failures * elapsed / max(1, len(report.trials) + report.repair.runs) / 60)
+        return f"Ranking the changes may take about {count_of(minutes, 'minute')}. Ctrl-C reports the finished seeds."
+
     def run(
         self, examination: Examination, report: Report, seeds: Sequence[int], jobs: int | None, progress: Progress
     ) -> list[str]:
@@ -126,8 +134,26 @@ class Ranking:
             looks = sorted({min(FIRST_SEEDS, len(seeds)), len(seeds)})
             SeedLoop(self.grid, sources, {}, None, jobs, progress).run(seeds, looks, self._may_differ)
 
+    def _ends_downtime(self, variant: Variant) -> bool:
+        """Return whether a change has left almost no downtime in any run, and no data is at stake."""
+        before, after = self.grid.samples(self.grid.variants[0]), self.grid.samples(variant)
+        for name in self.grid.main_subjects:
+            for run, base in zip(after[name].runs, before[name].runs, strict=False):
+                if not run.is_complete or run.total >= NO_EFFECT * base.total or base.starts_without_data:
+                    return False
+        return bool(self.grid.main_subjects) and not self.grid.variants[0].unsafe
+
+    def _saved(self, before: DowntimeSample, after: DowntimeSample, variant: Variant) -> Difference | None:
+        """A change that ends the downtime saves that of all seeds. Its few runs rule out fewer rare outages."""
+        if self._ends_downtime(variant):
+            factor = len(before.runs) / len(after.runs)
+            after = DowntimeSample(list(after.runs) * ceil(factor), after.unseen * factor)
+        return before.minus(after)
+
     def _may_differ(self, variant: Variant) -> bool:
         grid, first = self.grid, self.grid.variants[0]
+        if self._ends_downtime(variant):
+            return False
         for name in grid.main_subjects:
             for run, base in zip(grid.downtimes(variant, name), grid.downtimes(first, name), strict=True):
                 if abs(run.total - base.total) > NO_EFFECT * base.total:
@@ -138,13 +164,16 @@ class Ranking:
     def savings(self) -> list[Saving]:
         before, *others = map(self.grid.samples, self.grid.variants)
         savings = []
-        for change, after in zip(self._changes, others, strict=True):
-            saved = {name: each for name in self.grid.main_subjects if (each := before[name].minus(after[name]))}
+        for change, after, variant in zip(self._changes, others, self.grid.variants[1:], strict=True):
+            names = self.grid.main_subjects
+            saved = {name: each for name in names if (each := self._saved(before[name], after[name], variant))}
             # Only the seeds that both have run can show that a change keeps data.
             is_complete = saved and all(len(before[name].runs) == len(after[name].runs) for name in saved)
             kept = [name for name in losing_data(before) if is_complete and name not in losing_data(after)]
             lost = (name for name in losing_data(after) if name not in losing_data(before))
             costs = [Cost("empty-volume", (name,), f"{name} starts without its data", Basis.SIMULATED) for name in lost]
+            harms = (harm for harm in variant.unsafe if harm not in self.grid.variants[0].unsafe)
+            costs += [Cost(str(harm.cause), (harm.service,), harm.text, Basis.CATALOGUE) for harm in harms]
             limits = {name: SIZEABLE * self.grid.all_uptimes[name][0].down_per_year.value for name in saved}
             is_sizeable = any(each.down_per_year.value > limits[name] for name, each in saved.items())
             savings.append(Saving(judged(change.fix, [], costs), saved, kept, is_sizeable))
@@ -170,10 +199,12 @@ class Ranking:
         for result, heading in (("no difference", "Nothing measurable is saved by"), ("not measured", "Not measured")):
             if texts := [saving.fix.text for saving in self.savings if saving.result == result]:
                 yield from paragraph(f"{heading}: {' · '.join(texts)}")
+        if any(NO_LABELS in saving.fix.caveats for saving in self.savings if saving.result not in _HEADINGS):
+            yield NO_LABELS
         if self._untried:
             yield "The fixes for updates save nothing here, because these runs have no update."
         yield from basis(grid, grid.variants[:1])
-        yield f"{SCOPE} In brackets: the 95% confidence interval."
+        yield "In brackets: the 95% confidence interval."
 
     def as_json(self) -> Any:
         grid = self.grid
@@ -221,5 +252,9 @@ def _with_failures(load: Callable[[], Scenario], mtbf: Micros, mttr: Micros) -> 
     scenario = load()
     entries = [entry for entry in scenario.data.get("timeline") or () if "request" not in entry]
     entries.append({"crash": "nodes", "mtbf": format_duration(mtbf), "mttr": format_duration(mttr)})
-    duration = format_duration(min(TEN_YEARS, max(365 * UNITS["d"], MIN_MTBFS * mtbf)))
+    duration = format_duration(_duration(mtbf))
     return scenario.with_run_settings([Setting.of("duration", duration), Setting.of("timeline", entries)])
+
+
+def _duration(mtbf: Micros) -> Micros:
+    return min(TEN_YEARS, max(365 * UNITS["d"], MIN_MTBFS * mtbf))

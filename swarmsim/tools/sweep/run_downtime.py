@@ -10,7 +10,7 @@ from typing import NamedTuple
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.down_causes import Part, causes_in, time_by_cause, time_by_entry
 from swarmsim.analysis.history.leaderless import working_managers
-from swarmsim.analysis.history.step_function import Period, StepFunction
+from swarmsim.analysis.history.step_function import Period, StepFunction, merge_periods
 from swarmsim.analysis.history.uptime import (
     LEADER,
     Subject,
@@ -84,7 +84,8 @@ def _read_downtime(result: Result, subject: Subject, uptime: Uptime) -> RunDownt
         measured, causes = uptime.period.length, _leader_causes(history, uptime)
     else:
         service = history.services.by_name[subject if isinstance(subject, str) else subject.service]
-        measured = sum(until - since for since, until, count in service.desired.spans(*uptime.period) if count)
+        desired = [Period(since, until) for since, until, count in service.desired.spans(*uptime.period) if count]
+        measured = sum(period.length for period in merge_periods([*desired, *uptime.down_periods]))
         causes = time_by_cause(parts)
     by_chance = chance_outages(result, subject, uptime.down_periods)
     lengths = [length_of(outage) for outage in by_chance]

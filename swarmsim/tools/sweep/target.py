@@ -7,7 +7,8 @@ from math import ceil
 from statistics import NormalDist
 from typing import Literal, NamedTuple
 
-from swarmsim.text import join_and
+from swarmsim.scenario.workload.data_safety import UnsafeData
+from swarmsim.text import count_of, join_and
 from .intervals import Estimate, Z
 from .mean_uptime import YEAR, DowntimeSample
 from .run_downtime import ENTRY_POINT
@@ -43,7 +44,14 @@ class Target:
             self.looks.append(min(seeds, ceil(GROWTH * self.looks[-1])))
         self.z = max(Z, NormalDist().inv_cdf(1 - RISK / (1 + RISK_OF_LATER_LOOK * (len(self.looks) - 1))))
 
-    def judge(self, samples: Mapping[str, DowntimeSample], subjects: Sequence[str], is_fresh: bool) -> TargetVerdict:
+    def judge(
+        self,
+        samples: Mapping[str, DowntimeSample],
+        subjects: Sequence[str],
+        is_fresh: bool,
+        unsafe: Sequence[UnsafeData] = (),
+        failed_runs: int = 0,
+    ) -> TargetVerdict:
         """Judge one variant by these subjects. `is_fresh` says that a run is shorter than the time between failures."""
         if not subjects:
             return TargetVerdict("undecided", "", "not measured")
@@ -54,8 +62,14 @@ class Target:
         if stores := losing_data(samples):
             verb = "loses" if len(stores) == 1 else "lose"
             return TargetVerdict("misses", worst, f"{join_and(stores, 2)} {verb} data")
+        if certain := [harm for harm in unsafe if harm.is_certain]:
+            return TargetVerdict("misses", worst, certain[0].text)
         if missing:
             return TargetVerdict("misses", worst)
+        if failed_runs:
+            return TargetVerdict("misses", worst, f"{count_of(failed_runs, 'run')} failed a check")
+        if unsafe:
+            return TargetVerdict("undecided", worst, unsafe[0].text)
         if unmeasured := [name for name in subjects if samples[name].not_measured]:
             return TargetVerdict("undecided", unmeasured[0], "not measured")
         if unproven:
@@ -74,5 +88,5 @@ class Target:
 
 def losing_data(samples: Mapping[str, DowntimeSample]) -> list[str]:
     """Return the services that started without their data, or else the entry points behind which one did."""
-    names = [name for name, sample in samples.items() if any(run.starts_without_data for run in sample.runs)]
+    names = [name for name, sample in samples.items() if sample.loses_data]
     return [name for name in names if not name.startswith(ENTRY_POINT)] or [n.removeprefix(ENTRY_POINT) for n in names]

@@ -98,3 +98,17 @@ def test_seeds_that_are_alike_by_luck_do_not_narrow_a_difference() -> None:
     before = DowntimeSample([downtime(YEAR, [HOUR] * 100, True, False)] * 4, 1)
 
     assert before.minus(DowntimeSample([QUIET] * 4, 1)).down_per_year.low < 90 * HOUR
+
+
+def test_data_that_is_lost_only_in_a_dense_run_misses_the_target() -> None:
+    verdict = TARGET.judge({"db": DowntimeSample([QUIET] * 20, 60, rare_loss=True)}, ["db"], False)
+
+    assert (verdict.verdict, verdict.reason) == ("misses", "db loses data")
+
+
+def test_no_saving_is_longer_than_a_year() -> None:
+    before = DowntimeSample([downtime(YEAR, [0.9 * YEAR], True, False), QUIET], 60)
+
+    saved = before.minus(DowntimeSample([QUIET] * 2, 60))
+
+    assert (saved.down_per_year.low, saved.down_per_year.high) == (-YEAR, YEAR)

@@ -12,7 +12,7 @@ from dataclasses import replace
 from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.workload.data_layout import data_layout
-from swarmsim.scenario.workload.data_risks import ONE_NODE_EACH, RiskKind, advice, as_shared
+from swarmsim.scenario.workload.data_risks import RiskKind, advice, advice_for_replicas, as_shared
 from swarmsim.scenario.workload.facts import SAFE_GRACE, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import Worth
@@ -41,7 +41,7 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Candidate]:
     experiment = FixExperiment(shared=tuple(member.name for member in fixer.current.data_group))
     risk = fixer.problem.risk
     if risk is not None and risk.kind.ends_with_container:
-        text = advice(risk, fixer.current.size)
+        text = advice(risk, fixer.current)
         if any(path[1:3] == ":/" for path in fixer.current.anonymous_volumes):
             text += " (Docker reads a name of one letter as a Windows drive)"
         yield fixer.advice(text, "volumes" if risk.kind is RiskKind.ANONYMOUS else "image")
@@ -60,7 +60,7 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Candidate]:
         yield Candidate(change, fixer.locate("volumes"), (), experiment)
         return
     if fixer.current.size > 1 and fixer.role.needs_one_writer:
-        yield fixer.advice(ONE_NODE_EACH, "deploy.placement")
+        yield fixer.advice(advice_for_replicas(fixer.current), "deploy.placement")
         return
     if fixer.role.group:
         yield fixer.advice("pin each member to the node that has its data", "deploy.placement")

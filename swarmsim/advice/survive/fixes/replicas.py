@@ -8,9 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
-from swarmsim.scenario.workload.data_risks import ONE_NODE_EACH
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.scenario.workload.data_risks import advice_for_replicas
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import PORT_ADVICE
 from swarmsim.scenario.workload.roles import replica_stem, roles
@@ -32,8 +31,7 @@ def one_replica(fixer: ServiceFixer) -> Iterator[Candidate]:
 
 def one_writer(fixer: ServiceFixer) -> Iterator[Candidate]:
     """Propose ways to shorten the unavoidable outage. With local data, do so only if the user accepts losing it."""
-    accepted = origin.accepted_findings(fixer.stack, fixer.name)
-    if not fixer.current.local_data or Cause.EMPTY_VOLUME in accepted or Category.DATA in accepted:
+    if not fixer.current.local_data or fixer.original.accepts(Cause.EMPTY_VOLUME):
         yield from fixer.probe_sooner()
         if fixer.problem.subject != "update" and fixer.current.local_data:
             yield from fixer.restart_sooner()  # on shared storage, this would let a second writer start sooner
@@ -55,6 +53,9 @@ def cluster_down(fixer: ServiceFixer) -> Iterator[Candidate]:
 
 def not_spread(fixer: ServiceFixer) -> Iterator[Candidate]:
     current, label = fixer.current, fixer.problem.subject  # `label` defines the zones; it is "" if no zone failed
+    if fixer.role.is_single_database:
+        yield fixer.advice(advice_for_replicas(current), "deploy.placement")
+        return
     if label and current.replicas and f"node.labels.{label}" not in current.placement.preferences:
         fix = fixer.set_key("deploy.placement.preferences", [{"spread": f"node.labels.{label}"}])
         yield replace(fix, change=f"preferences: [spread: node.labels.{label}]")
@@ -64,6 +65,7 @@ def not_spread(fixer: ServiceFixer) -> Iterator[Candidate]:
             yield from fixer.add_replicas(len(current.scenario.managers) // 2 + 2)
         if current.replicas and len(current.eligible) <= current.replicas:
             yield from fixer.add_node()
+            yield fixer.advice("set max_replicas_per_node, and update with stop-first", "deploy.placement")
     yield fixer.advice(f"allow nodes with another {label}" if label else "add replicas", "deploy.placement")
 
 
@@ -89,7 +91,7 @@ def pinned(fixer: ServiceFixer) -> Iterator[Candidate]:
         yield fixer.advice(f"{text}; otherwise use shared storage", "deploy.placement.constraints")
         return
     if fixer.current.size > 1 and fixer.role.needs_one_writer:
-        yield fixer.advice(ONE_NODE_EACH, "deploy.placement")
+        yield fixer.advice(advice_for_replicas(fixer.current), "deploy.placement")
         return
     change = "use shared storage, remove the constraint"
     if not fixer.original.placement.constraints:
