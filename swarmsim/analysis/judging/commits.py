@@ -61,6 +61,7 @@ def _details(event: Any, writes: list[Write], state: EndState) -> list[str]:
         return [f"task {event.now.name.lower()}", f"desired {event.desired.name.lower()}"]
     if isinstance(event, NodeChanged) and not writes:
         return [event.state.name.lower()]
-    fields = [write for write in writes if write.fact.path != EXISTS]
+    # Saved crash points name an update of the swarm without its fields.
+    fields = [write for write in writes if write.fact.path != EXISTS and write.fact.subject != "swarm"]
     telling = {state.as_assignment(write) for write in fields if write.fact.is_telling}
     return sorted(telling or {write.fact.kind for write in fields})

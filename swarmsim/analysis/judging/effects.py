@@ -15,7 +15,7 @@ from swarmsim.api.values import Micros
 from swarmsim.text import count_of
 from swarmsim.trace.events import ClusterChanged, StepSent, TaskChanged
 from ..invariants.result import FinishedRun
-from .end_state import AVAILABILITY, EXISTS, FORCED, PROGRAM, REPLICAS, EndState, Fact
+from .end_state import AVAILABILITY, EXISTS, FORCED, PROGRAM, REPLICAS, ROTATED, EndState, Fact
 from .generated_text import WILDCARD
 
 RESTARTED, STOPPED_TASK, DRAINED = "restarted {}", "stopped a task of {}", "drained {}"
@@ -56,6 +56,8 @@ def _on_specs(state: EndState) -> Iterator[tuple[Micros, SideEffect]]:
         is_stamp = fact.path[0] == "task" and WILDCARD in repr(value)
         if fact.path == FORCED or is_stamp:
             yield at, SideEffect(writer, fact.subject, fact.name, RESTARTED)
+        elif fact.path == ROTATED:
+            yield at, SideEffect(writer, fact.subject, "the swarm", "rotated the root certificate of {}")
         elif (fact.subject, fact.path, value) == ("service", EXISTS, None):
             yield at, SideEffect(writer, fact.subject, fact.name, REMOVED)
         elif isinstance(value, int) and (fact.path, value) in _BY_CHANGE:

@@ -1,7 +1,8 @@
 """Describes the state that a run must reach whether or not its leader is interrupted, and the writes that led to it.
 
 The state is a set of *facts*: that an object exists, each field of its spec, the result of a service's last update,
-and how often a job has run. Tasks are left out, because *convergence* checks them and their nodes may differ.
+and how often a job has run. The swarm with its settings is one of the objects. Tasks are left out, because
+*convergence* checks them and their nodes may differ.
 
 The user's *logic* is her orchestrators, and any program that acted on the swarm.
 """
@@ -9,32 +10,33 @@ The user's *logic* is her orchestrators, and any program that acted on the swarm
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
-from dataclasses import fields, is_dataclass
+from collections.abc import Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
-from swarmsim.api.messages import OTHER_CLIENT_LABEL
 from swarmsim.api.states import Availability, UpdateState
-from swarmsim.api.values import Micros
-from swarmsim.trace.events import NodeChanged, ObjectChanged, ServiceChanged
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.trace.events import ClusterChanged, NodeChanged, ObjectChanged, ServiceChanged
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.cluster import Cluster
 from .generated_text import Normalizer, Patterns
+from .spec_fields import is_ordered, leaves
 
 EXISTS, UPDATE, REPLICAS = ("exists",), ("update",), ("mode", "replicas")
 AVAILABILITY, ROLE, RUNS = ("availability",), ("desired_role",), ("runs",)
 IMAGE, FORCED = ("task", "container", "image"), ("task", "force_update")
 PROGRAM = "the program"
-#: The lists of a spec whose order depends only on the order of the updates that added to them.
-_UNORDERED = ("env", "secrets", "configs", "constraints")
+ROTATED = ("force_rotate",)
+_MAIN_LISTS = ("env", "secrets", "configs", "constraints")
+#: The endings of the names of fields that hold a duration.
+_DURATIONS = ("period", "expiry", "delay", "window", "monitor", "timeout", "interval")
 _AVAILABILITY_VERBS = {Availability.ACTIVE: "activated", Availability.PAUSE: "paused", Availability.DRAIN: "drained"}
 
 
 class Fact(NamedTuple):
     """A field of an object, such as the replicas of web. Its value is None while it is absent."""
 
-    subject: str  # `service`, `node`, `secret`, `config`, `network` or `volume`
+    subject: str  # `service`, `node`, `secret`, `config`, `network`, `volume` or `swarm`
     name: str
     path: tuple[str, ...]
 
@@ -45,7 +47,7 @@ class Fact(NamedTuple):
     @property
     def is_telling(self) -> bool:
         """False for the fields that a write may change in passing, such as defaults that a client fills in."""
-        return self.kind not in ("spec", "update") or self.path in (IMAGE, FORCED, ROLE) or self.path[-1] in _UNORDERED
+        return self.kind not in ("spec", "update") or self.path in (IMAGE, FORCED, ROLE) or self.path[-1] in _MAIN_LISTS
 
     @property
     def kind(self) -> str:
@@ -60,6 +62,8 @@ class Fact(NamedTuple):
             return f"the label `{self.path[1]}` of {self.name}"
         if self.kind == "effect":
             return f"how often the logic has {self.path[1].format(self.name)}"
+        if self.subject == "swarm":
+            return f"`{'.'.join(self.path)}` of the swarm"
         known = {
             IMAGE: "the image",
             FORCED: "the number of forced updates",
@@ -104,7 +108,7 @@ class EndState:
         self.normalizer = Normalizer(cluster.trace, program.patterns, program.secrets)
         by_object: dict[tuple[str, str], dict[tuple[str, ...], Any]] = {}
         last_seen: dict[tuple[str, str], tuple[Any, ...]] = {}
-        for recorded in cluster.trace.of(ServiceChanged, NodeChanged, ObjectChanged):
+        for recorded in cluster.trace.of(ServiceChanged, NodeChanged, ObjectChanged, ClusterChanged):
             event, key = recorded.event, object_of(recorded.event)
             _, spec = recorder.written_specs[event]
             # An update that has completed leaves the same state as one that had no task to replace.
@@ -115,7 +119,7 @@ class EndState:
             if last_seen.get(key) == seen:
                 continue
             last_seen[key], before = seen, by_object.get(key, {})
-            now = by_object[key] = {} if seen[0] else {EXISTS: True, **dict(_leaves(spec)), **status}
+            now = by_object[key] = {} if seen[0] else {EXISTS: True, **dict(leaves(spec)), **status}
             for path in (path for path in before | now if before.get(path) != now.get(path)):
                 fact, value = self._normalized(Fact(key[0], key[1], path), now.get(path))
                 self.writes.append(Write(recorded.at, self.writer_of(recorded), fact, value))
@@ -128,7 +132,7 @@ class EndState:
         normalize = self.normalizer.normalize
         path = ("labels", normalize(fact.path[1], "label")) if fact.is_label else fact.path
         value = normalize(value, (fact.subject, path))
-        if isinstance(value, tuple) and path[-1] in _UNORDERED:
+        if isinstance(value, tuple) and not is_ordered(path):
             value = tuple(sorted(value, key=repr))
         return Fact(fact.subject, normalize(fact.name, fact.subject), path), value
 
@@ -144,7 +148,7 @@ class EndState:
     def differences(self, other: EndState) -> list[Fact]:
         """Return the facts that differ, the most telling first. Of an object that one run lacks, return only that."""
         facts = [fact for fact in other.facts | self.facts if self.facts.get(fact) != other.facts.get(fact)]
-        facts = [fact for fact in facts if fact.path != FORCED]  # see `effects.py`
+        facts = [fact for fact in facts if fact.path not in (FORCED, ROTATED)]  # see `effects.py`
         missing = {fact[:2] for fact in facts if fact.path == EXISTS}
         kept = [fact for fact in facts if fact.path == EXISTS or fact[:2] not in missing]
         kept.sort(key=lambda fact: fact.kind == "spec" and not fact.is_telling)
@@ -176,7 +180,7 @@ class EndState:
             ours, theirs = (_format(state or UpdateState.COMPLETED) for state in (ours, theirs))
             return f"the update of {fact.name} is `{ours}` instead of `{theirs}`"
         if self._may_show(fact, ours) and self._may_show(fact, theirs):
-            return f"{fact.noun} is {_format(ours)} instead of {_format(theirs)}"
+            return f"{fact.noun} is {_format_field(fact, ours)} instead of {_format_field(fact, theirs)}"
         return f"{fact.noun} differs"
 
     def describe_write(self, write: Write) -> str:
@@ -195,7 +199,9 @@ class EndState:
             return f"marked the update of {fact.name} as `{_format(value or UpdateState.COMPLETED)}`"
         if value is None:
             return f"removed {fact.noun}"
-        return f"set {fact.noun} to {_format(value)}" if self._may_show(fact, value) else f"changed {fact.noun}"
+        if self._may_show(fact, value):
+            return f"set {fact.noun} to {_format_field(fact, value)}"
+        return f"changed {fact.noun}"
 
     def as_assignment(self, write: Write) -> str:
         """Return a text such as `mode.replicas=2`, without the value if that is a counter or could be a secret."""
@@ -224,16 +230,10 @@ def numbered(name: str, number: int) -> str:
     return name if number == 1 else f"{name} #{number}"
 
 
-def _leaves(value: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], Any]]:
-    """Yield the path and value of each field that takes part in comparing two specs."""
-    if is_dataclass(value):
-        value = {field.name: getattr(value, field.name) for field in fields(value) if field.compare}
-    if isinstance(value, Mapping):
-        for key, item in value.items():
-            if key != OTHER_CLIENT_LABEL:  # it is part of an interruption
-                yield from _leaves(item, (*path, str(key)))
-    else:
-        yield path, value
+def _format_field(fact: Fact, value: Any) -> str:
+    if isinstance(value, int) and fact.path[-1].endswith(_DURATIONS) and fact.path != ("snapshot_interval",):
+        return format_duration(value)
+    return _format(value)
 
 
 def _format(value: Any) -> str:

@@ -17,6 +17,7 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.judging.generated_text import Patterns, generalize, patterns_between
+from swarmsim.analysis.judging.spec_fields import FieldPath, is_ordered, leaves
 from swarmsim.api import docker_json as dj
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.api.states import Availability
@@ -68,7 +69,7 @@ def read_facts(server: ServerState, only: tuple[str, str] | None = None) -> froz
             name = item.hostname if kind == "node" else item.spec.name
             if only in (None, (kind, name)):
                 data = {**_as_json(server, kind, item), "Name": None}
-                facts |= {Fact(kind, name), *(Fact(kind, name, *leaf) for leaf in _leaves(data))}
+                facts |= {Fact(kind, name), *(Fact(kind, name, *leaf) for leaf in _keys_and_texts(data))}
     return frozenset(facts)
 
 
@@ -108,16 +109,17 @@ def _service(spec: ServiceSpec) -> dict[str, Any]:
     }
 
 
-def _leaves(data: Any, key: str = "") -> Iterator[tuple[str, str]]:
-    """Yield the dotted key and the text of each value in JSON data. The order of a list does not count."""
-    if isinstance(data, dict) and key.endswith("Labels"):
-        yield from ((key, f"{name}={value}") for name, value in data.items())
-    elif isinstance(data, dict):
-        yield from (leaf for name, item in data.items() for leaf in _leaves(item, f"{key}.{name}".lstrip(".")))
-    elif isinstance(data, list):
-        yield from (leaf for item in data for leaf in _leaves(item, key))
-    elif data is not None:
-        yield key, data if isinstance(data, str) else json.dumps(data)
+def _keys_and_texts(data: Any, parent: FieldPath = ()) -> Iterator[tuple[str, str]]:
+    """Yield the dotted key and the text of each value in JSON data, with its position if that counts."""
+    for path, value in leaves(data, parent):
+        if len(path) > 1 and path[-2].endswith("Labels"):
+            yield ".".join(path[:-1]), f"{path[-1]}={value}"
+        elif isinstance(value, list):
+            for index, item in enumerate(value):
+                for key, text in _keys_and_texts(item, path):
+                    yield key, f"{index} {text}" if is_ordered(path) else text
+        elif value is not None:
+            yield ".".join(path), value if isinstance(value, str) else json.dumps(value)
 
 
 def _texts(facts: Iterable[Fact]) -> dict[tuple[str, str], set[str]]:

@@ -10,11 +10,11 @@ from swarmsim import Scenario
 from swarmsim.analysis.checks.outcome import Finding, Judgement
 from swarmsim.analysis.judging.end_state import EndState
 from swarmsim.analysis.judging.same_end import Undisturbed
-from swarmsim.api.specs import ContainerSpec, NodeSpec, Replicated, ServiceSpec, TaskSpec
+from swarmsim.api.specs import ClusterSpec, ContainerSpec, NodeSpec, Replicated, ServiceSpec, TaskSpec
 from swarmsim.components import Orchestrator
 from swarmsim.runner.result import Result
 from swarmsim.swarm.store.recorder import StoreRecorder
-from swarmsim.trace.events import BecameLeader, StepAnswered
+from swarmsim.trace.events import BecameLeader, ClusterChanged, StepAnswered
 from tests.analysis.checks.story import Story
 
 POINT = {"name": "point", "at": "20s", "crash": "leader", "for": "10s", "crash_point": True}
@@ -68,6 +68,12 @@ class Commits(Story):
         super().task(*args, **changes)
         self.recorder.writers[self.index] = by
         return self
+
+    def swarm(self, spec: ClusterSpec, by: str = "Switch") -> Commits:
+        self.index += 1
+        event = ClusterChanged(self.index, "cluster", "UPDATE", spec.heartbeat_period)
+        self.add(event)
+        return self._wrote(event, by, spec)
 
     def _wrote(self, event: Any, by: str, spec: Any) -> Commits:
         self.recorder.writers[self.index] = by

@@ -6,8 +6,12 @@ from typing import Any
 
 import pytest
 
+from swarmsim.analysis.judging.commits import commits_of
 from swarmsim.analysis.judging.end_state import EXISTS, IMAGE, REPLICAS, ROLE, RUNS, UPDATE, Fact, Write
+from swarmsim.analysis.judging.same_end import same_end_verdict
+from swarmsim.api.specs import ClusterSpec, ContainerSpec, ServiceSpec, TaskSpec
 from swarmsim.api.states import Availability, NodeRole, UpdateState
+from swarmsim.tools.scripts import swarm_state
 from tests.analysis.checks.story import us
 from tests.analysis.judging.story import Commits, at
 
@@ -112,3 +116,47 @@ def test_text_that_could_be_a_secret_is_not_shown(
     assert ("42" in ours.describe_difference(web(path), theirs)) == is_shown
     assert ("42" in theirs.describe_difference(web(path), ours)) == is_shown
     assert ours.describe_write(Write(0, "Switch", web(path), None)).startswith("removed")
+
+
+def with_settings(*specs: ClusterSpec) -> Commits:
+    story = Commits().swarm(ClusterSpec(), by="controlapi")
+    for number, spec in enumerate(specs):
+        story.at(5 + number).swarm(spec)
+    return story
+
+
+def test_a_setting_of_the_swarm_must_be_restored() -> None:
+    raised, normal = ClusterSpec(heartbeat_period=us(60)), ClusterSpec()
+    ours, theirs = with_settings(raised, raised).state, with_settings(raised, normal).state
+
+    (fact,) = ours.differences(theirs)
+    assert ours.describe_difference(fact, theirs) == "`heartbeat_period` of the swarm is 60s instead of 5s"
+    assert not with_settings(raised, raised, normal).state.differences(theirs)
+
+
+@pytest.mark.parametrize(("counts", "passes"), [([1, 2], True), ([0, 0], False)])
+def test_a_rotation_may_be_repeated_but_not_lost(counts: list[int], passes: bool) -> None:
+    story = with_settings(*(ClusterSpec(force_rotate=count) for count in counts)).interrupted()
+
+    result = story.compared_with(with_settings(ClusterSpec(force_rotate=1)))
+
+    assert same_end_verdict(result).passed is passes
+
+
+def test_saved_crash_points_keep_the_name_of_an_update_of_the_swarm() -> None:
+    result = with_settings(ClusterSpec(task_history_limit=1)).result()
+
+    assert commits_of(result)[-1].name == "own update of swarm default"
+
+
+@pytest.mark.parametrize(("field", "differs"), [("args", True), ("command", True), ("env", False)])
+def test_crash_points_and_commands_agree_on_which_lists_are_ordered(field: str, differs: bool) -> None:
+    states, texts = [], []
+    for items in (("a=1", "b=2"), ("b=2", "a=1")):
+        story, spec = Commits(), ServiceSpec("web", TaskSpec(ContainerSpec("web:1").evolve(**{field: items})))
+        story.recorder.written_specs[story.services["web"]] = "Switch", spec
+        states.append(story.state)
+        texts.append(set(swarm_state._keys_and_texts(swarm_state._service(spec))))
+
+    assert bool(states[0].differences(states[1])) is differs
+    assert (texts[0] != texts[1]) is differs
