@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from swarmsim.api.states import Availability, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.partitions import CONTROL
 from swarmsim.trace.recorder import Recorded
 from . import History
 from .entries import TimelineAction
-from .outage_causes import faults_between_node_and_leader
 from .step_function import Period, StepFunction, joint_spans, running_total
-from .unsuitable import Unsuitability, UnsuitableNode, matching_nodes
+from .unsuitable import Unsuitability, UnsuitableNode, matching_nodes, refused_anyway
 
 _AWAY = (Unsuitability.DOWN, Unsuitability.NOT_READY)
 
@@ -37,9 +37,16 @@ class NodeFaults:
             self._active.put(recorded.at, active)
         self._node_writes = running_total({write.at: 1 for write in history.trace.of(ev.NodeChanged)})
         self._failed_on: dict[str, StepFunction[str]] = {}  # by service: the node on which a task last failed
+        self._used: set[tuple[str, str, str]] = set()  # the service, template and node of each task that ran
         for write in history.trace.of(ev.TaskChanged):
+            if write.event.now is TaskState.RUNNING:
+                self._used.add((write.event.service, write.event.template, write.event.node))
             if write.event.now in (TaskState.REJECTED, TaskState.FAILED) and write.event.was is not write.event.now:
                 self._failed_on.setdefault(write.event.service, StepFunction("")).put(write.at, write.event.node)
+        self._refusals: dict[str, StepFunction[ev.TaskNotPlaced | None]] = {}  # by service: the scheduler's last one
+        for refusal in history.trace.of(ev.TaskNotPlaced):
+            if task := history.tasks.by_id.get(refusal.event.task):
+                self._refusals.setdefault(task.last.service, StepFunction(None)).put(refusal.at, refusal.event)
 
     def change_times(self, period: Period) -> list[Micros]:
         """Return the start of the period, and each time in it at which a fault starts or ends, or a node changes."""
@@ -57,8 +64,10 @@ class NodeFaults:
 
     def on_nodes_of(self, service: str, at: Micros) -> TimelineAction | None:
         """Return the latest of the entries that keep the service off its nodes."""
-        entries = []
+        entries, useless = [], self._useless_nodes(service, at)
         for name, steps in self._nodes_of(service, at).items():
+            if name in useless:
+                continue
             state = steps.at(at)
             if state is None or state.state in _AWAY:
                 entries.append(self._on_node(name, at))
@@ -68,14 +77,34 @@ class NodeFaults:
                 entries.append(self._history.entry_behind(state.since.seq))
         return _latest(entries)
 
+    def _useless_nodes(self, service: str, at: Micros) -> set[str]:
+        """Return the nodes that would refuse the service's task even without a fault, and never run one like it."""
+        refusal = self._refusals[service].at(at) if service in self._refusals else None
+        if refusal is None:
+            return set()
+        spec = self._spec_of(service, at)
+        refused = refused_anyway(self._history, spec.constraints, refusal)
+        return {name for name in refused if (service, spec.template, name) not in self._used}
+
     def on_managers(self, at: Micros) -> TimelineAction | None:
         return _latest(self._on_node(name, at) for name in self._history.reachability.membership.at(at).members)
 
     def failing_starts(self, service: str, at: Micros) -> TimelineAction | None:
         """Return the fault of containers or disks on the node where a task of the service has last failed."""
         node = self._failed_on[service].at(at) if service in self._failed_on else ""
-        faults = (f for f in self._faults_on(node, at) if f.event.disturbs is Disturbs.CONTAINERS or f.event.disk_state)
-        return _latest(self._history.entry_behind(fault.seq) for fault in faults)
+        return _latest(self._failing_starts_on(node, at))
+
+    def behind_failed_starts(self, service: str, period: Period) -> Iterator[TimelineAction | None]:
+        """Yield each such fault that was active on a node when the node could not start or run a task."""
+        for failure in self._history.trace.of(ev.NodeFailedTask, ev.OutOfMemory, ev.PullDenied):
+            is_relevant = isinstance(failure.event, ev.PullDenied) or failure.event.service == service
+            if is_relevant and period.since <= failure.at < period.until:
+                yield from self._failing_starts_on(failure.event.node, failure.at)
+
+    def _failing_starts_on(self, node: str, at: Micros) -> Iterator[TimelineAction | None]:
+        for fault in self._faults_on(node, at):
+            if fault.event.disturbs is Disturbs.CONTAINERS or fault.event.disk_state:
+                yield self._history.entry_behind(fault.seq)
 
     def _on_node(self, name: str, at: Micros) -> TimelineAction | None:
         """Return the oldest fault that stops the node. A second one adds nothing while that lasts."""
@@ -91,9 +120,20 @@ class NodeFaults:
         return [fault for fault in self._active.at(at).values() if node in fault.event.nodes]
 
     def _nodes_of(self, service: str, at: Micros) -> dict[str, StepFunction[UnsuitableNode | None]]:
+        return self._history.derived(matching_nodes, self._spec_of(service, at).constraints)
+
+    def _spec_of(self, service: str, at: Micros) -> ev.ServiceChanged:
         writes = self._history.services.by_name[service].events
-        spec = writes[bisect_right(writes, at, key=lambda write: write.at) - 1].event
-        return self._history.derived(matching_nodes, spec.constraints)
+        spec: ev.ServiceChanged = writes[bisect_right(writes, at, key=lambda write: write.at) - 1].event
+        return spec
+
+
+def faults_between_node_and_leader(history: History, node: str, at: Micros) -> Iterator[TimelineAction | None]:
+    """Yield the faults that block port 2377 between the node and the leader."""
+    leader = history.nodes.leader.at(at)
+    for block in history.reachability.blocks.at(at):
+        if block.covers(CONTROL) and block.lies_between(node, leader):
+            yield history.entry_behind(block.seq)
 
 
 def _latest(entries: Iterable[TimelineAction | None]) -> TimelineAction | None:

@@ -16,8 +16,6 @@ from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import natural_key
 from swarmsim.trace import events as ev
-from swarmsim.trace.disturbs import Disturbs
-from swarmsim.trace.partitions import CONTROL
 from swarmsim.trace.recorder import Recorded
 from . import History
 from .crash_loops import has_reached_run_time
@@ -25,6 +23,7 @@ from .downtime import MIN_UPTIME, first_loss
 from .entries import TimelineAction
 from .leaderless import faults_behind
 from .missing import ON_A_LOST_NODE, outage_statuses, shortfall
+from .node_faults import NodeFaults, faults_between_node_and_leader
 from .reasons import Reason, Status, View
 from .replicas import Loss
 from .starts import MAX_DISPATCH_TIME
@@ -188,11 +187,15 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
     elif status.reason in _DIRECT:
         entries = (history.entry_behind(each.event.seq) for _, each in parts)
     elif status.reason in _FAILED_STARTS:
-        entries = _faults_that_fail_starts(history, name, period)
+        # The store learns of a failure a little later, and only then does the phase begin.
+        failing = Period(period.since - MIN_UPTIME, period.until)
+        entries = history.derived(NodeFaults).behind_failed_starts(name, failing)
     elif status.reason in (Reason.NO_TASK, Reason.SCHEDULING) and length > MAX_DISPATCH_TIME:
         entries = _faults_that_slow_the_leader(history, at)
     elif status.reason is Reason.EXITED and isinstance(status.event.event, ev.ContainerExited):
         entries = faults_between_node_and_leader(history, status.event.event.node, at)
+    if unsuitable or status.reason in (*ON_A_LOST_NODE, Reason.NODE_DOWN):
+        entries = [*entries, *_faults_that_leave_no_node(history, name, parts)]
     # A replacement may be placed on another lost node, and wait there even after that is marked DOWN.
     middles = ((each, part.since + part.length // 2) for part, each in parts if part.length >= min(length, MIN_UPTIME))
     unnoticed = tuple(_unnoticed_node(history, name, each, middle) for each, middle in middles)
@@ -205,6 +208,17 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
         at=at,
         unnoticed=unnoticed if all(unnoticed) else (),
     )
+
+
+def _faults_that_leave_no_node(
+    history: History, name: str, parts: list[tuple[Period, Status]]
+) -> Iterator[TimelineAction | None]:
+    """Yield the entries that keep the service off its nodes. One may take over from another within a phase."""
+    faults = history.derived(NodeFaults)
+    for part, status in parts:
+        for at in faults.change_times(part):
+            if status.reason is Reason.PENDING or not faults.has_node(name, at):
+                yield faults.on_nodes_of(name, at)
 
 
 def _unnoticed_node(history: History, name: str, status: Status, at: Micros) -> str:
@@ -227,29 +241,3 @@ def _faults_that_slow_the_leader(history: History, at: Micros) -> Iterator[Timel
             continue
         if leader in fault.nodes and action.is_active_in(Period(at, at + 1)):
             yield action
-
-
-def faults_between_node_and_leader(history: History, node: str, at: Micros) -> Iterator[TimelineAction | None]:
-    """Yield the faults that block port 2377 between the node and the leader."""
-    leader = history.nodes.leader.at(at)
-    for block in history.reachability.blocks.at(at):
-        if block.covers(CONTROL) and block.lies_between(node, leader):
-            yield history.entry_behind(block.seq)
-
-
-def _faults_that_fail_starts(history: History, name: str, period: Period) -> Iterator[TimelineAction]:
-    """Yield the faults of containers or disks that were active on a node when it could not start or run a task."""
-    failures = [r for r in history.trace.of(ev.NodeFailedTask, ev.OutOfMemory) if r.event.service == name]
-    failures += history.trace.of(ev.PullDenied)
-    # The store learns of a failure a little later, and only then does the phase begin.
-    failures = [failure for failure in failures if period.since - MIN_UPTIME <= failure.at < period.until]
-    if not failures:
-        return
-    for action in history.entries.actions:
-        fault = action.event
-        if not isinstance(fault, ev.FaultStarted) or fault.tasks or fault.at_once:
-            continue
-        if fault.disturbs is Disturbs.CONTAINERS or fault.disk_state == "full":
-            hits = (failure.at for failure in failures if failure.event.node in fault.nodes)
-            if any(action.is_active_in(Period(at, at + 1)) for at in hits):
-                yield action

@@ -62,7 +62,7 @@ def unsuitable_nodes(history: History, service: str, status: Status, at: Micros)
     others = [name for name, _, _ in refusals if name != "ready"]
     declined = set(decision.declined) if isinstance(decision, TaskNotPlaced) else set()
     is_bound = status.reason is Reason.PENDING and spec.mode == "global"  # the task has no choice of node
-    refused = _refused_anyway(history, spec.constraints, decision) if isinstance(decision, TaskNotPlaced) else set()
+    refused = refused_anyway(history, spec.constraints, decision) if isinstance(decision, TaskNotPlaced) else set()
     results = []
     for name, node in _stored_states(history, spec.constraints, at).items():
         rejected_by = filters.get(name) or (others[0] if len(others) == 1 else "")
@@ -76,7 +76,7 @@ def unsuitable_nodes(history: History, service: str, status: Status, at: Micros)
     return results
 
 
-def _refused_anyway(history: History, constraints: tuple[str, ...], decision: TaskNotPlaced) -> set[str]:
+def refused_anyway(history: History, constraints: tuple[str, ...], decision: TaskNotPlaced) -> set[str]:
     """Return the nodes whose loss did not keep the task pending, because they refused it or would have."""
     first_at = history.derived(_first_refusals)[decision.task]
     hosts = history.derived(_hosts_by_id)

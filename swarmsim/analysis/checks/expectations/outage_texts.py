@@ -7,6 +7,7 @@ from typing import Any
 
 from swarmsim.analysis.history import History, ServiceOutage, View
 from swarmsim.analysis.history.constraints import explain_for_service
+from swarmsim.analysis.history.down_causes import causes_in, main_cause
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.entries import TimelineAction
 from swarmsim.analysis.history.missing import ON_A_LOST_NODE
@@ -14,7 +15,7 @@ from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, entry
 from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.rollbacks import explain_useless_rollback
 from swarmsim.analysis.history.services import should_run
-from swarmsim.analysis.history.step_function import Period, joint_spans, period_at
+from swarmsim.analysis.history.step_function import Period, clip_periods, joint_spans, period_at
 from swarmsim.analysis.history.unsuitable import Unsuitability
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_size
@@ -55,10 +56,25 @@ def explain_outage(history: History, service: str, period: Period, view: View, w
     needed = getattr(causes.loss.event.event, "needs", "") if causes.loss else ""
     if needed and all(phase.status.reason is not Reason.NEED_UNMET for phase in phases):
         sentences += _explain_need(history, needed, period.since)
+    # The sentences above leave out phases and entries if there are many, but the main cause must not be missing.
+    main = _describe_main_cause(history, service, period)
+    if main not in " ".join(sentences):
+        sentences.insert(1, f"The main cause of its time down was {main}.")
     sentences += explain_useless_rollback(history, service, period.until)
     if with_worst:
         sentences.append(describe_worst(history, service, period, view))
     return [sentence for sentence in sentences if sentence]
+
+
+def _describe_main_cause(history: History, service: str, period: Period) -> str:
+    """Describe the entry to which `Result.outages` gives the time without any replica, or return ""."""
+    within_run = Period(period.since, min(period.until, history.end))
+    parts = causes_in(history, service, clip_periods(history.downtime[service].down_periods, within_run))
+    if not parts:
+        return ""
+    last_part, last_cause = parts[-1]
+    entry = last_cause.entry if last_part.until == history.end else main_cause(parts).entry
+    return describe_entries([entry], in_full=True) if entry and entry.label else ""
 
 
 def bare_durations(history: History, service: str, outage: ServiceOutage) -> Iterator[str]:

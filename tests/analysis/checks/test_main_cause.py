@@ -1,0 +1,39 @@
+"""A FAIL names the cause that `Result.outages` gives its outage."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+import swarmsim
+
+CRASH = {"at": "10s", "crash": "w1", "for": "1m"}
+MORE_CRASHES = [{"at": f"{at}s", "crash": "w1", "for": "20s"} for at in (71, 92, 113)]
+
+
+@pytest.mark.parametrize("mode", ["replicated", "global"])
+@pytest.mark.parametrize(
+    ("later", "verb"),
+    [
+        ([{"at": "40s", "partition": "w1", "for": "5m"}], "partition"),
+        ([*MORE_CRASHES, {"at": "130s", "partition": "w1", "for": "5m"}], "partition"),
+        ([{"at": "30s", "partition": "w1", "for": "10s"}], "crash"),
+    ],
+    ids=["takes over", "last of many", "adds nothing"],
+)
+def test_a_second_fault_is_named_if_it_keeps_the_service_down(mode: str, later: list[Any], verb: str) -> None:
+    deploy = {"mode": mode, "placement": {"constraints": ["node.hostname == w1"]}}
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1},
+        services={"web": {"image": "web:1", "deploy": deploy}},
+        timeline=[CRASH, *later],
+        expect=[{"service": "web", "restored_within": "30s"}],
+    )
+
+    result = swarmsim.run(scenario, gossip=False)
+
+    (failure,) = (verdict for verdict in result.verdicts if not verdict.passed)
+    assert result.outages["web"][0].cause.startswith(verb)
+    assert f"`{verb} w1`" in str(failure.explanation)
+    assert ("partition" in str(failure.explanation)) == (verb == "partition")
