@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import Any
 
-from swarmsim.analysis.checks.convergence.slots import LEFT_EMPTY
+from swarmsim.analysis.checks.convergence.slots import LEFT_EMPTY, NO_TASK
 from swarmsim.runner.batch.interruptions import Interruption, run_interrupted
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.runner.result import Result
@@ -88,7 +88,7 @@ def recovery_of(result: Result) -> CrashOutcome | None:
     if any(v.state == "FAIL" for v in result.standard_verdicts if v.name not in ("timeline", "convergence")):
         return CrashOutcome.VIOLATED
     passed = all(v.passed for v in result.verdicts if v.name != "timeline")  # a client may be refused
-    if passed and not any(finding.problem.kind == LEFT_EMPTY for finding in result.judgement.findings):
+    if passed and not any(finding.problem.kind in (LEFT_EMPTY, NO_TASK) for finding in result.judgement.findings):
         return CrashOutcome.RECOVERED
     history = result.history.as_desired
     services = [service for service in history.services.by_name.values() if not service.is_job]

@@ -8,6 +8,7 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.checks.convergence.retries import MAX_RETRIES
+from swarmsim.swarm.manager.orchestrator.global_service import GlobalOrchestrator
 
 NEVER_HEALTHY = {"healthcheck": {"test": ["CMD", "true"], "interval": "10s"}, "x-sim": {"health": "1h"}}
 
@@ -53,3 +54,42 @@ def test_one_restart_does_not_widen_the_bound() -> None:
     limited, unlimited = (run({}, policy, timeline=timeline).verdicts[0] for policy in ({"max_attempts": 3}, {}))
 
     assert limited.seen == unlimited.seen
+
+
+#: The first crash causes a restart, and during the second the managers mark the node DOWN.
+TWO_CRASHES = [{"at": "10s", "crash": "w1", "for": "1s"}, {"at": "100s", "crash": "w1", "for": "60s"}]
+
+
+def test_a_global_service_converges_if_its_node_returns_without_attempts() -> None:
+    result = run({}, {"max_attempts": 1}, "global", timeline=TWO_CRASHES)
+
+    assert result.passed
+    assert result.judgement.name == "attempts-used-up"
+
+
+def test_a_global_service_converges_if_its_task_finished_while_its_node_was_away() -> None:
+    timeline = [{"at": "10s", "partition": "w1", "for": "60s"}]
+
+    assert run({"x-sim": {"run": "40s"}}, {"condition": "on-failure"}, "global", timeline=timeline).passed
+
+
+def test_a_global_service_with_attempts_left_must_get_its_task_back(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(GlobalOrchestrator, "_reconcile_slot", lambda *arguments: [])
+
+    assert run({}, {"max_attempts": 2}, "global", timeline=TWO_CRASHES).state == "FAIL"
+
+
+@pytest.mark.parametrize(("crashes", "delays"), [(1, 1), (2, 2)])
+def test_the_bound_allows_a_second_delay_only_if_a_waiting_task_is_lost(crashes: int, delays: int) -> None:
+    deploy = {"replicas": 2, "restart_policy": {"delay": "1h"}}
+
+    result = run({"deploy": deploy}, {}, timeline=TWO_CRASHES[:crashes])
+
+    assert result.passed
+    assert f"bound {delays} h" in result.verdicts[0].seen
+
+
+def test_tasks_that_keep_failing_after_a_fault_get_no_third_delay() -> None:
+    result = run({"x-sim": {"fail": "start"}}, {"delay": "10m"}, timeline=TWO_CRASHES, duration="25m")
+
+    assert result.state == "FAIL"

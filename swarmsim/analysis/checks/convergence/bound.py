@@ -108,7 +108,8 @@ PARTS = {
     "restart delay": Part(
         "always",
         f"the longest of all services. One above {format_duration(MAX_COMPONENT_WAIT)} counts only after its service "
-        "was updated or had a task restarted",
+        f"was updated or had a task restarted. One above {format_duration(BASE_BOUND)} counts twice if a task was lost "
+        "while it waited, because its replacement is created only after that wait",
     ),
     "pull and start": Part("always", "the longest of all services"),
     "always": Part("always", format_duration(BASE_BOUND)),
@@ -242,7 +243,7 @@ class ConvergenceBound:
 
     def _on_disturbance(self, recorded: Recorded) -> None:
         self.last_disturbance = recorded.at
-        self._retries.failures.clear()
+        self._retries.on_disturbance()
         if self.activity.counts:
             self.activity.end_series()
         if recorded.event.entry:
@@ -402,6 +403,8 @@ class ConvergenceBound:
         Otherwise a service such as a daily cleanup would prolong every run.
         """
         may_wait = service.service in self.updated or service.service in self._restarted
+        if service.restart_delay > BASE_BOUND and service.service in self._retries.delayed_twice:
+            return 2 * service.restart_delay  # `BASE_BOUND` has room for a shorter one
         return service.restart_delay if may_wait or service.restart_delay <= MAX_COMPONENT_WAIT else 0
 
     def _applications_time(self) -> Micros:

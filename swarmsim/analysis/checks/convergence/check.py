@@ -17,6 +17,7 @@ uses it during a run to detect the anchor `steady` and the end. The check `Conve
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
@@ -87,6 +88,9 @@ class ConvergenceWatch:
         self.last_exit: tuple[events.ContainerExited, Micros] | None = None  # the latest container exit and its time
         self.last_incident: Micros = 0  # when a task last ended by itself, or a node's state changed
         self._slots: dict[str, TrackedSlot] = {}  # task id -> its slot
+        #: The restarts that may count toward `max_attempts`, by slot and spec version. The trace has no `window`.
+        self.restarts: Counter[tuple[TrackedSlot, int | None]] = Counter()
+        self._created: Counter[tuple[TrackedSlot, int | None]] = Counter()  # the same for all tasks
         self._by_node: dict[str, dict[TrackedSlot, None]] = {}  # node -> slots with a task or container on it
         self._dirty: dict[TrackedSlot, None] = {}  # slots that events have affected since they were evaluated
         self._deferred: dict[TrackedSlot, None] = {}  # dirty slots that `converged` did not need to evaluate
@@ -102,6 +106,8 @@ class ConvergenceWatch:
             events.TaskChanged: self._on_task_changed,
             events.ContainerStarted: self._on_container_started,
             events.ContainerExited: self._on_container_exited,
+            events.RestartScheduled: self._on_restart_scheduled,
+            events.LeadershipGained: self._on_new_leader,
             events.RestartRefused: self._on_restart_refused,
             events.TaskNotPlaced: self._on_task_not_placed,
             events.TaskNotAllocated: self._on_task_not_placed,
@@ -266,6 +272,10 @@ class ConvergenceWatch:
             is_per_node = service.mode.startswith("global") or (not service.mode and not e.slot)
             slot = self._slots[e.task] = self._slot(service, e.node if is_per_node else e.slot)
             slot.refused, slot.removed = "", False
+            slot.newest = e
+            self._created[slot, e.spec_version] += 1
+        elif slot.newest is not None and slot.newest.task == e.task:
+            slot.newest = e
         slot.changed = recorded
 
         if e.now is not e.was:
@@ -339,6 +349,18 @@ class ConvergenceWatch:
                 slot.service.interrupted.pop(slot, None)
             elif not slot.containers:
                 slot.service.interrupted[slot] = None
+
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
+        slot = self._slots.get(recorded.event.task)
+        if slot is not None and slot.newest is not None:
+            self.restarts[slot, slot.newest.spec_version] += 1
+
+    def _on_new_leader(self, recorded: Recorded) -> None:
+        """A new leader counts all but the first task of a spec as restarts (init.go `CheckTasks`)."""
+        for (slot, version), count in self._created.items():
+            if count - 1 > self.restarts.get((slot, version), 0):
+                self.restarts[slot, version] = count - 1
+                self._dirty[slot] = None
 
     def _on_restart_refused(self, recorded: Recorded) -> None:
         slot = self._slots.get(recorded.event.task)
@@ -426,9 +448,16 @@ class ConvergenceWatch:
         is_needed = service.mode != "global" or self._requires_task(slot.key, service)
         if slot.refused or (is_never_restarted and is_needed):
             return EXCUSED, LEFT_EMPTY
-        if service.mode == "global" and is_needed:
-            return FAILING, NO_TASK
-        return UNUSED, ""
+        if service.mode != "global" or not is_needed:
+            return UNUSED, ""
+        # When a node returns, the policy is applied to its last task, with no event (global.go `reconcileOneNode`).
+        last = slot.newest
+        if last is not None and last.template == service.template:
+            if service.condition == "on-failure" and last.now is task_state.COMPLETE:
+                return EXCUSED, LEFT_EMPTY
+            if 0 < service.max_attempts <= self.restarts[slot, last.spec_version]:
+                return EXCUSED, NO_TASK
+        return FAILING, NO_TASK
 
     def _judge_job(
         self, slot: TrackedSlot, service: events.ServiceChanged, tasks: list[events.TaskChanged]

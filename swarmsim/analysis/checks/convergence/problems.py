@@ -59,7 +59,14 @@ class ProblemDescriber:
 
     @staticmethod
     def refusal(slot: TrackedSlot) -> str:
-        return slot.refused or "restart condition none"
+        if slot.refused:
+            return slot.refused
+        spec = slot.service.event
+        if slot.state != EXCUSED or spec is None or spec.condition == "none":
+            return "restart condition none"
+        if slot.problem_kind == kinds.NO_TASK:
+            return f"max attempts {spec.max_attempts} used up"
+        return "it finished without failure"
 
     def _for_slot(self, slot: TrackedSlot, service: ServiceChanged, update: str) -> Violation:
         assert slot.problem_kind in _TEMPLATES, f"{service.service}.{slot.key} has the problem `{slot.problem_kind}`"

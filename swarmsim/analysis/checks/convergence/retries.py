@@ -1,6 +1,9 @@
 """Follows the retries that a restart policy with `max_attempts` grants to a slot whose tasks keep failing.
 
 Until they are used up, the swarm is doing what it was asked to do. Without that limit, it would never converge.
+
+A task that is lost during its restart delay is replaced only when that delay is over (restart.go `waitRestart`), so its
+slot waits twice.
 """
 
 from __future__ import annotations
@@ -23,11 +26,20 @@ class Retries:
     def __init__(self) -> None:
         self.until: Micros = 0  # one restart delay after the last failure that the policy allows for
         self.failures: Counter[str] = Counter()  # by task name
+        self.delayed_twice: set[str] = set()  # the services with a slot that waited twice since the last disturbance
+        self._waiting: set[str] = set()  # the tasks that a restart has created, and that have not run yet
+        self._disturbed: set[str] = set()  # those that were waiting at the last disturbance
         self._limited: dict[str, events.ServiceChanged] = {}  # the services whose attempts are limited
         self.handlers: Handlers = {
             events.ServiceChanged: self._on_service_changed,
+            events.RestartScheduled: lambda recorded: self._waiting.add(recorded.event.replacement),
             events.TaskChanged: self._on_task_changed,
         }
+
+    def on_disturbance(self) -> None:
+        self.failures.clear()
+        self.delayed_twice.clear()
+        self._disturbed = set(self._waiting)
 
     def _on_service_changed(self, recorded: Recorded) -> None:
         e: events.ServiceChanged = recorded.event
@@ -38,6 +50,11 @@ class Retries:
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: events.TaskChanged = recorded.event
+        if e.task in self._waiting and (e.now is task_state.RUNNING or e.desired >= task_state.SHUTDOWN):
+            self._waiting.remove(e.task)
+            # A later task may be placed on a node whose loss is not yet noticed. If it fails by itself, it is not lost.
+            if e.desired is task_state.SHUTDOWN and (e.task in self._disturbed or e.now < task_state.RUNNING):
+                self.delayed_twice.add(e.service)
         if e.service not in self._limited or e.now is e.was or e.now not in (task_state.FAILED, task_state.REJECTED):
             return
         spec = self._limited[e.service]

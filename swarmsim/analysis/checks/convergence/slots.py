@@ -43,6 +43,7 @@ class TrackedSlot:
         "had_task_end",
         "key",
         "must_run_job",
+        "newest",
         "problem_kind",
         "refused",
         "removed",
@@ -57,6 +58,7 @@ class TrackedSlot:
         self.tasks: dict[str, TaskChanged] = {}
         self.containers: dict[tuple[str, str], None] = {}  # (task, host); a forced new cluster may place a task twice
         self.refused = ""  # the reason why the restart policy leaves it empty
+        self.newest: TaskChanged | None = None  # the last write of the task that was created last
         self.had_task_end = False  # whether a task has ended in this slot
         self.removed = False  # whether a scale-down removed it, with no new task since
         self.failure = ""  # the state and error of the last task that ended with an error

@@ -5,10 +5,8 @@ Each predicate returns whether its limitation explains a problem. The table at t
 
 from __future__ import annotations
 
-from collections import Counter
-
 from swarmsim.analysis.checks.convergence import slots
-from swarmsim.analysis.checks.violation import SlotKey, Violation
+from swarmsim.analysis.checks.violation import Violation
 from swarmsim.api.objects import Task
 from swarmsim.api.states import UPDATE_IN_PROGRESS, Availability, TaskState
 from swarmsim.swarm.manager.allocator.allocator import RETRY_INTERVAL
@@ -69,29 +67,14 @@ def _attempts_are_used(problem: Violation, run: RunSnapshot) -> bool:
     if problem.kind != slots.NO_TASK and problem.signature != f"{slots.REPLICA_COUNT}/too-few":
         return False
     limits = [r.event.max_attempts for r in run.service_changes(problem) if r.event.max_attempts]
-    used = {slot for slot, count in _restarts_by_slot(problem, run).items() if limits and count >= min(limits)}
+    used = set()
+    for (slot, _), count in run.watch.restarts.items():
+        if slot.service.name == problem.service and limits and count >= min(limits):
+            used.add(slot.key)
     if problem.kind == slots.NO_TASK:
         return problem.slot in used
     empty = {key for key, slot in run.watch.services[problem.service].slots.items() if slot.state == slots.UNUSED}
     return bool(problem.facts["count"] + problem.facts["left_empty"] + len(used & empty) >= problem.facts["desired"])
-
-
-def _restarts_by_slot(problem: Violation, run: RunSnapshot) -> Counter[SlotKey]:
-    """Count the restarts. A new leader counts all but the first task of a spec as restarts (init.go `CheckTasks`)."""
-    restarts: Counter[SlotKey] = Counter()
-    created: Counter[tuple[SlotKey, int | None]] = Counter()
-    slot_of: dict[str, SlotKey] = {}
-    for e in (r.event for r in run.events(events.TaskChanged, events.RestartScheduled, events.LeadershipGained)):
-        if isinstance(e, events.LeadershipGained):
-            # `|=` keeps the higher count of each slot.
-            restarts |= Counter({slot: count - 1 for (slot, _), count in created.items()})
-        elif isinstance(e, events.RestartScheduled):
-            if e.task in slot_of:
-                restarts[slot_of[e.task]] += 1
-        elif e.action == "CREATE" and e.service == problem.service:
-            slot_of[e.task] = e.slot or e.node
-            created[slot_of[e.task], e.spec_version] += 1
-    return restarts
 
 
 def _counted_removed_tasks(problem: Violation, run: RunSnapshot) -> bool:
