@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-import re
-from collections import Counter
 from collections.abc import Iterator
 
 from swarmsim.analysis.checks.result import RunResult
+from swarmsim.analysis.history.long_runs import is_long
 from swarmsim.analysis.report.lost_data import starts_without_data
-from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.language.selectors import TaskSelector, flatten
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.workload.entry_points import RequestPaths
-from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.options.variables import Variables
+from swarmsim.scenario.workload.entry_points import RequestPaths, with_unique_names
 from swarmsim.scenario.workload.roles import roles
-from swarmsim.trace.application import Application, PathStep, RequestPath
-from .description import uptime_counts_routes
+from swarmsim.trace.application import Application, PathStep, RequestPath, addresses_of
+from .description import uptime_counts_routes, versions
 
 
 def describe_application(result: RunResult) -> Application:
@@ -27,15 +26,20 @@ def describe_application(result: RunResult) -> Application:
     entry_points: dict[tuple[str, str], RequestPath] = {}
     quorums: dict[str, tuple[int, int]] = {}
     stores: list[PathStep] = []
-    for version in _versions(scenario):
+    for version in versions(scenario):
         known = RequestPaths(version)
         for name in filter(services.__contains__, version.services):
             steps = dict.fromkeys((*known.in_front(name), PathStep((name,)), *known.behind(name)))
             paths[name] = paths[name]._replace(steps=tuple(steps), guessed=known.guessed(name))
             if len(group := roles(version)[name].group) == 1:
-                size = ServiceFacts(version, name).size
+                size = max(services[name].desired.values)
                 quorums[name] = size, group.members_needed(size)
-        entry_points |= {(path.name, path.service): path for path in _entry_points(known)}
+        for path in known.with_plain_names():
+            earlier = entry_points.get((path.name, path.service), path)
+            entry_points[path.name, path.service] = path._replace(
+                ports=tuple(dict.fromkeys(earlier.ports + path.ports)),
+                host_ports=tuple(dict.fromkeys(earlier.host_ports + path.host_ports)),
+            )
         stores += [known.step(roles(version)[name].group or (name,)) for name in known.unnamed_stores]
 
     # A command can publish a port that no file has.
@@ -43,10 +47,13 @@ def describe_application(result: RunResult) -> Application:
     for name, service in services.items():
         ports = [port for write in service.events if any(service.desired.values) for port in write.event.ports]
         if ports and name not in covered:
-            label = "port " + re.findall(r"\d+", ports[-1])[0]  # from `*:80->8080/tcp`
-            entry_points[label, name] = paths[name]._replace(name=label)
+            address, _ = addresses_of(name, ports[-1])
+            label = "port " + address.partition("/")[0]
+            steps = dict.fromkeys((PathStep((name,)), *paths[name].steps))
+            entry_points[label, name] = paths[name]._replace(name=label, steps=tuple(steps), ports=(address,))
+    options = scenario.origin.overrides
     return Application(
-        entry_points=tuple(_with_unique_names(list(entry_points.values()))),
+        entry_points=tuple(with_unique_names(list(entry_points.values()))),
         paths=paths,
         quorums=quorums,
         starts_without_data=starts_without_data(result),
@@ -55,26 +62,19 @@ def describe_application(result: RunResult) -> Application:
         jobs=tuple(name for name, role in roles(scenario).items() if role.role is WorkloadRole.JOB),
         short_names={name: scenario.stack.short_name(name) for name in services},
         on_all_replicas=tuple(dict.fromkeys(_name(entry) for entry in scenario.timeline if _hits_all_replicas(entry))),
+        stand_ins=tuple(Variables(scenario.file, options).decisive()) if options.stand_in_env else (),
+        unsafe_data=dict(_unsafe_data(scenario)) if is_long(result.history) else {},
     )
 
 
-def _versions(scenario: Scenario) -> Iterator[Scenario]:
-    yield scenario
-    for stack in scenario.deploys.values():
-        yield scenario.copy_with(stack=stack, services={spec.name: spec for spec in stack.services})
+def _unsafe_data(scenario: Scenario) -> Iterator[tuple[str, str]]:
+    from swarmsim.scenario.workload.data_safety import unsafe_data
 
-
-def _entry_points(known: RequestPaths) -> Iterator[RequestPath]:
-    for entry in known.entry_points:
-        service = entry.routed_service or entry.path[0].services[0]
-        guessed = tuple(step for step in known.guessed(service) if step != entry.path[0])
-        yield RequestPath(entry.name, service, entry.path, guessed, known.needs_routes(entry), entry.has_outside_proxy)
-
-
-def _with_unique_names(paths: list[RequestPath]) -> Iterator[RequestPath]:
-    uses = Counter(path.name for path in paths)
-    for path in paths:
-        yield path if uses[path.name] == 1 else path._replace(name=f"{path.name} ({path.service})")
+    for version in versions(scenario):
+        full_names = {version.stack.short_name(name): name for name in version.services}
+        for harm in unsafe_data(version):
+            if harm.cause is not Cause.EMPTY_VOLUME:  # the run itself shows the starts without data
+                yield full_names[harm.service], harm.text
 
 
 def _name(entry: TimelineEntry) -> str:

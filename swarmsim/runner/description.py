@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from swarmsim.analysis.history.long_runs import LONG_RUN
@@ -17,6 +17,7 @@ from swarmsim.scenario.language.properties import RECOVERY_KEYS
 from swarmsim.scenario.language.resolved import EventCondition, Expectation
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.request import Request
+from swarmsim.trace.application import PathStep
 from swarmsim.trace.events import GOSSIP_EVENTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 
@@ -61,6 +62,27 @@ def _has_entry_points(scenario: Scenario) -> bool:
     from swarmsim.scenario.workload.entry_points import routes_of
 
     return any(spec.ports or any(routes_of(spec)) for spec in _all_specs(scenario))
+
+
+def quorums_for_needs(scenario: Scenario) -> dict[str, PathStep]:
+    """Return the cluster of each member, if some service may list a whole cluster in its `needs`."""
+    if all(len(spec.task.container.behaviour.needs) < 2 for spec in _all_specs(scenario)):
+        return {}
+    from swarmsim.scenario.workload.roles import roles
+
+    quorums = {}
+    for version in versions(scenario):
+        for name, role in roles(version).items():
+            if len(role.group) > 1:
+                quorums[name] = PathStep(role.group, role.group.members_needed(len(role.group)))
+    return quorums
+
+
+def versions(scenario: Scenario) -> Iterator[Scenario]:
+    """Yield the scenario, and a copy with the services of each later deploy."""
+    yield scenario
+    for stack in scenario.deploys.values():
+        yield scenario.copy_with(stack=stack, services={spec.name: spec for spec in stack.services})
 
 
 def _all_specs(scenario: Scenario) -> list[ServiceSpec]:

@@ -19,22 +19,27 @@ class PathStep(NamedTuple):
     needed: int = 1
 
 
-class EntryPoint(NamedTuple):
-    name: str  # `shop.example.com/api` or `port 8080`
-    path: tuple[PathStep, ...]
-    has_outside_proxy: bool = False  # the proxy is not part of the stack, and is assumed to be up
-    routed_service: str = ""  # the service to which the proxy forwards; "" for a published port
-
-
 class RequestPath(NamedTuple):
     """All that the clients of an entry point or of a service depend on."""
 
-    name: str  # unique among the entry points
+    name: str  # such as `shop.example.com/api` or `port 8080`; unique among the entry points
     service: str  # the service that answers the requests
     steps: tuple[PathStep, ...]
     guessed: tuple[PathStep, ...] = ()  # the steps that no `needs` confirms
     needs_routes: bool = False  # whether a missing route counts as time down
-    has_outside_proxy: bool = False
+    has_outside_proxy: bool = False  # the proxy is not part of the stack, and is assumed to be up
+    route: str = ""  # the host and path at which a proxy forwards to the service; "" for a published port
+    ports: tuple[str, ...] = ()  # those at which clients reach the first step, as in `addresses_of`
+    host_ports: tuple[str, ...] = ()  # those of `ports` with `mode: host`
+
+    @property
+    def addresses(self) -> tuple[str, ...]:
+        """What identifies an entry point across a deploy, which can change its name."""
+        return (self.route,) if self.route else self.ports
+
+    @property
+    def routed_service(self) -> str:
+        return self.service if self.route else ""
 
     @property
     def services(self) -> list[str]:
@@ -44,18 +49,26 @@ class RequestPath(NamedTuple):
         return self._replace(steps=tuple(step for step in self.steps if step not in self.guessed), guessed=())
 
 
+def addresses_of(service: str, port: str) -> tuple[str, str]:
+    """Turn `*:80->8000/tcp` into `80/tcp`, and into `web:8000/tcp`, which is its address if Docker chose the number."""
+    published, _, target = port.removeprefix("*:").partition("->")
+    return f"{published}/{target.partition('/')[2]}", f"{service}:{target}"
+
+
 class Application(NamedTuple):
     """Services have their full names here."""
 
     entry_points: tuple[RequestPath, ...] = ()
     paths: Mapping[str, RequestPath] = {}  # by service: its proxies, itself and its dependencies
-    quorums: Mapping[str, tuple[int, int]] = {}  # the members, and how many must be up, if replicas form a cluster
+    quorums: Mapping[str, tuple[int, int]] = {}  # if replicas form a cluster: its largest size, and that quorum
     starts_without_data: Mapping[str, list[Micros]] = {}  # by service
     entry_names: Mapping[str, str] = {}  # by the label of each entry or repetition: the entry's name in the file
     short_names: Mapping[str, str] = {}  # of the services, as `needs` takes them
     on_all_replicas: tuple[str, ...] = ()  # the names of the faults that hit every replica, however many there are
     unnamed_stores: tuple[PathStep, ...] = ()  # no service is known to need these, but one probably does
     jobs: tuple[str, ...] = ()  # the services that have the role of a job, and so need not stay up
+    stand_ins: tuple[str, ...] = ()  # the unset variables whose stand-in values decide what runs, or where
+    unsafe_data: Mapping[str, str] = {}  # of a long run, by service: a clause such as `db splits its data`
 
     def with_unnamed_stores(self, path: RequestPath) -> RequestPath:
         return path._replace(steps=(*path.steps, *self.unnamed_stores))

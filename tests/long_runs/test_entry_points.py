@@ -157,6 +157,7 @@ def test_every_command_gives_the_same_uptime_and_the_starts_without_data(command
     assert (mean["percent"]["value"], mean["starts_without_data"]) == expected
     for [entry] in (ran["entry_points"], tested["runs"][0]["entry_points"]):
         assert (entry["uptime"], entry["starts_without_data"]) == expected
+        assert all(sentence in text for sentence in entry["assumptions"] for text in texts)
     for text in (*texts, re.sub("</?span[^>]*>", "", Path("t.html").read_text())):
         assert "port 80" in text
         assert f"db started without its data {expected[1]} times" in text

@@ -47,11 +47,11 @@ def client_path(paths: RequestPaths, service: str, source: str) -> ClientPath:
     routes = [entry for entry in paths.entry_points if entry.routed_service and not entry.has_outside_proxy]
     steps = list(paths.behind(service))
     if not source:
-        steps += [step for entry in routes if service in entry.path[0].services for step in entry.path[1:]]
+        steps += [step for entry in routes if service in entry.steps[0].services for step in entry.steps[1:]]
     needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in paths.scenario.services.items()}
     simulated = {service, *all_dependencies(needs, service)}
     assumed = tuple(step for step in dict.fromkeys(steps) if not simulated.issuperset(step.services))
-    is_from_proxy = any(entry.routed_service == service and source in entry.path[0].services for entry in routes)
+    is_from_proxy = any(entry.routed_service == service and source in entry.steps[0].services for entry in routes)
     return ClientPath(assumed, paths.may_be_apart(service, assumed), is_from_proxy)
 
 

@@ -14,7 +14,7 @@ from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import count_of
-from swarmsim.trace.application import EntryPoint
+from swarmsim.trace.application import RequestPath
 from .changes import Action, ServiceChange
 from .comparison import Comparison, published_ports
 from .rollout import Refusal, Rollout, simulate
@@ -89,25 +89,25 @@ class Plan(Comparison):
         return "" if self.changes[name].action is Action.UNCHANGED else self.hide_variables(next(reasons, ""))
 
     @cached_property
-    def entry_points(self) -> list[tuple[EntryPoint, Impact]]:
+    def entry_points(self) -> list[tuple[RequestPath, Impact]]:
         """Each published port and proxy route, with the worst effect on the services behind it."""
         return [(entry, max(by_seed, key=lambda impact: impact.rank)) for entry, by_seed in self.entry_points_by_seed]
 
     @cached_property
-    def entry_points_by_seed(self) -> list[tuple[EntryPoint, list[Impact]]]:
+    def entry_points_by_seed(self) -> list[tuple[RequestPath, list[Impact]]]:
         by_seed = zip(*map(self.entry_impacts, self.rollouts), strict=True)
         return [(pairs[0][0], [impact for _, impact in pairs]) for pairs in by_seed]
 
-    def entry_impacts(self, rollout: Rollout) -> list[tuple[EntryPoint, Impact]]:
+    def entry_impacts(self, rollout: Rollout) -> list[tuple[RequestPath, Impact]]:
         existing, entries = self._entry_points
-        return [(entry, path_impact(entry.path, rollout.seen(entry.name in existing))) for entry in entries]
+        return [(e, path_impact(e.steps, rollout.seen(not existing.isdisjoint(e.addresses)))) for e in entries]
 
     @cached_property
-    def _entry_points(self) -> tuple[set[str], list[EntryPoint]]:
-        """The names of the entry points before the deploy, and the entry points after it."""
+    def _entry_points(self) -> tuple[set[str], list[RequestPath]]:
+        """The addresses of the entry points before the deploy, and the entry points after it."""
         cut_off = {route.service for route in self.ended_routes if route.obstacle}
         entries = [entry for entry in RequestPaths(self.after).entry_points if entry.routed_service not in cut_off]
-        return {entry.name for entry in RequestPaths(self.before).entry_points}, entries
+        return {address for entry in RequestPaths(self.before).entry_points for address in entry.addresses}, entries
 
     @cached_property
     def ended_routes(self) -> list[EndedRoute]:
@@ -133,16 +133,15 @@ class Plan(Comparison):
         """The services of which the deploy starts containers, so that their times matter."""
         return [name for name in self.sent if self.is_simulated(name) and self.impacts_by_seed(name)]
 
-    def down_behind(self, entry: EntryPoint) -> list[str]:
+    def down_behind(self, entry: RequestPath) -> list[str]:
         """Return the services behind an entry point that are down or without their quorum for a while, or are new."""
-        services = (name for step in entry.path for name in step.services if name in self.sent)
+        services = (name for step in entry.steps for name in step.services if name in self.sent)
         no_quorum = {group[0] for rollout in self.rollouts for group in rollout.quorums if len(group) == 1}
         running = self.running.services
         return [name for name in services if self.impact(name).down or name in no_quorum or name not in running]
 
-    def guessed_behind(self, entry: EntryPoint) -> list[str]:
+    def guessed_behind(self, entry: RequestPath) -> list[str]:
         """Return the services of `down_behind` that the entry point is only assumed to need."""
         needs = {name: list(dict(spec.task.container.behaviour.needs)) for name, spec in self.after.services.items()}
-        own = entry.routed_service or entry.path[0].services[0]
-        certain = {*entry.path[0].services, own, *all_dependencies(needs, own)}
+        certain = {*entry.steps[0].services, entry.service, *all_dependencies(needs, entry.service)}
         return [name for name in self.down_behind(entry) if name not in certain]

@@ -21,7 +21,7 @@ from swarmsim.scenario.steps.traefik import (
     virtual_ip_change,
 )
 from swarmsim.text import format_range, join_and
-from swarmsim.trace.application import EntryPoint
+from swarmsim.trace.application import RequestPath
 from .changes import Action
 from .planner import Plan
 
@@ -38,7 +38,7 @@ _OBSTACLES = {
 class StaleList(NamedTuple):
     """A proxy's list of the tasks of one replaced service."""
 
-    entry: EntryPoint
+    entry: RequestPath
     proxy: ServiceSpec
     period: Micros  # the time between two refreshes
     is_likely: bool  # False if only an older Traefik would keep a list, and the version is not known
@@ -56,7 +56,7 @@ def stale_lists(plan: Plan) -> Iterator[StaleList]:
         if entry.has_outside_proxy:
             proxy = traefiks_for(new, plan.running.other_services)[0]
         else:
-            proxy = plan.after.services[entry.path[0].services[0]]
+            proxy = plan.after.services[entry.steps[0].services[0]]
         if proxy is new or (is_traefik_for(proxy, old) and not is_exposed(old)):
             continue
         before, after, period = forwarding(proxy, old), forwarding(proxy, new), listing_period(proxy, old)

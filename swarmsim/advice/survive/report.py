@@ -29,7 +29,7 @@ from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_s
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import count_of, format_length, join_and, join_commas
-from swarmsim.trace.application import EntryPoint, PathStep
+from swarmsim.trace.application import PathStep, RequestPath
 from . import sensitivity
 from .assumptions import assumptions
 from .findings import Survey, SurveyFinding, Symptom, group_by_cause
@@ -352,19 +352,19 @@ class Report:
         symptom = self.survey.symptoms.get((Cause.PORT_MOVES, service))
         return symptom is not None and any(trial.failure in symptom.failures for trial in self._trials_of(group))
 
-    def path_names(self, entry: EntryPoint) -> list[str]:
-        steps = ("|".join(map(self.short_name, step.services)) for step in entry.path)
+    def path_names(self, entry: RequestPath) -> list[str]:
+        steps = ("|".join(map(self.short_name, step.services)) for step in entry.steps)
         return ["(proxy)", *steps] if entry.has_outside_proxy else list(steps)
 
     def entry_table(self) -> list[list[str]]:
         """Return a header row and the entry points that depend on more than one service, worst first."""
         groups = [group for group in (*_DEPENDENCY_GROUPS, "storage") if self._trials_of(group)]
         rows = []
-        for entry in (entry for entry in self.paths.entry_points if len(entry.path) > 1):
-            worst = {group: self.worst_on(entry.path, group, self.paths.needs_routes(entry)) for group in groups}
+        for entry in (entry for entry in self.paths.entry_points if len(entry.steps) > 1):
+            worst = {group: self.worst_on(entry.steps, group, entry.needs_routes) for group in groups}
             cells = [entry.name]
             for group, impact in worst.items():
-                moves = impact.recovers and self._port_moves(entry.path[0].services[0], group)
+                moves = impact.recovers and self._port_moves(entry.steps[0].services[0], group)
                 cells.append((str(impact) if impact else "ok") + (", moves" if moves else ""))
             cells.append(", ".join(self.path_names(entry)))
             rows.append(([impact.rank for impact in worst.values()], cells))

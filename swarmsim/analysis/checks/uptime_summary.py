@@ -7,11 +7,11 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import ceil
 
 from swarmsim.text import count_of, format_day, format_rough, format_seconds, join_and
-from swarmsim.trace.application import PathStep, RequestPath
+from swarmsim.trace.application import RequestPath
 from ..history import History, View
 from ..history.down_causes import causes_in, main_cause, shares, time_by_cause, time_by_entry
 from ..history.long_runs import is_long, lowest_uptime, measured_uptime, services_by_downtime
-from ..history.missing import describe_missing, main_phase
+from ..history.missing import describe_missing, main_phase, shortfall
 from ..history.outage_records import OutageRecord, outage_records
 from ..history.paths import service_down
 from ..history.reasons import Reason
@@ -44,6 +44,7 @@ CIRCUMSTANCES = {
     "all replicas at once": "all replicas were lost at once",
     "no quorum": "a clustered service had no quorum",
     "no route": "no replica could be reached",
+    "closed": "its port was unpublished or a service was turned off",
 }
 
 
@@ -56,11 +57,35 @@ def describe_lowest(history: History) -> str:
     lowest = lowest_uptime(history)
     text = f"{format_uptime(lowest[1].percent)} uptime ({name_of(lowest[0])})" if lowest else "uptime not measured"
     if lowest and isinstance(lowest[0], RequestPath):
-        other = measured_uptime(history, history.application.with_unnamed_stores(lowest[0]))
-        if other and format_uptime(other.percent) != format_uptime(lowest[1].percent):
-            text += f", or {describe_with_stores(history, other)}"
+        if with_stores := _with_stores_if_lower(history, lowest[0], lowest[1]):
+            text += f", or {with_stores}"
+        text += _describe_ignored(history, lowest[1])
     still_down = _down_at_the_end(history)
     return f"{text}, {join_and(still_down, 2)} down at the end" if still_down else text
+
+
+def _with_stores_if_lower(history: History, path: RequestPath, uptime: Uptime) -> str:
+    other = measured_uptime(history, history.application.with_unnamed_stores(path))
+    return describe_with_stores(history, other) if other and _reads_lower(other, uptime) else ""
+
+
+def _describe_ignored(history: History, uptime: Uptime) -> str:
+    """Return a clause on the worst service that no figure counts, if it was down for longer than the entry point."""
+    stores = {name for step in history.application.unnamed_stores for name in step.services}
+    for name in _ignored(history):
+        if name not in stores and (own := measured_uptime(history, name)) and _reads_lower(own, uptime):
+            return f", ignoring {history.application.short_names.get(name, name)} at {format_uptime(own.percent)}"
+    return ""
+
+
+def _reads_lower(uptime: Uptime, other: Uptime) -> bool:
+    return uptime.percent < other.percent and format_uptime(uptime.percent) != format_uptime(other.percent)
+
+
+def _ignored(history: History) -> list[str]:
+    """Return the services that were down and are behind no entry point, worst first."""
+    counted = {name for path in history.application.entry_points for name in path.services}
+    return [name for name in services_by_downtime(history) if name not in counted and history.downtime[name].down]
 
 
 def describe_with_stores(history: History, uptime: Uptime) -> str:
@@ -79,6 +104,10 @@ def describe_uptime(history: History, subject: Subject, with_degraded: bool = Tr
     if uptime is None:
         return "uptime not measured"
     parts = [f"{format_uptime(uptime.percent)} uptime"]
+    if isinstance(subject, RequestPath):
+        if with_stores := _with_stores_if_lower(history, subject, uptime):
+            parts[0] = f"{with_stores}, otherwise {parts[0]}"
+        parts[0] += _describe_ignored(history, uptime)
     if uptime.down:
         state = "no leader" if subject == LEADER else "down"
         parts.append(f"{state} {count_of(len(uptime.down_periods), 'time')}, {format_rough(uptime.down)} in total")
@@ -111,26 +140,63 @@ def describe_guesses(history: History, paths: Sequence[RequestPath]) -> str:
     if not names:
         return ""
     names = list(dict.fromkeys([*names, *(name for _, name in guessed)]))
-    # `needs` cannot say that some members of a cluster are enough.
-    single = next((name for name in names if any(PathStep((name,)) in path.guessed for path in paths)), "")
-    example = f"x-sim: {{needs: {{{history.application.short_names.get(single, 'SERVICE')}: fail}}}}"
+    step = next(step for path in paths for step in path.guessed if names[0] in step.services)
+    # `needs` can list a cluster, but cannot say that any one of several other services is enough.
+    listed = step.services if len(step.services) == 1 or step.needed > 1 else ("SERVICE",)
+    needs = ", ".join(f"{history.application.short_names.get(name, name)}: fail" for name in listed)
+    example = f"x-sim: {{needs: {{{needs}}}}}"
     advice = f"to settle it, give each caller its `{example}` or `needs: []`"
     return f"if requests need {join_and(names)}, which is a guess; {advice}"
 
 
 def assumptions(history: History) -> Iterator[str]:
-    """Yield a sentence on each assumption that the uptimes of the entry points rest on."""
+    """Yield a sentence on each assumption that the uptimes rest on. Every command and format lists these."""
     application = history.application
+    if unsafe := list(application.unsafe_data.values()):
+        yield f"Data at risk: {join_and(unsafe)}, which counts as up; see `swarmsim survive`."
+    if application.stand_ins:
+        yield f"Stand-in values for {join_and(application.stand_ins)} decide what runs where; set yours with --env."
     if guesses := describe_guesses(history, application.entry_points):
         yield f"The entry points' uptimes hold {guesses}."
-    counted = {name for path in application.entry_points for name in path.services}
-    uncounted = [name for name in services_by_downtime(history) if name not in counted and history.downtime[name].down]
-    if counted and uncounted:
+    if application.entry_points and (uncounted := _ignored(history)):
         advice = "To count a dependency, list it under `x-sim: {needs: […]}` in the service that uses it."
         entry_points = join_and([path.name for path in application.entry_points], 2)
         yield f"The uptime of {entry_points} ignores {join_and(uncounted, 4)}. {advice}"
     if any(path.has_outside_proxy for path in application.entry_points):
         yield "A proxy outside the stack is assumed to be up; add its file with --with-stack."
+    yield from _assumptions_about_clients(history)
+    if application.jobs:
+        yield f"Jobs have no uptime: {join_and(application.jobs)}."
+    if skipped := history.entries.skipped_repairs:
+        yield f"The repairs that were under way after {format_rough(skipped.since)} were ended there."
+    if exhausted := [name for name in services_by_downtime(history) if _is_out_of_attempts(history, name)]:
+        yield f"No update resets the restart attempts that {join_and(exhausted)} used up; remove `max_attempts`."
+    yield "Only the failures that you gave are counted. No other deploy or operator steps in."
+
+
+def _assumptions_about_clients(history: History) -> Iterator[str]:
+    """Say how clients must find a node that answers."""
+    paths = history.application.entry_points
+    fronts = dict.fromkeys(name for path in paths if not path.has_outside_proxy for name in path.steps[0].services)
+    has_several_nodes, moved = any(len(path.steps[0].services) > 1 for path in paths), []
+    for service in filter(None, map(history.services.by_name.get, fronts)):
+        nodes, replicas = {change.node for change in service.running_changes}, max(service.desired.values)
+        if replicas > 1 or any(write.event.ports for write in service.events):
+            has_several_nodes = True
+        if len(nodes) > replicas and any(write.event.has_host_port for write in service.events):
+            moved.append(service.name)
+    if has_several_nodes and len(history.nodes.by_name) > 1:
+        yield "A load balancer in front of the swarm is assumed to avoid dead nodes at once."
+    if moved:
+        yield f"The host port of {join_and(moved)} moves between nodes; DNS or a balancer must follow it at once."
+
+
+def _is_out_of_attempts(history: History, name: str) -> bool:
+    spec = history.services.by_name[name].event
+    if spec is None or not spec.max_attempts or spec.condition == "none":
+        return False
+    missing = shortfall(history, name, history.end - 1)
+    return missing is not None and any(group.status.reason is Reason.NOT_RESTARTED for group in missing.groups)
 
 
 def notes(history: History) -> Iterator[str]:
@@ -145,16 +211,6 @@ def notes(history: History) -> Iterator[str]:
         yield f"{name} is down at the end, with {describe_missing(history, name, history.end - 1) or 'a crash loop'}."
     if history.entries.steady_at is None:
         yield "Uptime is measured once every service has all its replicas, and that never happened."
-
-
-def all_assumptions(history: History) -> Iterator[str]:
-    """Yield the items of a report's list of assumptions."""
-    yield from assumptions(history)
-    if jobs := history.application.jobs:
-        yield f"Jobs have no uptime: {join_and(jobs)}."
-    if skipped := history.entries.skipped_repairs:
-        yield f"The repairs that were under way after {format_rough(skipped.since)} were ended there."
-    yield SCOPE
 
 
 def describe_shares(by_cause: Mapping[str, float], by_entry: Mapping[str, float]) -> str:

@@ -22,7 +22,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     entries         the start, end and target nodes of each fault and step
     replicas        the one record of whether each replica is available and reachable, with its `reasons` and `routes`
     downtime        the outages, and the time down, degraded or unreachable; `starts` finds interrupted starts
-    paths           the time down of an entry point, which needs several services
+    paths           the time down of an entry point, which needs several services; see also `closed_entry_points`
     uptime          the share of the time without being down; `long_runs` says which reports lead with it
     down_causes     what kept a service or an entry point down at each moment; see `first_causes`, `node_faults`
     outage_records  each outage with a short cause, for tables and sums

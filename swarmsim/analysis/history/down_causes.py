@@ -14,7 +14,8 @@ these circumstances applies:
 The restart after one of these belongs to it too, except after an election. Other time keeps the cause with which the
 service went down (see `first_causes`). If faults on several nodes are needed to keep it down, the latest is named.
 
-An entry point has the cause of the last service on its path that is down, or else `no quorum` or `no route`.
+An entry point has the cause of the last service on its path that is down, or else `no quorum`, `no route` or
+`closed`.
 """
 
 from __future__ import annotations
@@ -29,6 +30,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.application import RequestPath
 from swarmsim.trace.events import ContainerFailing
 from . import History
+from .closed_entry_points import closed_periods
 from .downtime import MIN_UPTIME
 from .first_causes import DEPENDENCY_DOWN, ON_ONE_NODE, SINGLE_REPLICA, DownCause, entry_name, first_cause
 from .leaderless import faults_behind
@@ -184,10 +186,23 @@ def _path_causes(history: History, path: RequestPath) -> Causes:
             own = overlaps([*unexplained, *step_down, *down[name]], 3)
             parts += _service_parts(history, name, own) if own else []
             unexplained = list(subtract_periods(unexplained, own))
+    for closed in closed_periods(history, path):
+        cause = _cause_of_closing(history, path, closed.since)
+        parts += [(period, cause) for period in clip_periods(unexplained, closed)]
     causes = StepFunction(_UNKNOWN)
     for period, cause in sorted(parts, key=lambda part: part[0]):
         causes.put(period.since, cause)
     return causes
+
+
+def _cause_of_closing(history: History, path: RequestPath, at: Micros) -> DownCause:
+    for service in filter(None, map(history.services.by_name.get, path.services)):
+        seqs = [write.seq for write in service.events if write.at == at]
+        if service.at(at).at == at:  # a global service can lose its last node without a write
+            seqs.append(service.at(at).seq)
+        if seqs:
+            return DownCause(history.entry_behind(seqs[0]), "closed")
+    return DownCause(None, "closed")
 
 
 def _service_parts(history: History, name: str, periods: list[Period]) -> Iterator[Part]:

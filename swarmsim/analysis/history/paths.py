@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from swarmsim.trace.application import PathStep, RequestPath
+from swarmsim.trace.application import PathStep
 from . import History
 from .reasons import View
-from .step_function import Period, merge_periods
+from .step_function import Period, joint_spans, merge_periods
 
 
 def path_down(path: Sequence[PathStep], down_periods: Callable[[str], Iterable[Period]]) -> list[Period]:
@@ -23,22 +23,28 @@ def path_down(path: Sequence[PathStep], down_periods: Callable[[str], Iterable[P
     return merge_periods(periods)
 
 
-def time_without_answer(history: History, path: RequestPath) -> list[Period]:
-    """Return the periods of a run in which requests along the path got no answer."""
-    return path_down(path.steps, lambda name: service_down(history, name, path.needs_routes))
-
-
 def service_down(history: History, name: str, needs_routes: bool) -> list[Period]:
     """Return when the service was down, its replicas had no quorum or, with `needs_routes`, it was unreachable."""
     if name not in history.downtime:
         return []
     periods = list(history.downtime[name].down_periods)
     if name in history.application.quorums:
-        size, needed = history.application.quorums[name]
-        periods += overlaps(member_down_periods(history, name, size), size - needed + 1)
+        periods += _without_quorum(history, name)
     if needs_routes:
         periods += history.unreachable[name].down_periods
     return merge_periods(periods)
+
+
+def _without_quorum(history: History, name: str) -> Iterator[Period]:
+    """Yield the periods in which too few replicas were up for the size that their cluster had at that time."""
+    service, available = history.services.by_name[name], history.replicas.of(name).counts[View.AVAILABLE]
+    _, largest_quorum = history.application.quorums[name]  # 1 for a primary with standbys
+    for outage in history.downtime[name].outages:
+        for since, until, (count, size) in joint_spans(outage.since, outage.until, available, service.desired):
+            if service.mode == "global":  # a member whose node is gone still has a vote
+                size = max(desired for _, _, desired in service.desired.spans(0, until))
+            if size and count < min(largest_quorum, size // 2 + 1):
+                yield Period(since, until)
 
 
 def overlaps(periods: Iterable[Period], count: int) -> list[Period]:

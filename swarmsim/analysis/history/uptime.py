@@ -1,6 +1,6 @@
 """Measures *uptime*: the share of the time, from `steady` on, in which a service is not down (see `downtime`).
 
-An entry point is down while its requests get no answer (see `paths`).
+An entry point is down while its requests get no answer (see `paths` and `closed_entry_points`).
 The uptime of the managers is the share in which a leader can commit (see `leaderless`).
 """
 
@@ -12,8 +12,9 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.application import RequestPath
-from .paths import time_without_answer
-from .step_function import FOREVER, Period, clip_periods
+from .closed_entry_points import closed_periods
+from .paths import path_down, service_down
+from .step_function import FOREVER, Period, clip_periods, merge_periods
 
 if TYPE_CHECKING:
     from . import History
@@ -57,7 +58,8 @@ def uptime_of(
         return None
     if subject != LEADER:
         service = history.services.by_name.get(subject if isinstance(subject, str) else subject.service)
-        if service is None or service.is_job or not any(count for _, _, count in service.desired.spans(since, until)):
+        start = 0 if isinstance(subject, RequestPath) else since  # an entry point that was closed earlier is down
+        if service is None or service.is_job or not any(count for _, _, count in service.desired.spans(start, until)):
             return None
     period = Period(since, until)
     return Uptime(period, tuple(clip_periods(down_periods(history, subject), period)))
@@ -73,8 +75,13 @@ def _measured_until(history: History, subject: Subject) -> Micros:
 
 def down_periods(history: History, subject: Subject) -> Sequence[Period]:
     if isinstance(subject, RequestPath):
-        return history.derived(time_without_answer, subject)
+        return history.derived(_time_without_answer, subject)
     return history.without_leader if subject == LEADER else history.downtime[subject].down_periods
+
+
+def _time_without_answer(history: History, path: RequestPath) -> list[Period]:
+    down = path_down(path.steps, lambda name: service_down(history, name, path.needs_routes))
+    return merge_periods([*down, *closed_periods(history, path)])
 
 
 def services_of(subject: Subject) -> list[str]:

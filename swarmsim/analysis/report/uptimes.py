@@ -7,10 +7,10 @@ from typing import Any
 
 from swarmsim.api.grouping import group_by
 from swarmsim.text import count_of, format_rough, join_commas, natural_key
-from ..checks.uptime_summary import all_assumptions, describe_outage, describe_uptime, name_of, notes, worst_outages
+from ..checks.uptime_summary import assumptions, describe_outage, describe_uptime, name_of, notes, worst_outages
 from ..history import History
 from ..history.down_causes import causes_in, shares, time_by_entry
-from ..history.long_runs import entry_points_by_downtime, measured_uptime, services_by_downtime
+from ..history.long_runs import entry_points_by_downtime, is_long, measured_uptime, services_by_downtime
 from ..history.uptime import LEADER, Subject, count_starts_without_data, down_periods
 from .columns import wrap_each
 
@@ -22,7 +22,7 @@ _SIZES = ((12, 12, 5), (12, 12, 2), (12, 8, 2), (12, 5, 1), (12, 3, 1), (6, 3, 1
 
 def uptime_lines(history: History, room: int | None = None) -> list[str]:
     """Return as much of the section as fits into `room` lines, or all of it with exact times."""
-    sentences, assumed = list(notes(history)), [f"  - {text}" for text in all_assumptions(history)]
+    sentences, assumed = list(notes(history)), [f"  - {text}" for text in assumptions(history)]
     worst = group_by(worst_outages(history), lambda outage: describe_outage(history, outage, room is None))
     for entry_points, services, outages in [(None, None, None)] if room is None else _SIZES:
         rows = [
@@ -69,6 +69,7 @@ def _row_key(history: History, subject: Subject, is_exact: bool) -> tuple[str, t
 
 
 def entry_points_to_json(history: History, short_name: Callable[[str], str]) -> Iterator[dict[str, Any]]:
+    assumed = {"assumptions": list(assumptions(history))} if is_long(history) else {}
     for path in history.application.entry_points:
         uptime = measured_uptime(history, path)
         lengths = [period.length / 1e6 for period in uptime.down_periods] if uptime else []
@@ -81,6 +82,7 @@ def entry_points_to_json(history: History, short_name: Callable[[str], str]) -> 
             "total_down": uptime.down / 1e6 if uptime else None,
             "starts_without_data": count_starts_without_data(history, path),
             "causes_by_entry": shares_by_entry(history, path),
+            **assumed,
         }
 
 

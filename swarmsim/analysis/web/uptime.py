@@ -12,7 +12,7 @@ from html import escape
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.text import format_day, format_rough
-from ..checks.uptime_summary import all_assumptions, describe_cause, describe_lowest, describe_uptime, name_of, notes
+from ..checks.uptime_summary import assumptions, describe_cause, describe_lowest, describe_uptime, name_of, notes
 from ..history import History
 from ..history.down_causes import causes_in, main_cause
 from ..history.long_runs import entry_points_by_downtime, mark_height, measured_uptime, services_by_downtime
@@ -37,7 +37,7 @@ def uptime_html(history: History) -> str:
     if entry_points := entry_points_by_downtime(history):
         body += _group(history, "Entry points", entry_points)
     body += "".join(f"<p>{text}</p>" for text in sentences)
-    items = "".join(f"<li>{with_units(text)}</li>" for text in all_assumptions(history))
+    items = "".join(f"<li>{with_units(text)}</li>" for text in assumptions(history))
     body += f"<p>Assumptions:</p><ul>{items}</ul>"
     body += _group(history, "Services and leader", [*services_by_downtime(history), LEADER])
     return f'<section id="uptime" class="card outcome" aria-label="Uptime">{body}</section>'

@@ -68,7 +68,7 @@ def dependencies(scenario: Scenario) -> dict[str, list[Dependency]]:
 
 
 def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
-    result = [Dependency((name,), "") for name, _ in spec.task.container.behaviour.needs]
+    result = list(dict.fromkeys(_declared(scenario, spec)))
     role = roles(scenario)
     if scenario.stack.declares_needs(spec.name) or role[spec.name].role is WorkloadRole.JOB:
         return result
@@ -80,6 +80,15 @@ def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
         if others and not any(name in known.services for name in others for known in result):
             result.append(dependency._replace(services=others))
     return result
+
+
+def _declared(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
+    """Yield the dependency for each entry of `needs`. A client that lists a whole cluster needs its quorum."""
+    needs, role = dict(spec.task.container.behaviour.needs), roles(scenario)
+    for name in needs:
+        group = role[name].group if name in role else ()
+        is_whole_cluster = group and spec.name not in group and set(group).issubset(needs)
+        yield Dependency(tuple(group) if is_whole_cluster else (name,), "")
 
 
 def _is_plausible(scenario: Scenario, spec: ServiceSpec, dependency: Dependency) -> bool:
@@ -186,6 +195,11 @@ def _hosts(key: str, value: str) -> Iterator[str]:
     """Yield the host names in a value: after `//`, before a port, or in an address setting. Skip user names."""
     value = _CREDENTIALS.sub("", value)
     is_plain_list = bool(_ADDRESS_KEY.search(key)) and not _KIND_KEY.search(key) and "/" not in value
+    next_in_list = -1
     for match in _ADDRESS.finditer(value):
-        if match["port"] or is_plain_list or _BEFORE_HOST.search(value[max(0, match.start() - 20) : match.start()]):
+        follows_a_host = match.start() == next_in_list and not value.startswith((":/", "="), match.end())
+        has_prefix = _BEFORE_HOST.search(value[max(0, match.start() - 20) : match.start()])
+        if match["port"] or is_plain_list or has_prefix or follows_a_host:
+            if "//" in value and value.startswith(",", match.end()):  # as in `mongodb://a,b,c/app`
+                next_in_list = match.end() + 1
             yield match["host"].lower().rstrip(".")

@@ -7,13 +7,14 @@ confined to the same node need no route to each other.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import product
 
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
-from swarmsim.trace.application import EntryPoint, PathStep
+from swarmsim.trace.application import PathStep, RequestPath
 from swarmsim.world.sim.registry import repository
 from ..compose.findings import WorkloadRole
 from ..loader import Scenario
@@ -43,7 +44,7 @@ class RequestPaths:
         self.dependencies = dependencies(scenario)
         self._needs = {name: [s for dep in deps for s in dep.services] for name, deps in self.dependencies.items()}
         self._declared = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
-        self.entry_points = list(self._entry_points())
+        self.entry_points = with_unique_names(list(self.with_plain_names()))
 
     def behind(self, service: str) -> tuple[PathStep, ...]:
         """Return the service's direct and indirect dependencies."""
@@ -62,11 +63,11 @@ class RequestPaths:
         """Return the proxies that forward to the service, because of its labels or of their own configuration."""
         proxies = []
         for entry in self.entry_points:
-            front = self.scenario.services[entry.path[0].services[0]]
+            front = self.scenario.services[entry.steps[0].services[0]]
             configs = {config.target.rpartition("/")[2] for config in front.task.container.configs}
             upstreams = (dep.services for dep in self.dependencies[front.name] if dep.evidence in configs)
             if entry.routed_service == service or any(service in services for services in upstreams):
-                proxies.append(entry.path[0])
+                proxies.append(entry.steps[0])
         return tuple(proxies)
 
     @cached_property
@@ -79,17 +80,6 @@ class RequestPaths:
         named = {name for client in scenario.services for step in self.behind(client) for name in step.services}
         named |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
         return [name for name in scenario.services if role[name].store and name not in named]
-
-    def needs_routes(self, entry: EntryPoint) -> bool:
-        """Return whether the entry point's requests can cross the overlay network.
-
-        A port in host mode needs no route to its own service. But a node to which others have no route has none to
-        them either, so that service cannot reach the rest of the path unless it is on the same node.
-        """
-        front, *rest = entry.path
-        endpoints = filter(None, (self.scenario.services[name].endpoint for name in front.services))
-        uses_mesh = any(port.publish_mode is not PublishMode.HOST for e in endpoints for port in e.ports)
-        return entry.has_outside_proxy or uses_mesh or any(self.may_be_apart(name, rest) for name in front.services)
 
     def may_be_apart(self, service: str, path: Sequence[PathStep]) -> bool:
         """Return whether some service of the path can run on another node than `service`."""
@@ -106,7 +96,7 @@ class RequestPaths:
         """The services whose clients depend on routes. A data store has clients even if no service names it."""
         calls = [(name, step) for name in self.scenario.services for step in self.behind(name)]
         steps = [step for name, step in calls if self.may_be_apart(name, [step])]
-        steps += [step for entry in self.entry_points if self.needs_routes(entry) for step in entry.path]
+        steps += [step for entry in self.entry_points if entry.needs_routes for step in entry.steps]
         named = {name for _, step in calls for name in step.services}
         stores = {name for name, role in roles(self.scenario).items() if role.store and name not in named}
         return stores | {name for step in steps for name in step.services}
@@ -117,7 +107,8 @@ class RequestPaths:
             return PathStep(group, group.members_needed(len(group)))
         return PathStep(services)
 
-    def _entry_points(self) -> Iterator[EntryPoint]:
+    def with_plain_names(self) -> Iterator[RequestPath]:
+        """Yield the entry points, of which several may have the same name."""
         specs = [spec for spec in self.scenario.services.values() if spec.mode != Replicated(0)]
         all_proxies: set[str] = set()
         mask = VariableMask.of(self.scenario, in_every_key=True)
@@ -127,12 +118,37 @@ class RequestPaths:
                 all_proxies.update(proxies)
                 front = [PathStep(proxies)] if proxies else []
                 path = tuple(dict.fromkeys((*front, PathStep((spec.name,)), *self.behind(spec.name))))
-                yield EntryPoint(route or self.scenario.stack.short_name(spec.name), path, not proxies, spec.name)
+                name = route or self.scenario.stack.short_name(spec.name)
+                yield self._completed(RequestPath(name, spec.name, path, has_outside_proxy=not proxies, route=name))
         for spec in specs:
             if spec.endpoint and spec.endpoint.ports and spec.name not in all_proxies:
                 ports = dict.fromkeys(str(port.published_port or port.target_port) for port in spec.endpoint.ports)
                 name = f"port {','.join(list(ports)[:2])}{'…' if len(ports) > 2 else ''}"
-                yield EntryPoint(name, (PathStep((spec.name,)), *self.behind(spec.name)))
+                yield self._completed(RequestPath(name, spec.name, (PathStep((spec.name,)), *self.behind(spec.name))))
+
+    def _completed(self, entry: RequestPath) -> RequestPath:
+        """Fill in the fields that follow from the entry point's steps."""
+        front, *rest = entry.steps
+        modes: dict[str, PublishMode] = {}
+        for name in () if entry.has_outside_proxy else front.services:
+            for port in self.scenario.services[name].ports:
+                number = port.published_port or f"{name}:{port.target_port}"
+                modes[f"{number}/{port.protocol}"] = port.publish_mode
+        # A port in host mode needs no route to its own service. But a node to which others have no route has none to
+        # them either, so that service cannot reach the rest of the path unless it is on the same node.
+        uses_overlay = entry.has_outside_proxy or PublishMode.INGRESS in modes.values()
+        return entry._replace(
+            guessed=tuple(step for step in self.guessed(entry.service) if step != front),
+            needs_routes=uses_overlay or any(self.may_be_apart(name, rest) for name in front.services),
+            ports=tuple(modes),
+            host_ports=tuple(address for address, mode in modes.items() if mode is PublishMode.HOST),
+        )
+
+
+def with_unique_names(entries: Sequence[RequestPath]) -> list[RequestPath]:
+    """Add the service to each name that several entry points have."""
+    uses = Counter(entry.name for entry in entries)
+    return [each._replace(name=f"{each.name} ({each.service})") if uses[each.name] > 1 else each for each in entries]
 
 
 def routes_of(spec: ServiceSpec, hide_variables: Callable[[str], str] = str) -> Iterator[tuple[str, str]]:

@@ -30,6 +30,7 @@ A run has `caveats` if a verdict passed but leaves something out, such as a serv
 `entry_points` lists the published ports and proxy routes. Each has its `name`, the services that its requests go
 `through`, and those of them that are only `guessed`. Its `uptime`, `longest_down`, `total_down` and
 `starts_without_data` cover all these services. `causes_by_entry` has each timeline entry's fraction of the time down.
+In a long run, `assumptions` has a sentence for each assumption behind the uptimes.
 
 For the keys of `findings`, see docs/reference/checks.md#violations-as-data.
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from swarmsim.analysis.checks.uptime_summary import SCOPE, describe_cause, describe_shares
+from swarmsim.analysis.checks.uptime_summary import describe_cause, describe_shares
 from swarmsim.api.grouping import group_by
 from swarmsim.api.values import format_duration
 from swarmsim.blocks import paragraph
@@ -46,7 +46,7 @@ def uptime_report(grid: SweepGrid, everything: bool) -> Iterator[str]:
         yield from paragraph(f"Also down in a year: {join_and(ranges, MAX_NAMED)}. --all has their tables.")
     yield from _incomplete_runs(grid)
     yield from basis(grid, grid.variants)
-    yield f"{SCOPE} In brackets: the {'' if grid.target else '95% '}confidence interval."
+    yield f"In brackets: the {'' if grid.target else '95% '}confidence interval."
 
 
 # ---- the answer ------------------------------------------------------------------------------------------

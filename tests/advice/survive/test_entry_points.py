@@ -103,7 +103,7 @@ def test_a_route_leads_through_proxy_application_and_database(image: str, labels
     (entry,) = paths({"edge": {"image": image, "ports": ["80:80"]}, "app": app, "db": DB}).entry_points
 
     assert entry.name == name
-    assert [step.services for step in entry.path] == [("site_edge",), ("site_app",), ("site_db",)]
+    assert [step.services for step in entry.steps] == [("site_edge",), ("site_app",), ("site_db",)]
 
 
 def test_an_assumed_dependency_is_shown_and_fails_nothing(survive: Survive) -> None:

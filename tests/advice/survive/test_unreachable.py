@@ -72,7 +72,7 @@ def test_the_summary_omits_a_service_whose_clients_lose_no_route(survive: Surviv
 def test_a_host_port_needs_routes_only_to_services_on_other_nodes(api: dict[str, Any], needs_routes: bool) -> None:
     paths = RequestPaths(RunSpec(write_stack({"web": HOST_PORT | M1 | CALLS_API, "api": api})).load())
 
-    assert paths.needs_routes(paths.entry_points[0]) is needs_routes
+    assert paths.entry_points[0].needs_routes is needs_routes
     assert bool(paths.routed) is needs_routes
 
 

@@ -78,6 +78,7 @@ def test_the_assumptions_stand_in_one_list():
     items = "\n".join(uptime_lines(history)).partition("Assumptions:")[2].split("\n  - ")[1:]
     assert [item.partition(".")[0] for item in items] == [
         "The uptime of port 80 ignores other",
+        "A load balancer in front of the swarm is assumed to avoid dead nodes at once",
         "Only the failures that you gave are counted",
     ]
 

@@ -185,10 +185,11 @@ class _Limit:
 
     def lost_data(self) -> str:
         application = self._history.application
-        services = list(application.starts_without_data)
+        services = list({**application.starts_without_data, **application.unsafe_data})
         if self._e.names:
             services = services_of(application.paths.get(name_of(self.subjects[0]), self.subjects[0]))
-        return describe_lost_data(self._history, services, Period(self._e.from_, self._e.until or FOREVER))
+        lost = describe_lost_data(self._history, services, Period(self._e.from_, self._e.until or FOREVER))
+        return lost or "; ".join(text for name, text in application.unsafe_data.items() if name in services)
 
 
 def _without_guesses(subject: Subject) -> Subject:

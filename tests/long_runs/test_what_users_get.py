@@ -1,0 +1,173 @@
+"""An entry point is judged by its state at each time, and its uptime comes with what it assumes."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from pydantic import TypeAdapter
+
+from swarmsim.analysis.checks.uptime_summary import assumptions
+from swarmsim.analysis.report.page import report_lines
+from swarmsim.analysis.report.uptimes import uptime_lines
+from swarmsim.tools.sweep.run_downtime import read_downtimes
+from swarmsim.trace.application import Application
+from tests.support.command import Command
+from .stacks import CALLS_DB, CLUSTERED, ETCD, ON_WORKERS, PORT, PROXIED, SITE, Data, crash, on, run
+
+ALL = [{"uptime": "99%"}]
+HOST_PORT = {"ports": [{"target": 80, "published": 80, "mode": "host"}]}
+
+
+@pytest.fixture(autouse=True)
+def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def write(file: str, services: Data) -> None:
+    Path(file).write_text(json.dumps({"services": {name: {"image": "app:1"} | own for name, own in services.items()}}))
+
+
+def scale(service: str, at: str, replicas: int) -> Data:
+    return {"at": at, "scale": service, "replicas": replicas}
+
+
+@pytest.mark.parametrize(("services", "name"), [(SITE, "web"), (PROXIED, "web"), (PROXIED, "traefik")])
+def test_an_entry_point_is_down_while_its_service_is_scaled_to_zero(services: Data, name: str) -> None:
+    result = run(services, scale(name, "1h", 0), scale(name, "7h", 1), expect=ALL)
+
+    assert (result.state, result.uptime[name]) == ("FAIL", 100)
+    assert list(result.entry_point_uptime.values()) == [pytest.approx(75, abs=0.02)]
+    in_sweep, *_ = read_downtimes(result, ["web"]).values()
+    assert list(in_sweep.causes) == ["scale: closed"]
+    assert in_sweep.planned / in_sweep.measured == pytest.approx(0.25, abs=0.001)
+
+
+def test_an_entry_point_that_was_closed_before_the_period_fails() -> None:
+    assert run(SITE, {"at": "1h", "remove": "web"}, expect=[{"uptime": "1%", "from": "2h"}]).state == "FAIL"
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "state"),
+    [
+        pytest.param(PORT, {"web": {}}, "FAIL", id="unpublished"),
+        pytest.param(HOST_PORT, {"web": {}}, "FAIL", id="a host port"),
+        pytest.param({"ports": ["80"]}, {"web": {}}, "FAIL", id="a number that Docker chose"),
+        pytest.param(PORT, {"web": {"ports": ["81:80"]}}, "FAIL", id="another number"),
+        pytest.param(PORT, {"web": {"ports": ["80:8000", "443:443"]}}, "PASS", id="one more"),
+        pytest.param(PORT, {"web": HOST_PORT}, "PASS", id="another mode"),
+        pytest.param(HOST_PORT, {"web": {}, "next": HOST_PORT}, "PASS", id="taken over"),
+    ],
+)
+def test_a_port_is_down_while_no_service_publishes_it(before: Data, after: Data, state: str, command: Command) -> None:
+    write("old.yml", {"web": before})
+    write("new.yml", after)
+
+    out = command("run old.yml --deploy new.yml@12h --set duration=1d --set 'expect=[{uptime: 99%}]' --figure ''").out
+
+    assert out.splitlines()[-1].startswith(state)
+    assert state == "PASS" or "turned off after `deploy`" in " ".join(out.split())
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "lost", "state"), [(3, 5, 3, "FAIL"), (3, 5, 2, "PASS"), (5, 3, 1, "PASS")]
+)
+def test_a_quorum_follows_the_current_size(before: int, after: int, lost: int, state: str) -> None:
+    etcd = ETCD | PORT | {"deploy": {"replicas": before, "restart_policy": {"delay": "2h"}}}
+    kills = [{"at": f"2h{n}m", "kill": "one of etcd"} for n in range(lost)]
+
+    assert run({"etcd": etcd}, scale("etcd", "1h", after), *kills, expect=ALL).verdicts[0].state == state
+
+
+@pytest.mark.parametrize(
+    ("members", "nodes", "state"), [("123", "w1", "PASS"), ("123", "w1..w2", "FAIL"), ("12", "w1", "FAIL")]
+)
+def test_a_client_that_lists_a_whole_cluster_needs_its_quorum(members: str, nodes: str, state: str) -> None:
+    web = CLUSTERED["web"] | {"x-sim": {"needs": {f"etcd{n}": "fail" for n in members}}}
+
+    result = run(CLUSTERED | {"web": web}, crash(nodes), workers=3, expect=ALL)
+
+    assert result.verdicts[0].state == state
+    assert result.uptime["web"] == pytest.approx(100 if state == "PASS" else 91.66, abs=0.1)
+
+
+@pytest.mark.parametrize(("keys", "is_unsafe"), [({}, True), ({"x-sim": {"accept": "split-data"}}, False)])
+def test_split_data_is_a_caveat_unless_it_is_accepted(keys: Data, is_unsafe: bool) -> None:
+    result = run({"db": SITE["db"] | {"deploy": {"mode": "global"}} | keys}, crash(), expect=ALL)
+
+    for text in (result.verdicts[0].caveat, next(assumptions(result.history))):
+        assert ("splits its data" in text) == is_unsafe
+
+
+def test_a_url_may_list_members_without_ports() -> None:
+    web = CLUSTERED["web"] | {"environment": {"STORE_URL": "etcd://etcd1,etcd2,etcd3/app"}}
+
+    [entry] = run(CLUSTERED | {"web": web}, workers=3).history.application.entry_points
+
+    assert entry.steps[1:] == ((("etcd1", "etcd2", "etcd3"), 2),)
+
+
+def test_two_protocols_on_one_port_are_two_entry_points(command: Command) -> None:
+    services: Data = {"a": {"ports": ["514:514/tcp"]}, "b": {"ports": ["514:514/udp"], "x-sim": {"start": "40s"}}}
+    write("old.yml", services)
+    write("new.yml", {name: own | {"image": "app:2"} for name, own in services.items()})
+
+    command("plan new.yml --from old.yml --stack app --json out.json")
+
+    entries = json.loads(Path("out.json").read_text())["entry_points"]
+    assert {each["name"]: each["down"] > 40 for each in entries} == {
+        "port 514 (app_a)": False,
+        "port 514 (app_b)": True,
+    }
+
+
+def test_an_entry_point_that_was_saved_without_addresses_keeps_its_uptime() -> None:
+    history = run(SITE, crash("w2")).history
+    saved = [[["port 80", "web", [[["web"], 1]], [], True, False]], {}, {}, {}, {}, {}, [], [], []]
+
+    history.application = TypeAdapter(Application).validate_python(saved)
+
+    assert "91.66% uptime" in uptime_lines(history)[0]
+
+
+@pytest.mark.parametrize(
+    ("web", "workers", "expected"),
+    [
+        (PORT, 2, ["avoid dead nodes"]),
+        (PORT, 0, []),
+        (HOST_PORT | on("w1"), 2, []),
+        (HOST_PORT | {"deploy": ON_WORKERS}, 2, ["must follow"]),
+        ({"deploy": ON_WORKERS | {"restart_policy": {"max_attempts": 1}}}, 2, ["remove `max_attempts`"]),
+        ({"deploy": ON_WORKERS | {"restart_policy": {"max_attempts": 9}}}, 2, []),
+    ],
+)
+def test_only_the_assumptions_that_apply_are_listed(web: Data, workers: int, expected: list[str]) -> None:
+    result = run({"web": web}, crash("node running web.1"), crash("node running web.1", "5h"), workers=workers)
+
+    for words, sentence in zip([*expected, "operator"], assumptions(result.history), strict=True):
+        assert words in sentence
+
+
+@pytest.mark.parametrize("line", ["run --figure ''", "sweep --seeds 1 -j 1 --figure ''"])
+def test_a_stand_in_that_decides_placement_is_an_assumption(line: str, command: Command) -> None:
+    write("s.yml", {"web": PORT | {"environment": ["A=${OTHER}"], "deploy": {"placement": {"constraints": ["${AT}"]}}}})
+
+    out = command(f"{line} s.yml --mtbf 1d --mttr 1m --set duration=1d --stand-in-env").text
+
+    assert "Stand-in values for AT decide" in out
+    assert out.count("Only the failures that you gave") == 1
+
+
+@pytest.mark.parametrize(("node", "is_named"), [("w1", True), ("w2", False)])
+def test_the_first_row_and_the_last_line_name_an_ignored_service_that_did_worse(node: str, is_named: bool) -> None:
+    result = run({"front": on("w2") | PORT, "api": on("m1") | CALLS_DB, "db": SITE["db"]}, crash(node))
+
+    for text in (uptime_lines(result.history)[0], report_lines(result)[-1].text):
+        assert ("ignoring db at 91.66%" in text) == is_named
+
+
+def test_the_first_row_begins_with_the_figure_that_counts_an_unnamed_store() -> None:
+    result = run(SITE | {"web": on("w2") | PORT}, crash())
+
+    assert " ".join(uptime_lines(result.history)[0].split()) == "port 80 91.66% if it needs db, otherwise 100% uptime"
