@@ -122,7 +122,7 @@ def end_of_recovery(timeline: TimelineRunner) -> Micros:
     bound = ConvergenceBound(limits_of(scenario))
     dispatch_events(timeline.trace, [bound])
     listening = max((boot.event.takes for boot in timeline.trace.of(ContainerBoots)), default=0)
-    waits = [MIN_RECOVERY_TIME, bound.total + listening]
+    waits = [MIN_RECOVERY_TIME, bound.total + bound.possible_second_delay + listening]
     for e in scenario.expect:
         if e.is_moment:
             continue  # it is not judged beyond `duration`

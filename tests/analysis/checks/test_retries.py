@@ -93,3 +93,14 @@ def test_tasks_that_keep_failing_after_a_fault_get_no_third_delay() -> None:
     result = run({"x-sim": {"fail": "start"}}, {"delay": "10m"}, timeline=TWO_CRASHES, duration="25m")
 
     assert result.state == "FAIL"
+
+
+@pytest.mark.slow
+def test_a_run_with_failure_rates_lasts_until_a_second_delay_is_over() -> None:
+    deploy = {"replicas": 2, "restart_policy": {"delay": "1h"}}
+    timeline = [{"crash": "w1", "mtbf": "5m", "mttr": "1s"}, *TWO_CRASHES]
+
+    result = run({"deploy": deploy}, {}, timeline=timeline, duration="20m")
+
+    assert result.passed
+    assert "bound 2 h" in result.verdicts[0].seen

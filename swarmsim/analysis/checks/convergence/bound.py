@@ -438,6 +438,12 @@ class ConvergenceBound:
     def total(self) -> Micros:
         return sum(dict(self.parts()).values())
 
+    @property
+    def possible_second_delay(self) -> Micros:
+        """How much `total` may still grow, because the loss of a waiting task shows only when its delay is over."""
+        delays = (restart.delay for task, restart in self._retries.waiting.items() if task in self._retries.disturbed)
+        return max((delay for delay in delays if delay > BASE_BOUND), default=0)
+
     def describe(self) -> str:
         """Return a text such as `bound 64.7s = detection 16.5s + registration 30s + ...`."""
         parts = " + ".join(f"{name} {format_duration(us)}" for name, us in self.parts() if us)

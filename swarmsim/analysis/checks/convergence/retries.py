@@ -27,19 +27,22 @@ class Retries:
         self.until: Micros = 0  # one restart delay after the last failure that the policy allows for
         self.failures: Counter[str] = Counter()  # by task name
         self.delayed_twice: set[str] = set()  # the services with a slot that waited twice since the last disturbance
-        self._waiting: set[str] = set()  # the tasks that a restart has created, and that have not run yet
-        self._disturbed: set[str] = set()  # those that were waiting at the last disturbance
+        self.waiting: dict[str, events.RestartScheduled] = {}  # by replacement, until that runs or is shut down
+        self.disturbed: set[str] = set()  # those that were waiting at the last disturbance
         self._limited: dict[str, events.ServiceChanged] = {}  # the services whose attempts are limited
         self.handlers: Handlers = {
             events.ServiceChanged: self._on_service_changed,
-            events.RestartScheduled: lambda recorded: self._waiting.add(recorded.event.replacement),
+            events.RestartScheduled: self._on_restart_scheduled,
             events.TaskChanged: self._on_task_changed,
         }
 
     def on_disturbance(self) -> None:
         self.failures.clear()
         self.delayed_twice.clear()
-        self._disturbed = set(self._waiting)
+        self.disturbed = set(self.waiting)
+
+    def _on_restart_scheduled(self, recorded: Recorded) -> None:
+        self.waiting[recorded.event.replacement] = recorded.event
 
     def _on_service_changed(self, recorded: Recorded) -> None:
         e: events.ServiceChanged = recorded.event
@@ -50,10 +53,10 @@ class Retries:
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: events.TaskChanged = recorded.event
-        if e.task in self._waiting and (e.now is task_state.RUNNING or e.desired >= task_state.SHUTDOWN):
-            self._waiting.remove(e.task)
+        if e.task in self.waiting and (e.now is task_state.RUNNING or e.desired >= task_state.SHUTDOWN):
+            del self.waiting[e.task]
             # A later task may be placed on a node whose loss is not yet noticed. If it fails by itself, it is not lost.
-            if e.desired is task_state.SHUTDOWN and (e.task in self._disturbed or e.now < task_state.RUNNING):
+            if e.desired is task_state.SHUTDOWN and (e.task in self.disturbed or e.now < task_state.RUNNING):
                 self.delayed_twice.add(e.service)
         if e.service not in self._limited or e.now is e.was or e.now not in (task_state.FAILED, task_state.REJECTED):
             return
