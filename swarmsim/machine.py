@@ -271,6 +271,10 @@ class Outbox:
         """Return False while this manager's connection to the manager on `node` is down and a message has failed."""
         return True
 
+    def is_slow(self, node: str) -> bool:
+        """Return whether this manager's messages to the manager on `node` time out before their answers arrive."""
+        return False
+
     def disturbed_hosts(self) -> Collection[str] | None:
         """Return all hosts for which `quiet` is false, or None if it is false for every host."""
         raise NotImplementedError

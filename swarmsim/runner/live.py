@@ -48,6 +48,7 @@ from .description import describe, needs_gossip
 from .endless_loops import EndlessLoopDetector
 from .gc_tuning import infrequent_gc
 from .invariant_setup import is_observed, limits_of, observer_of
+from .manager_list import ManagerListRecorder
 from .rates import RateRunner, end_of_recovery
 from .result import Result
 from .route_forecast import forecast_routes
@@ -103,7 +104,10 @@ class Simulation:
         with infrequent_gc():
             self.cluster = self._create_cluster(description)
         self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)
+        manager_list = ManagerListRecorder(self.cluster)
         for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
+            if getattr(e, "aspect", "") == "reachability" or getattr(e, "event", "") == "ManagersListed":
+                manager_list.start()
             if isinstance(e, Expectation) and (e.subject, e.aspect) == ("service", "labels"):
                 self.cluster.store_recorder.expected_labels.setdefault(e.target, []).extend(e.value.items())
         self.env = self.cluster.env
@@ -263,10 +267,9 @@ class Simulation:
 
     def wait(self, event: simpy.Event) -> None:
         """Advance until a SimPy event has happened, such as `EntryState.ended` or the end of a process."""
-        step = self.env.step
         with self._stepping():
             while not (event.processed or self.stopped):
-                step()
+                self.env.step()  # `after_each_microsecond` can replace this method during the loop
 
     @contextmanager
     def _stepping(self) -> Iterator[None]:

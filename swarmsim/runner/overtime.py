@@ -36,6 +36,8 @@ if TYPE_CHECKING:
 MAX_EXTENSIONS = 20
 #: How often a run that waits for gossip checks whether the routes are back. These checks do not count as extensions.
 ROUTE_CHECK_INTERVAL: Micros = 10_000_000
+#: The time that a leader needs to notice a change of a connection, with its next heartbeats.
+NOTICE_TIME: Micros = 3_000_000
 
 
 class _Need(NamedTuple):
@@ -83,7 +85,7 @@ class Overtime:
         if e.property == "serving" and e.at_end and self._awaits_gossip(e.names, history):
             awaits_gossip = evaluate(e, history, now).state is FAIL
         if e.property == "reachability":
-            deadlines += (delayed_change(recorded) + 1 for recorded in history.trace.of(*DELAYED_EVENTS))
+            deadlines += (delayed_change(recorded) + NOTICE_TIME for recorded in history.trace.of(*DELAYED_EVENTS))
         parts = [batch for _, batch in e.batches] or [e]
         for part in parts:
             if part.restored_within is None or part.missing:

@@ -2,8 +2,7 @@
 
 A condition is an event, or a state that is written like an expectation and read from the same `History`. Starting at
 the entry's `at` time, it is checked at the end of every microsecond in which that history changes: when an event is
-recorded, a program begins to accept connections, a commit becomes a second old, or a connection between managers
-times out or is retried.
+recorded, a program begins to accept connections, or a commit becomes a second old.
 
 Without `at`, a state that already holds at 0s is awaited from `steady` instead, if the scenario has services. A state
 of an update that holds at once, while a command to update the service has not been answered, belongs to the previous
@@ -23,7 +22,6 @@ from swarmsim.analysis.checks import ScenarioBinding, holds_now
 from swarmsim.analysis.checks.expectations.levels import LevelProperty
 from swarmsim.analysis.checks.expectations.properties import judge_of
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.manager_status import DELAYED_EVENTS, delayed_change
 from swarmsim.analysis.history.node_views import MAX_LAG
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
@@ -55,8 +53,6 @@ class Triggers:
         self._check_scheduled = False
         self._timer_at: Micros = FOREVER  # the time of the next check that no event calls for
         cluster.trace.listeners.append(self.on_event)
-        if any(isinstance(e.when, Expectation) and e.when.aspect == "reachability" for e in scenario.timeline):
-            cluster.trace.listeners.append(self._watch_connections)
         if any(isinstance(e.when, Expectation) and e.when.aspect == "caught_up" for e in scenario.timeline):
             cluster.trace.listeners.append(self._watch_commits)
         awaited = {entry.when.event for entry in scenario.timeline if isinstance(entry.when, EventCondition)}
@@ -68,11 +64,6 @@ class Triggers:
             for label in self._counts:
                 self._count_event(label, recorded)
             self._schedule_check()
-
-    def _watch_connections(self, recorded: Recorded) -> None:
-        if type(recorded.event) in DELAYED_EVENTS:
-            timer = self.env.timeout(delayed_change(recorded) - recorded.at)
-            timer.callbacks.append(lambda _: self._schedule_check())
 
     def _watch_commits(self, recorded: Recorded) -> None:
         if type(recorded.event) is EntriesApplied:

@@ -435,6 +435,16 @@ class ConnectionDelayed(NamedTuple):
     how: str
 
 
+class ManagersListed(NamedTuple):
+    """The leader `node` now lists the managers `peers` as unreachable, and the others as reachable.
+
+    Recorded only if the scenario reads `reachability`, or a link between managers is slow. Emitted by runner.
+    """
+
+    node: str
+    peers: tuple[str, ...]
+
+
 class ConnectionRefused(NamedTuple):
     """A certificate was rejected: `node` cannot connect to `peer`, or its call is refused. `why` is the error.
 
@@ -1210,6 +1220,8 @@ Event = NamedTuple
 GOSSIP_EVENTS: frozenset[type] = frozenset(
     (PeerSuspected, PeerDeclaredDead, PeerRecovered, EndpointLearned, EndpointDropped)
 ) | {GossipStarted, PeersListed, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
+#: The events that a run records only if it needs them. The digest leaves them out.
+UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed}
 
 #: Fields that the digest leaves out, so that adding them changed no digest. The scenario and the other fields
 #: determine them, except for `has_gossip` and `labels`, on which the digest must not depend.

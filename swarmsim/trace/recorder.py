@@ -241,25 +241,25 @@ class Trace:
     def digest(self) -> str:
         """Return the SHA-256 hash of the events as 64 hex digits. It depends only on the scenario and the seed.
 
-        Gossip events are left out and the others renumbered, because only some runs need to simulate gossip. A few
+        Events that only some runs need, such as those of gossip, are left out and the others renumbered. A few
         fields that only repeat the run's settings are left out too.
         """
         if self._digest is None:
-            events = self._without_gossip()
+            events = self._hashed_events()
             hasher = hashlib.sha256("\n".join(map(_hashed_line, islice(events, DIGEST_CHUNK_LINES))).encode())
             while chunk := "\n".join(map(_hashed_line, islice(events, DIGEST_CHUNK_LINES))):
                 hasher.update(("\n" + chunk).encode())
             self._digest = hasher.hexdigest()
         return self._digest
 
-    def _without_gossip(self) -> Iterator[Recorded]:
-        if {type(recorded.event) for recorded in self.events}.isdisjoint(catalogue.GOSSIP_EVENTS):
+    def _hashed_events(self) -> Iterator[Recorded]:
+        if {type(recorded.event) for recorded in self.events}.isdisjoint(catalogue.UNHASHED_EVENTS):
             yield from self.events
             return
-        numbers = [0]  # the new number for each `seq`; a gossip event takes the number of its cause
+        numbers = [0]  # the new number for each `seq`; an unhashed event takes the number of its cause
         last = 0
         for _, at, cause, event in self.events:
-            if type(event) in catalogue.GOSSIP_EVENTS:
+            if type(event) in catalogue.UNHASHED_EVENTS:
                 numbers.append(numbers[cause])
                 continue
             last += 1

@@ -135,6 +135,11 @@ class Routes:
             return NoRoute(client, node, Obstacle.DROPPED, dropped)
         return NoRoute(client, node, Obstacle.NOT_SYNCED, restarted)
 
+    def is_client_starting(self, route: NoRoute, task: str) -> bool:
+        """Return whether the route is missing only because its client started after the task, and has not synced."""
+        started = self._containers[task]
+        return route.obstacle is Obstacle.NOT_SYNCED and self._restarted.get(route.client) == route.seq > started.seq
+
     def on_announced(self, task: str, seq: int) -> None:
         """Note that a task has started or become healthy. Only `may_be_unannounced` needs this call."""
         if self._lossy:

@@ -20,6 +20,7 @@ class Faults(NamedTuple):
     disturbed: set[str]
     losing_gossip: set[str]  # the nodes that lost gossip packets keep outside the main group
     blocked: set[links.Link]  # for overlay traffic
+    gossip_blocked: set[links.Link]
 
 
 def add_routes(seen: Observed) -> None:
@@ -29,17 +30,34 @@ def add_routes(seen: Observed) -> None:
     times, samples = [], []
     clients = seen.nodes[::-1]  # the nodes whose engine runs, with the best client first
     last_losing = dict.fromkeys(seen.nodes, -1)  # the last microsecond in which the node was in `losing_gossip`
-    faults, gossip = Faults(set(), set(), set(), set()), seen.gossip[min(seen.gossip)]
+    faults, gossip = Faults(set(), set(), set(), set(), set()), seen.gossip[min(seen.gossip)]
+    starting: set[links.Link] = set()  # (client, node): the client started later, and they have not synced since
+    started_at = dict.fromkeys(seen.nodes, 0)
     for time in sorted(time for time in {*seen.times, *seen.gossip, *edges} if time <= seen.end):
         last_losing |= dict.fromkeys(faults.losing_gossip, time - 1)
         faults = _faults(seen, time) if time in edges else faults
         last_losing |= dict.fromkeys(faults.losing_gossip, time)
         gossip = seen.gossip.get(time, gossip)
+        for node in seen.nodes:
+            if gossip[node].engine_runs and node not in clients:
+                started_at[node] = time
+                starting = {pair for pair in starting if node not in pair} | {(node, other) for other in seen.nodes}
+        starting = {pair for pair in starting if _lack_addresses(*pair, gossip)}
         clients = [node for node in dict.fromkeys([*clients, *reversed(seen.nodes)]) if gossip[node].engine_runs]
         # The sort is stable, so a node that begins or ceases to work ends up where the working nodes meet the others.
         clients.sort(key=faults.disturbed.__contains__)
         sample = seen.at(time)
         containers = [c._replace(reach=_reach(c, clients, faults, gossip, last_losing)) for c in sample.containers]
+        for index, container in enumerate(containers):
+            if container.reach is Reach.NO_ROUTE:
+                node, excused = container.node, starting - faults.gossip_blocked
+                others = [other for other in clients if other != node and other not in faults.cut_off]
+                missed_by = {other for other in others if _lacks_route(other, container, gossip, last_losing)}
+                later = [other for other in others if started_at[other] > container.started_at]
+                missed_by -= {other for other in later if (other, node) in excused}
+                missed_by |= {other for other in others if (node, other) in faults.blocked}
+                judges = frozenset(set(others) - faults.disturbed or others)
+                containers[index] = container._replace(missed_by=frozenset(missed_by), clients=judges)
         sample = sample._replace(containers=containers)
         if not samples or sample != samples[-1]:
             times.append(time)
@@ -57,6 +75,7 @@ def _faults(seen: Observed, time: int) -> Faults:
         links.affected_nodes(seen, time, *HOST_VERBS) | cut_off | outside,
         links.outside_main_group(links.links(on_gossip, seen) | stale, seen),
         links.blocked(seen, time, "4789") | stale,
+        links.blocked(seen, time, "7946") | stale,
     )
 
 
@@ -76,11 +95,19 @@ def _reach(
     unblocked = [other for other in others if (node, other) not in faults.blocked]
     if 2 * len(unblocked) < len(others):
         return Reach.NO_ROUTE
-    client = unblocked[0]
-    if node in gossip[client].missing_addresses or client in gossip[node].missing_addresses:
-        return Reach.NO_ROUTE
-    may_be_unknown = container.is_on_ingress and max(last_losing[node], last_losing[client]) >= container.started_at
-    # The model lets a container come up while its engine is frozen. It then counts although nobody announces it.
-    if may_be_unknown and container.task in gossip[node].tasks - gossip[client].tasks:
+    if _lacks_route(unblocked[0], container, gossip, last_losing):
         return Reach.NO_ROUTE
     return Reach.ALL if unblocked == others else Reach.SOME
+
+
+def _lack_addresses(client: str, node: str, gossip: dict[str, Gossip]) -> bool:
+    return node in gossip[client].missing_addresses or client in gossip[node].missing_addresses
+
+
+def _lacks_route(client: str, container: Container, gossip: dict[str, Gossip], last_losing: dict[str, int]) -> bool:
+    node = container.node
+    if _lack_addresses(client, node, gossip):
+        return True
+    may_be_unknown = container.is_on_ingress and max(last_losing[node], last_losing[client]) >= container.started_at
+    # The model lets a container come up while its engine is frozen. It then counts although nobody announces it.
+    return may_be_unknown and container.task in gossip[node].tasks - gossip[client].tasks

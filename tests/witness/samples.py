@@ -38,6 +38,8 @@ class Container(NamedTuple):
     is_on_ingress: bool  # the only network that the client is sure to be on
     started_at: int
     reach: Reach = Reach.ALL  # set after the run, by `routes.add_routes`
+    missed_by: frozenset[str] = frozenset()  # if it has no route: the nodes that do not reach it and are not starting
+    clients: frozenset[str] = frozenset()  # if it has no route: the nodes from which it is judged
 
 
 class Exit(NamedTuple):

@@ -87,7 +87,9 @@ def censuses(service: str, seen: Observed, routed: bool = False) -> list[Census]
             up = up & nodes if nodes else up
         working = {container.task for container in containers} | {exit.task for exit in finished.values()}
         answering = [container for container in containers if container.reach is not Reach.NO_ROUTE]
-        answers = bool(up or answering)
+        clients = {client for container in containers for client in container.clients}
+        unanswered = [client for client in clients if all(client in container.missed_by for container in containers)]
+        answers = bool(up or answering or (containers and not unanswered))
         results.append(Census(time, desired, frozenset(up), frozenset(working), answers, nodes))
     return results
 

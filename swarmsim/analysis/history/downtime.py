@@ -7,7 +7,8 @@ exist. For a global service it is the number of nodes that need a task (see `nee
 service has had a task. It falls only with a command, and not when a failed node is marked DOWN.
 
 The record in `replicas` says which replicas are *available*. The time *unreachable* is the same measure for the
-replicas that are reachable, except that the service is not down while any task answers some working node.
+replicas that are reachable, except that the service is not down while any task is serving, or while each client reaches
+some task (see `routes`).
 
 A period with fewer available replicas than desired contains at most one *outage*, which ends with the period. It begins
 with the first *loss*: a replica stops being available, even if another one starts in the same microsecond, or a start
@@ -214,7 +215,7 @@ def _downtime(history: History, name: str, view: View, outages: Sequence[Service
     # Containers that run for less than a second do not count as a recovery, even if one runs when the run ends.
     exits_soon = spec is not None and spec.ends_alone and spec.run_time < MIN_UPTIME
     outages = merge_close_outages(outages, end if exits_soon else FOREVER)
-    spans = joint_spans(0, end, counts[view], counts[View.SERVING])
+    spans = joint_spans(0, end, counts[view], counts[View.SERVING], history.replicas.of(name).answers_anyway)
     all_down = [Period(since, until) for since, until, numbers in spans if not any(numbers)]
     down: list[Period] = []
     degraded: list[Period] = []

@@ -1,7 +1,8 @@
 """Computes the MANAGER STATUS of `docker node ls` at any time, also during a run.
 
 The status is the leader's view: a member is reachable while its stream works (manager/state/raft `GetMemberlist`). It
-is derived from faults and connections, so it does not depend on whether heartbeats are skipped.
+is read from `ManagersListed`, which has the API's answer. Faults and connections give the reason. They also stand in
+for that event in a trace without it, and can then be up to three seconds early.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ConnectionDelayed, FaultStarted, OldAddressUsed
+from swarmsim.trace.events import ConnectionDelayed, FaultStarted, ManagersListed, OldAddressUsed
 from swarmsim.trace.partitions import CONTROL
 from swarmsim.trace.recorder import Recorded
 from .leaderless import stalls_by_node
@@ -34,8 +35,24 @@ def _freezes(history: History) -> dict[str, list[Period]]:
     return stalls_by_node(history, with_disks=False)
 
 
+def _listed_as_unreachable(history: History) -> StepFunction[tuple[str, ...] | None]:
+    listed: StepFunction[tuple[str, ...] | None] = StepFunction(None)
+    for recorded in history.trace.of(ManagersListed):
+        listed.put(recorded.at, recorded.event.peers)
+    return listed
+
+
 def why_unreachable(history: History, member: NodeHistory, at: Micros) -> str:
     """Return the reason why the leader cannot reach a member, or "" if it can."""
+    listed = history.derived(_listed_as_unreachable).at(at)
+    if listed is None:
+        return _obstacle(history, member, at)
+    if member.name not in listed:
+        return ""
+    return _obstacle(history, member, at) or f"{member.name} had not answered the leader in time"
+
+
+def _obstacle(history: History, member: NodeHistory, at: Micros) -> str:
     leader, name = history.nodes.leader.at(at), member.name
     if name == leader:
         return ""
@@ -69,6 +86,7 @@ def reachability_of(history: History, node: NodeHistory) -> StepFunction[str]:
     times = {at for at, _ in history.partitions.changes}.union(*(each.times for each in inputs))
     times.update(at for r in history.trace.of(*DELAYED_EVENTS) for at in (r.at, delayed_change(r)))
     times.update(freeze.until for freezes in history.derived(_freezes).values() for freeze in freezes)
+    times.update(history.derived(_listed_as_unreachable).times)
     steps = StepFunction("")
     for at in sorted(time for time in times if time <= history.end):
         steps.put(at, reachability_at(history, node, at))

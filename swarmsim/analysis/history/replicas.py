@@ -31,7 +31,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from .reasons import Reason, Status, TaskRecord, View, why_no_answer
-from .routes import ClientRoutes
+from .routes import ClientRoutes, Destination
 from .services import CountChange, should_run
 from .step_function import FOREVER, StepFunction
 from .traffic import service_of
@@ -89,6 +89,8 @@ class Loss(NamedTuple):
 class ServiceRecord:
     def __init__(self) -> None:
         self.counts = {view: StepFunction(0) for view in View}  # of tasks for `SERVING`, and otherwise of replicas
+        #: No task counts as serving, but each client reaches one of those that have no route from another client.
+        self.answers_anyway = StepFunction(False)
         self.serving_changes: list[CountChange] = []
         self.losses: dict[View, list[Loss]] = {view: [] for view in _REPLICA_VIEWS}  # in order
         self.replicas: dict[str, Replica] = {}  # by name
@@ -112,6 +114,7 @@ class Replicas:
         self._no_address: dict[str, Recorded] = {}  # by node
         self._faults: dict[tuple[str, str], dict[str, Recorded]] = {}  # by node and kind, and then by entry
         self._clients = ClientRoutes()
+        self._unrouted: dict[str, dict[str, Destination]] = {}  # the tasks without a route, by service and ID
         self._timers: list[tuple[Micros, int, str]] = []  # a heap of (time, seq, task)
         self._changed: dict[str, TaskRecord] = {}  # the tasks whose status may have changed in this microsecond
         self._changed_replicas: dict[Replica, Recorded] = {}  # the same for replicas, each with the latest reason
@@ -194,6 +197,8 @@ class Replicas:
                     self._set(task, self._status(task), self._at)
             if self._changed_replicas or self._changed_global:
                 self._update_replicas(self._at)
+            if self._unrouted:
+                self._update_unrouted_services()
             if not self._timers or self._timers[0][0] >= to:
                 break
             self._at = self._timers[0][0]
@@ -261,10 +266,22 @@ class Replicas:
             replica.available[task.id] = status
         else:
             replica.available.pop(task.id, None)
+        if status is not None and status.reason is Reason.NO_ROUTE:
+            self._unrouted.setdefault(task.service, {})[task.id] = Destination(task.id, task.node, self.is_direct(task))
+        elif task.service in self._unrouted:
+            self._unrouted[task.service].pop(task.id, None)
         awaits_its_node = replica.newest is task and task.service in self._global
         if not task.is_running and not should_run(task.stored) and not awaits_its_node:
             self._on_node.get(task.node, {}).pop(task.id, None)
         self._changed_replicas[replica] = task.latest.get(ev.TaskChanged) or task.latest[ev.ContainerStarted]
+
+    def _update_unrouted_services(self) -> None:
+        for name, tasks in list(self._unrouted.items()):
+            service = self._services[name]
+            seems_down = bool(tasks) and not service.counts[View.SERVING].now
+            service.answers_anyway.put(self._at, seems_down and self._clients.each_client_reaches_one(tasks.values()))
+            if not tasks:
+                del self._unrouted[name]
 
     def _update_replicas(self, at: Micros) -> None:
         """Record the status of the changed replicas, and their services' counts and losses."""

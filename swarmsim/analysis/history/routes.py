@@ -13,6 +13,10 @@ and only a partition of all ports blocks it.
 Whether gossip has restored a route depends on luck, so that is measured from one client: the node that is not blocked
 and has been working for the longest time, or else the disturbed node that worked most recently. Equals keep their
 earlier order, which starts with the cluster's last node.
+
+These rules judge each task from another client, so their failures do not add up. A service whose tasks all lack a route
+is unreachable only if one working node reaches none of them. A node reaches its own tasks. It does not count while it
+is *starting*: it started after a task, and their nodes have not exchanged routes yet, although gossip is open.
 """
 
 from __future__ import annotations
@@ -33,6 +37,12 @@ _HOST_PORT = "host"
 class MissingRoute(NamedTuple):
     route: NoRoute
     is_partial: bool = False  # some nodes get an answer, and others do not
+
+
+class Destination(NamedTuple):
+    task: str
+    node: str
+    is_direct: bool
 
 
 class _Access(NamedTuple):
@@ -117,21 +127,41 @@ class ClientRoutes:
             sides = network.sides(name for name in others if name not in network.cut_off)
             if others and not sides:
                 return MissingRoute(blocked_route(others[0], node, network.cut_off[others[0]]), is_partial=True)
-        networks = routes.networks.get(task, {})
-        ports = list(dict.fromkeys(map(routes.port, networks))) or [_HOST_PORT if is_direct else VXLAN]
-        access = self._access(node, ports, sides)
+        access = self._access(node, self._ports(task, is_direct), sides)
 
         if access.is_mostly_blocked:
             assert access.first_block is not None, f"most nodes cannot reach {node}, but nothing is blocked"
             return MissingRoute(access.first_block)
-        shared = routes.ingress if routes.ingress in networks else ""  # every node is on the ingress network
         # The first side may be that of the task's own node, whose next node is not the best client.
         client = next((name for name in self._nodes if name in access.clients), "")
-        if client and not is_direct and (route := routes.gossip_obstacle(client, task, shared)):
+        if client and not is_direct and (route := self._gossip_obstacle(client, task)):
             return MissingRoute(route)
         if access.first_block is not None:
             return MissingRoute(access.first_block, is_partial=True)
         return None
+
+    def each_client_reaches_one(self, tasks: Collection[Destination]) -> bool:
+        """Return whether every client that is not starting reaches at least one of these running tasks."""
+        hosts, clients = {task.node for task in tasks}, self._working
+        if len(clients) < 2 and hosts.issuperset(clients):
+            clients = [name for name in self._nodes if name not in self.routes.partitions.now.cut_off]
+        return not any(all(self._misses(client, task) for task in tasks) for client in clients if client not in hosts)
+
+    def _misses(self, client: str, to: Destination) -> bool:
+        network = self.routes.partitions.now
+        if all(network.block_between(client, to.node, port) for port in self._ports(to.task, to.is_direct)):
+            return True
+        route = None if to.is_direct else self._gossip_obstacle(client, to.task)
+        return route is not None and not self.routes.is_client_starting(route, to.task)
+
+    def _ports(self, task: str, is_direct: bool) -> list[str]:
+        networks = self.routes.networks.get(task, {})
+        return list(dict.fromkeys(map(self.routes.port, networks))) or [_HOST_PORT if is_direct else VXLAN]
+
+    def _gossip_obstacle(self, client: str, task: str) -> NoRoute | None:
+        routes = self.routes
+        shared = routes.ingress if routes.ingress in routes.networks.get(task, {}) else ""  # every node is on ingress
+        return routes.gossip_obstacle(client, task, shared)
 
     def _access(self, node: str, ports: list[str], sides: Iterable[Collection[str]]) -> _Access:
         """Try the node's ports from each side of the partitions. One client stands for its whole side."""

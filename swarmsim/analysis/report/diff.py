@@ -122,7 +122,7 @@ def _with_causes(name: str, history: History, recorded: Recorded | None) -> Iter
 
 def first_exact(a: History, b: History) -> Iterator[str]:
     """Yield the lines about the first event that differs in any field that is part of the digest."""
-    events = ([recorded for recorded in run.trace if type(recorded.event) not in ev.GOSSIP_EVENTS] for run in (a, b))
+    events = ([r for r in run.trace if type(r.event) not in ev.UNHASHED_EVENTS] for run in (a, b))
     for x, y in zip_longest(*events):
         is_same_kind = x is not None and y is not None and type(x.event) is type(y.event)
         differences = list(_field_differences(x, y)) if is_same_kind else []

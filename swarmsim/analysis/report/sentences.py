@@ -52,6 +52,7 @@ SENTENCES: dict[type, str] = {
     ev.ProcessPanicked: "{node}'s engine panics[: {why}]",
     ev.MessageDropped: "messages from {src} to {dst} are dropped by `{why}`",
     ev.NewClusterForced: "{node} forces a new cluster[, without {former}]",
+    ev.ManagersListed: "{node} lists the managers as reachable[, except for {peers}]",
     ev.ConnectionDelayed: "{node} cannot send to {peer} until it {how} in {wait:s}",
     ev.ConnectionRefused: "{peer} refuses a connection from {node}: {why}",
     ev.BecameCandidate: "{node} <asks|ask> for votes[ in term {term}]",

@@ -422,6 +422,9 @@ class DriverOutbox(Outbox):
     def can_send(self, node: str) -> bool:
         return not self.network.peers.has_failed(self.host.name, node)
 
+    def is_slow(self, node: str) -> bool:
+        return self.network.peers.is_slow(self.host.name, node)
+
     def disturbed_hosts(self) -> Collection[str] | None:
         return self.network.disturbed_for_gossip(self.host.name)
 

@@ -259,6 +259,8 @@ class Network:
             delay += extra
         if stream and not gossip:  # each gossip exchange has its own connection
             delay = link.ordered_delay(self.env.now, delay)
+        if uses_peer_connection and (delay > HARMLESS_DELAY or self.peers.delays):
+            self.peers.note_delay(src, dst, delay)
         self._schedule_arrival(packet, delay)
 
     def _count_held(self, link: NetworkLink, packet: Packet, delay: Micros) -> None:

@@ -5,7 +5,8 @@ Each manager keeps one gRPC connection to each other member, for Raft messages, 
 peer goes silent, nothing passes until Linux retransmits, which may be long after the peer is back. A connection that
 was closed or reset is dialed again with gRPC's backoff. A working connection has no overhead here.
 
-Simplifications: a message that has timed out is never delivered, and opening a new connection takes no time.
+Simplifications: a message that has timed out is never delivered, and opening a new connection takes no time. On a
+link that is only slow, all messages arrive, and only a leader treats its peer as inactive.
 
 After a power loss or a partition, TCP retransmits about 0.4, 0.8, 1.6, 3, 7, 13, 27 and 53 s after the first lost
 message. Then ARP fails, and the interval stays at 27 or 53 s. gRPC's pauses grow from 1 s to about 8 s. They apply
@@ -18,7 +19,7 @@ know. With `only: raft` or other Raft `rules`, no connection backs off.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Collection, Generator
+from collections.abc import Callable, Collection, Generator
 from random import Random
 from typing import TYPE_CHECKING
 
@@ -69,6 +70,23 @@ class Peers:
         self.installed: dict[NetworkRule, Micros] = {}  # the time at which each rule was installed
         self.power_lost: dict[str, Micros] = {}  # the time of each host's last power loss
         self._streams: dict[tuple[str, str], Random] = {}
+        self.delays: dict[tuple[str, str], Micros] = {}  # of each connection's last message, once any has been late
+        self.on_slow: Callable[[], None] = lambda: None
+        self._times_out_at: dict[frozenset[str], Micros] = {}  # for each slow pair, when its first message fails
+
+    def note_delay(self, src: str, dst: str, delay: Micros) -> None:
+        """Time a message. Its sender waits only `STALL_LIMIT` for the answer (transport/peer.go)."""
+        self.delays[src, dst] = delay
+        pair = frozenset((src, dst))
+        if delay + self.delays.get((dst, src), 0) > STALL_LIMIT:
+            self._times_out_at.setdefault(pair, self.network.env.now + STALL_LIMIT)
+            self.on_slow()
+        else:
+            self._times_out_at.pop(pair, None)
+
+    def is_slow(self, src: str, dst: str) -> bool:
+        times_out_at = self._times_out_at.get(frozenset((src, dst)))
+        return times_out_at is not None and self.network.env.now >= times_out_at
 
     def hold_if_down(self, packet: Packet) -> bool:
         """If the packet's connection is down, keep the packet to send or fail it later, and return True."""

@@ -65,7 +65,8 @@ def test_a_condition_fires_when_the_status_in_the_stored_trace_of_a_long_run_cha
 
     history = History(read_trace(run(timeline, duration="8d").trace.lines(), "stored"))
 
-    changes = reachability_of(history, history.nodes.by_name["m3"]).times[1:3]
+    status = reachability_of(history, history.nodes.by_name["m3"])
+    changes = [status.times[status.values.index(value, 1)] for value in ("unreachable", "reachable")]
     assert [history.entries.began[label] - 1 for label in ("pause", "activate")] == changes
 
 
@@ -76,6 +77,36 @@ def test_a_manager_is_reachable_only_once_the_leader_has_connected_again(limit: 
     result = run(timeline, expect=[{"node": "m3", "reachability": "reachable", "within": limit, "after": "crash.end"}])
 
     assert result.verdicts[0].state == state
+
+
+@pytest.mark.parametrize(
+    ("fault", "value"),
+    [
+        ({"delay": "m3", "by": "5s"}, "unreachable"),
+        ({"delay": "m3", "by": "1100ms"}, "unreachable"),
+        ({"delay": "m3", "by": "3s", "direction": "out"}, "unreachable"),
+        ({"delay": "m3", "by": "900ms"}, "reachable"),
+        ({"loss": "m3", "share": "95%"}, "unreachable"),
+        ({"loss": "m3", "share": "1%"}, "reachable"),
+    ],
+)
+def test_a_manager_is_unreachable_while_its_round_trip_exceeds_two_seconds(fault: Data, value: str) -> None:
+    timeline = [{"at": "5s", **fault, "for": "30s"}]
+    during = {"node": "m3", "reachability": value, "from": "12s", "until": "20s"}
+
+    assert run(timeline, expect=[during, {"node": "m3", "reachability": "reachable"}]).passed
+    assert manager_status(run(timeline, duration="20s").history, "m3") == value.capitalize()
+
+
+@pytest.mark.parametrize("verb", FAULTS)
+@pytest.mark.parametrize("duration", ["11s", "12500ms", "14s"])
+def test_the_expectation_is_not_ahead_of_the_api_and_keeps_the_digest(verb: str, duration: str) -> None:
+    timeline = [{"at": "10s", verb: "m3"}]
+
+    result = run(timeline, duration=duration, expect=[{"node": "m3", "reachability": "reachable"}])
+
+    assert result.verdicts[0].passed == dict(result.cluster.nodes["m1"].raft.group.statuses())["m3"]
+    assert result.digest == run(timeline, duration=duration).digest
 
 
 def test_a_run_without_duration_waits_for_the_leader_to_connect_again() -> None:

@@ -88,6 +88,34 @@ def test_an_overlay_port_that_is_blocked_for_most_nodes_makes_a_service_unreacha
     assert not any("no outage" in line.text for line in service_lines(history))
 
 
+def on_workers(replicas: int, timeline: list[dict[str, Any]], duration: str) -> Scenario:
+    deploy = {"replicas": replicas, "placement": {"constraints": ["node.role == worker"]}}
+    services = {"db": {"image": "db:1", "ports": ["80:80"], "deploy": deploy}}
+    return Scenario(cluster={"managers": 1, "workers": 3}, services=services, timeline=timeline, duration=duration)
+
+
+@pytest.mark.parametrize("port", [4789, 7946])
+@pytest.mark.parametrize(("nodes", "is_down"), [("workers", False), ("nodes", True)])
+def test_a_service_is_unreachable_only_if_one_client_reaches_no_replica(port: int, nodes: str, is_down: bool) -> None:
+    scenario = on_workers(3, [{"at": "10s", "partition": nodes, "peers": nodes, "port": port}], "2m")
+
+    seen = swarmsim.run(scenario).history.unreachable["db"]
+
+    assert bool(seen.total_down) == is_down
+    assert seen.outages or port == 7946  # gossip can pass through the manager
+
+
+@pytest.mark.parametrize("blocked_port", [None, 4789, 7946])
+def test_a_starting_node_is_no_client_unless_it_is_blocked(blocked_port: int | None) -> None:
+    timeline: list[dict[str, Any]] = [{"at": "10s", "crash": "w1", "for": "20s"}]
+    if blocked_port:
+        timeline.append({"at": "20s", "partition": "w1", "port": blocked_port})
+
+    result = swarmsim.run(pinned("m1", SHORT_PARTITION, workers=1).but(timeline=timeline, duration="1m"))
+
+    assert bool(result.history.unreachable["db"].total_down) == bool(blocked_port)
+
+
 def test_a_route_that_never_returns_is_open_ended() -> None:
     history = swarmsim.run(pinned("w1", {"partition": "w1", "port": 7946}).but(duration="1m")).history
 

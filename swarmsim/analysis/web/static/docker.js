@@ -41,6 +41,8 @@ export function managerStatus(model, name, time) {
   if (name === leader) return "Leader";
   const node = model.nodes.find((candidate) => candidate.name === name);
   if (!node) return "Unreachable"; // a new member that has not reported its host name yet
+  const listed = model.ofKind("ManagersListed", time).at(-1);
+  if (listed) return model.field(listed, "peers").split(", ").includes(name) ? "Unreachable" : "Reachable";
   if (isFrozen(model, node, time - model.stall) && isFrozen(model, node, time)) return "Unreachable";
   const isListening = node.role.at(time) || node.emptyLog.at(time);
   return node.on.at(time) && isListening && !isCutOff(model, leader, name, time) ? "Reachable" : "Unreachable";

@@ -160,6 +160,8 @@ class RaftNodeState(Machine):
         """
         if id in self._disconnected or not self._out.can_send(self.group.host(id)):
             return False
+        if self.raw.role is LEADER and self._out.is_slow(self.group.host(id)):
+            return False
         if self._skipping_since is not None:
             return id not in self._absent
         if self.now < self._assumes_active_until:
