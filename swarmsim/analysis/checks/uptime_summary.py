@@ -20,7 +20,6 @@ from ..history.uptime import LEADER, Subject, Uptime, count_starts_without_data,
 
 #: Has parentheses, because a service may be named `leader`.
 LEADER_LABEL = "(leader)"
-SCOPE = "Only the failures that you gave are counted."
 #: The phases whose length depends on the service's own settings, which its cause does not show.
 _OWN_WAITS = (Reason.RESTART_DELAY, Reason.PULLING, Reason.NOT_LISTENING, Reason.NOT_HEALTHY)
 _WHOLE_RUN = Period(0, FOREVER)
