@@ -23,6 +23,7 @@ The JSON report has these keys:
   be too few. `difference` has its `down_per_year` and `outages_per_year` minus those of the first variant.
   `rare_outage` has the `length`, the `cause` and the command `again` of its worst outage in the dense runs.
   The variant has its number of `seeds`, and `too_short` says that `duration` is too short for its `mtbf`.
+  `assumptions` has a sentence for each assumption behind its uptimes.
 - With `--target`, a variant has `target`, with that `percent` and the `verdict`: `meets`, `misses` or `undecided`.
   `subject` is the entry point or service that decides, `reason` is empty if its interval does, and `seeds_needed` would
   decide it. The intervals of the means are then wider, and `runs_per_variant` is the most seeds that a variant has.
@@ -413,6 +414,7 @@ class SweepGrid:
                     name: self.uptime_data(ENTRY_POINT + name, n) for name in self.entry_point_uptimes
                 }
                 data.update(seeds=len(self.variants[n].states), too_short=self.variants[n].is_too_short)
+                data["assumptions"] = list(self.variants[n].assumptions)
                 if self.target:
                     data["target"] = {"percent": self.target.percent, **self.verdicts[self.variants[n]]._asdict()}
         return {"name": self.name, "runs_per_variant": len(self.seeds), "variants": to_json_data(variants)}

@@ -34,8 +34,10 @@ from .seed_loop import Progress, SeedLoop, Source
 from .target import losing_data
 from .uptime_report import basis
 
-#: A change gets only these first seeds if it alters, or if it leaves, at most this fraction of the downtime in each.
+#: A change gets no more than these first seeds if it alters no downtime by more than this fraction in any of them.
 FIRST_SEEDS, NO_EFFECT = 3, 0.02
+#: These are enough for a change that leaves less than that fraction of the downtime.
+FEWEST_SEEDS = 2
 #: A saving of more than this fraction of the downtime is worth naming, even if chance could explain it.
 SIZEABLE = 0.1
 #: The estimate of the time assumes this many variants, because finding the changes also takes a while.
@@ -131,7 +133,7 @@ class Ranking:
                 load = partial(_with_failures, fixed, self._mtbf, max(1, round(self._mttr * change.repair_factor)))
                 sources.append(Source(self._spec, load))
                 self.grid.variants.append(Variant((), partial(repeat_command, self._spec, ()), load()))
-            looks = sorted({min(FIRST_SEEDS, len(seeds)), len(seeds)})
+            looks = sorted({min(FEWEST_SEEDS, len(seeds)), min(FIRST_SEEDS, len(seeds)), len(seeds)})
             SeedLoop(self.grid, sources, {}, None, jobs, progress).run(seeds, looks, self._may_differ)
 
     def _ends_downtime(self, variant: Variant) -> bool:
@@ -154,6 +156,8 @@ class Ranking:
         grid, first = self.grid, self.grid.variants[0]
         if self._ends_downtime(variant):
             return False
+        if len(variant.states) < FIRST_SEEDS:
+            return True
         for name in grid.main_subjects:
             for run, base in zip(grid.downtimes(variant, name), grid.downtimes(first, name), strict=True):
                 if abs(run.total - base.total) > NO_EFFECT * base.total:
