@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from math import isfinite
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, Unused, unread
@@ -280,7 +280,7 @@ class Result:
         return self.runner(scenario.copy_with(compares=False), seed, gossip=False)
 
     @property
-    def state(self) -> Literal["PASS", "FAIL", "UNKNOWN"]:
+    def state(self) -> str:
         """FAIL if any verdict fails, else UNKNOWN if any is unknown, else PASS (docs/running.md#exit-codes)."""
         states = {str(v.state) for v in self.verdicts}
         if "FAIL" in states:

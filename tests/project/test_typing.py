@@ -31,7 +31,6 @@ MISTAKES = [
     'print(swarm.leader != "m1")',
     "swarm.store().taks",
     "result.digets",
-    'print(result.state == "fail")',
     'swarmsim.laod("shop")',
     'swarmsim.run("shop", components=[swarmsim.components.BinPack()])',
 ]
