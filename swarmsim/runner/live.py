@@ -44,7 +44,7 @@ from swarmsim.trace.events import FailuresEnded, RunEnded
 from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.world.cluster import Cluster, ClusterDescription
 from swarmsim.world.sim.clock import call_later, trigger
-from .description import describe, needs_gossip
+from .description import describe, needs_gossip, quorums_for_needs
 from .endless_loops import EndlessLoopDetector
 from .gc_tuning import infrequent_gc
 from .invariant_setup import is_observed, limits_of, observer_of
@@ -103,6 +103,7 @@ class Simulation:
         description = replace(description, gossip=gossip or description.records_members, **(overrides or {}))
         with infrequent_gc():
             self.cluster = self._create_cluster(description)
+            self.cluster.dependencies.quorums = quorums_for_needs(self.scenario)
         self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)
         manager_list = ManagerListRecorder(self.cluster)
         for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):

@@ -13,6 +13,8 @@ as that task came up, the need counts as met, but `RouteAssumed` keeps the verdi
 
 The state is derived from the trace, starting with the first container that has a need. Other runs have no overhead.
 
+A client that lists all members of a cluster needs only its quorum.
+
 A service that needs itself needs another of its replicas. A service of another stack is written with its full name,
 such as `data_db`. A service's own `needs` override those that `--depends-on-as-needs` derives.
 """
@@ -26,6 +28,7 @@ from typing import NamedTuple
 import simpy
 
 from swarmsim.api.behaviour import all_dependencies, dependency_cycles
+from swarmsim.trace.application import PathStep
 from swarmsim.trace.events import (
     AddressesDropped,
     AddressesLearned,
@@ -65,6 +68,8 @@ class Dependencies:
     ) -> None:
         self.env = env
         self.trace = trace
+        self.quorums: dict[str, PathStep] = {}  # member of a cluster -> all members, and how many are needed
+        self._missing: dict[str, set[str]] = {}  # task -> the needed services that do not answer it
         self._containers_on = containers_on  # node -> its containers, by task
         self._dependents: dict[str, dict[str, Program]] = {}  # needed service -> task -> its program
         self._providers: dict[str, _Provider] = {}  # by task
@@ -165,13 +170,23 @@ class Dependencies:
         self._notify(program, service, task, cause)
 
     def _notify(self, program: Program, service: str, answering: str, cause: int) -> None:
-        met = bool(answering) or service in self._finished
+        missing = self._missing.setdefault(program.container.task, set())
+        if answering or service in self._finished:
+            missing.discard(service)
+        else:
+            missing.add(service)
         if self._is_assumed(program, answering) and service not in self._finished:
             self._record_assumption(program, service, cause)
-        if met and program.has_problem(service):
-            program.recover(service, service, cause)
-        elif not met and not program.has_problem(service):
-            program.fail(service, service, dict(program.behaviour.needs)[service], cause)
+        needs, step = dict(program.behaviour.needs), self.quorums.get(service)
+        if step is None or program.container.service in step.services or not set(step.services).issubset(needs):
+            step = PathStep((service,))
+        has_enough = len(set(step.services) - missing) >= step.needed
+        for member in step.services:
+            met = has_enough or member not in missing
+            if met and program.has_problem(member):
+                program.recover(member, member, cause)
+            elif not met and not program.has_problem(member):
+                program.fail(member, member, needs[member], cause)
 
     def _record_assumption(self, program: Program, needed: str, cause: int) -> None:
         own = program.container.service
@@ -279,6 +294,7 @@ class Dependencies:
             self._schedule_recheck(e.service, recorded.seq)
         self._set_obstacle(recorded, "exited", True)
         del self._providers[e.task], self._obstacles[e.task]
+        self._missing.pop(e.task, None)
         for needed, dependents in self._dependents.items():
             dependents.pop(e.task, None)
             self._answering.get(needed, {}).pop(e.task, None)
