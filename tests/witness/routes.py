@@ -48,16 +48,20 @@ def add_routes(seen: Observed) -> None:
         clients.sort(key=faults.disturbed.__contains__)
         sample = seen.at(time)
         containers = [c._replace(reach=_reach(c, clients, faults, gossip, last_losing)) for c in sample.containers]
-        for index, container in enumerate(containers):
-            if container.reach is Reach.NO_ROUTE:
-                node, excused = container.node, starting - faults.gossip_blocked
-                others = [other for other in clients if other != node and other not in faults.cut_off]
-                missed_by = {other for other in others if _lacks_route(other, container, gossip, last_losing)}
-                later = [other for other in others if started_at[other] > container.started_at]
-                missed_by -= {other for other in later if (other, node) in excused}
-                missed_by |= {other for other in others if (node, other) in faults.blocked}
-                judges = frozenset(set(others) - faults.disturbed or others)
-                containers[index] = container._replace(missed_by=frozenset(missed_by), clients=judges)
+        judges: dict[str, set[str]] = {}  # by service
+        unanswered: dict[str, set[str]] = {}
+        for container in (c for c in containers if c.serving and c.reach is Reach.NO_ROUTE):
+            node, excused = container.node, starting - faults.gossip_blocked
+            others = set(clients) - {node} - faults.cut_off
+            missed_by = {other for other in others if _lacks_route(other, container, gossip, last_losing)}
+            later = [other for other in others if started_at[other] > container.started_at]
+            missed_by -= {other for other in later if (other, node) in excused}
+            missed_by |= {other for other in others if (node, other) in faults.blocked}
+            judges.setdefault(container.service, set()).update(others - faults.disturbed or others)
+            unanswered.setdefault(container.service, missed_by).intersection_update(missed_by)
+        answered = {service for service in judges if judges[service].isdisjoint(unanswered[service])}
+        if answered != seen.answered_anyway[max(seen.answered_anyway)]:
+            seen.answered_anyway[time] = answered
         sample = sample._replace(containers=containers)
         if not samples or sample != samples[-1]:
             times.append(time)

@@ -38,8 +38,6 @@ class Container(NamedTuple):
     is_on_ingress: bool  # the only network that the client is sure to be on
     started_at: int
     reach: Reach = Reach.ALL  # set after the run, by `routes.add_routes`
-    missed_by: frozenset[str] = frozenset()  # if it has no route: the nodes that do not reach it and are not starting
-    clients: frozenset[str] = frozenset()  # if it has no route: the nodes from which it is judged
 
 
 class Exit(NamedTuple):
@@ -125,6 +123,8 @@ class Observed:
     gossip: dict[int, dict[str, Gossip]] = field(default_factory=dict)  # by the time of a change, and by node
     off: dict[int, set[str]] = field(default_factory=dict)  # the nodes that are off or frozen, by the time of a change
     old_addresses: list[tuple[int, set[str]]] = field(default_factory=list)  # each change of who advertises one
+    #: By the time of a change: the services of which each client reaches a container that has no route from another.
+    answered_anyway: dict[int, set[str]] = field(default_factory=lambda: {0: set()})
     steady: int | None = None
     gave_up: list[int] = field(default_factory=list)  # when the runner stopped waiting for `when` conditions
     end: int = 0  # the last microsecond of the run

@@ -64,7 +64,7 @@ def censuses(service: str, seen: Observed, routed: bool = False) -> list[Census]
     nodes: frozenset[str] = frozenset()
     ever: frozenset[str] = frozenset()
     overdue = {exit.overdue_at for exit in seen.exits if exit.finished and exit.overdue_at}
-    for time in sorted(time for time in {0, *seen.times, *overdue} if time <= seen.end):
+    for time in sorted(time for time in {0, *seen.times, *overdue, *seen.answered_anyway} if time <= seen.end):
         sample = seen.at(time)
         for task in _tasks(service, sample):
             if task.id not in known or newest[replica_of(task)].id == task.id:
@@ -87,9 +87,8 @@ def censuses(service: str, seen: Observed, routed: bool = False) -> list[Census]
             up = up & nodes if nodes else up
         working = {container.task for container in containers} | {exit.task for exit in finished.values()}
         answering = [container for container in containers if container.reach is not Reach.NO_ROUTE]
-        clients = {client for container in containers for client in container.clients}
-        unanswered = [client for client in clients if all(client in container.missed_by for container in containers)]
-        answers = bool(up or answering or (containers and not unanswered))
+        answered_anyway = seen.answered_anyway[max(since for since in seen.answered_anyway if since <= time)]
+        answers = bool(up or answering) or service in answered_anyway
         results.append(Census(time, desired, frozenset(up), frozenset(working), answers, nodes))
     return results
 
