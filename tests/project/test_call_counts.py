@@ -48,7 +48,7 @@ def shrunk_failure() -> None:
 CALLS = {
     worker_crash: 66_380,
     stack_loses_its_leader: 131_674,
-    generated_runs: 559_835,
+    generated_runs: 550_540,
     shrunk_failure: 527_635,
 }
 
