@@ -11,9 +11,12 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.history import History
 from swarmsim.analysis.history.step_function import Period, subtract_periods
 from swarmsim.analysis.history.uptime import down_periods
 from swarmsim.api.messages import ListManagers
+from swarmsim.api.states import TaskState
+from swarmsim.trace.events import AddressesDropped, AddressesLearned, FaultStarted
 from tests.advice.survive.conftest import skip_fixes
 from tests.support import nightly
 from tests.support.command import Command
@@ -65,7 +68,23 @@ def test_a_port_lacks_no_route_while_all_clients_get_every_answer(seed: int) -> 
     for client in history.clients:
         for since, until in client.unanswered:
             unexplained = subtract_periods(unexplained, [Period(since, until)])
-    assert all(period.length < SECOND for period in unexplained)  # a shorter one can fall between two requests
+    for period in unexplained:
+        if period.length >= SECOND:  # a shorter one can fall between two requests
+            assert lacks_every_way_back(history, period.since + period.length // 2), period
+
+
+def lacks_every_way_back(history: History, at: int) -> bool:
+    """The one exception: every node of web has dropped one client's address. Requests ignore the answer's route."""
+    is_dropped = {}
+    for recorded in history.trace.of(AddressesDropped, AddressesLearned):
+        if recorded.at <= at:
+            is_dropped[recorded.event.node, recorded.event.peer] = isinstance(recorded.event, AddressesDropped)
+    tasks = [task for task in history.tasks.by_id.values() if task.last.service == "web"]
+    hosts = [task.last.node for task in tasks if task.container.at(at) and task.at(at).desired is TaskState.RUNNING]
+    faults = [action for action in history.entries.actions if action.is_active_in(Period(at, at + 1))]
+    cut_off = [node for fault in faults if isinstance(fault.event, FaultStarted) for node in fault.event.nodes]
+    clients = [name for name, node in history.nodes.by_name.items() if node.on.at(at) and name not in cut_off]
+    return any(all(is_dropped.get((host, client)) for host in hosts) for client in clients)
 
 
 @pytest.mark.parametrize("seed", CASES)
