@@ -85,9 +85,7 @@ SYNONYMS = (
     Synonym("always: true", {"from": "steady"}),
     Synonym("never", {"running": "1..", "from": "steady"}, "state what must always hold, with `from` and `until`"),
     Synonym("downtime, max_downtime, down", {"uptime": "100%"}, "`uptime` is a share of the run, not a duration"),
-    Synonym(
-        "eventually, sometime", {"reached_within": "30s"}, "if it must then last, write `within`"
-    ),
+    Synonym("eventually, sometime", {"reached_within": "30s"}, "if it must then last, write `within`"),
     Synonym("recovered_within, recovers_within", {"restored_within": ...}),
     Synonym("restored, recovered, recovery", {"restored_within": "30s"}, "it limits the length of every outage"),
     Synonym("reachable", {"reachable_within": "30s"}, "it limits how long clients get no answer from a replica"),
