@@ -35,6 +35,7 @@ class Action(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
     verb: ClassVar[str]  # the key that names the action in a scenario file, such as `crash`
+    example: ClassVar[str]  # the keys of a timeline entry, without `at`, for the reference
     #: What it does in a few plain words, for the playground and the reference. Without it, they show the verb.
     title: ClassVar[str] = ""
     #: There is no default, because a wrong value would loosen the checks or make them fail a correct swarm.

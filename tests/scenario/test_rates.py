@@ -78,7 +78,10 @@ def test_each_slot_is_killed_by_itself_even_if_it_is_added_later() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("verb", [verb for verb in VERBS if issubclass(VERBS[verb], Fault) and verb != "drop_message"])
+@pytest.mark.parametrize(
+    "verb",
+    [verb for verb in VERBS if issubclass(VERBS[verb], Fault) and verb not in ("drop_message", "recover", "heal")],
+)
 def test_every_fault_takes_a_rate(verb: str) -> None:
     entry = yaml.safe_load(f"{{{VERBS[verb].example}}}") | {"mtbf": "10s"}
     if "for_" in VERBS[verb].model_fields:

@@ -170,9 +170,8 @@ class _Offers:
         elif part[:1] == ("timeline",) and "do" in keys:
             example = "- {at: 10s, for_each: nodes, do: [{when: {node: each, state: ready}, crash: each, for: 1m}]}"
         elif part[:1] == ("timeline",):
-            action: Any = VERBS[_likely_verb(keys)]
             start = "when: {node: w1, state: down}" if "when" in keys else "at: 10s"
-            example = f"- {{{start}, {action.example}}}"
+            example = f"- {{{start}, {VERBS[_likely_verb(keys)].example}}}"
         elif part[:1] == ("expect",):
             example = _EXAMPLES.get(subject_of(keys)) or _EXAMPLES["service" if known.services else "leader"]
         else:

@@ -103,7 +103,6 @@ class Fault(action.Action):
     it, and a packet arrives only if no fault drops it.
     """
 
-    example: ClassVar[str]  # the keys of a timeline entry, without `at`, for the reference
     includes_internal_links: ClassVar[bool] = False  # the links between the target nodes are affected too
     #: True if gossip has no side effects under this fault, so that `swarmsim test` can skip gossip. False for a fault
     #: that draws a random number for each packet, or that puts all packets of a host into one queue.

@@ -203,7 +203,6 @@ class Step(action.Action):
     """
 
     docker_command: ClassVar[str] = ""  # the command that the step stands for, if there is one
-    example: ClassVar[str]  # the keys of a timeline entry, without `at`, for the reference
     starts_updates: ClassVar[bool] = False  # the step can start a rolling update
     takes_via: ClassVar[bool] = True  # the step goes through a manager
 
