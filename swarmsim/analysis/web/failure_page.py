@@ -28,6 +28,8 @@ def with_lab_sentences(data: Json) -> Json:
     sentences = _RAFT_SENTENCES if data["raft"] else _SWARM_SENTENCES
     for kind in data["events"]["kinds"]:
         kind[1] = sentences.get(kind[0], kind[1])
+    for row in data.get("story", ()):
+        row[2] = "client" if row[2] == "operator" else row[2]  # the row's actor
     return data
 
 

@@ -235,11 +235,11 @@ def test_late_restart_is_not_reported_as_a_permanent_outage(survive: Survive) ->
     out = survive({"dump": {"deploy": {"restart_policy": {"delay": "25m"}}}}, "--failure off")
 
     assert out.code == 0
-    assert 1500 < float(out.findings["restart-delay", "dump"]["effect"].split()[1]) < 1600
+    assert out.findings["restart-delay", "dump"]["effect"].split()[1:3] == ["25", "min"]
 
 
 def test_the_hint_names_the_variable_for_which_the_file_is_refused(run: Run) -> None:
-    error = run({"web": {"image": "${HOST}/web:${RELEASE:?which one}"}})
+    error = run({"web": {"image": "${HOST}/web:${RELEASE:?which one}"}}, "--strict")
 
     assert "--env RELEASE=" in error
     assert "--env HOST=" not in error
