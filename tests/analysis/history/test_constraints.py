@@ -97,7 +97,9 @@ def test_the_new_constraint_is_named_while_the_old_task_still_runs() -> None:
 def test_the_timeline_names_a_constraint_that_is_met_again_later() -> None:
     result = run([SSD], [{"drain": "w1"}, {"activate": "w1"}])
 
-    assert f"the constraint `{SSD}` matches only w1, which is drained" in story(result)
+    assert f"the constraint `{SSD}` matches only w1, which is drained" in " ".join(
+        story(result).replace("│", "").split()
+    )
     assert reason(result) == ""
 
 
