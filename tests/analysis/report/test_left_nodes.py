@@ -23,7 +23,7 @@ def report(command: Command, *steps: dict[str, Any], managers: int = 1) -> str:
 
 
 def leaderless(text: str) -> str:
-    return text.partition("had no working leader")[2].partition("=")[0]
+    return text.rpartition("had no working leader")[2].partition("=")[0]
 
 
 @pytest.mark.parametrize("verb", ["crash", "stop_engine", "freeze", "partition"])
