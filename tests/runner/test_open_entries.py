@@ -21,6 +21,7 @@ class Entry:
     when: object = None
     fired: bool = False
     over: bool = False
+    has_end: bool = True
 
 
 def time_ref(anchor: str | None) -> TimeRef:
