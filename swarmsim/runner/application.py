@@ -2,23 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import chain
 
 from swarmsim.analysis.checks.result import RunResult
 from swarmsim.analysis.history.long_runs import is_long
 from swarmsim.analysis.report.lost_data import starts_without_data
+from swarmsim.api.specs import PublishMode, ServiceSpec
+from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.language.selectors import TaskSelector, flatten
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.variables import Variables
-from swarmsim.scenario.workload.entry_points import RequestPaths, with_unique_names
+from swarmsim.scenario.workload.entry_points import RequestPaths, addresses_in, rules_in, settings_of, with_unique_names
 from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.trace.application import Application, PathStep, RequestPath, addresses_of
+from swarmsim.trace.events import ServiceChanged
 from .description import uptime_counts_routes, versions
 
+WrittenSpecs = Mapping[ServiceChanged, tuple[str, ServiceSpec]]
 
-def describe_application(result: RunResult) -> Application:
+
+def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
     """If several stack files define a service, it has the dependencies of the last one."""
     scenario, services = result.scenario, result.history.services.by_name
     counts_routes = uptime_counts_routes(scenario)
@@ -36,10 +43,8 @@ def describe_application(result: RunResult) -> Application:
                 quorums[name] = size, group.members_needed(size)
         for path in known.with_plain_names():
             earlier = entry_points.get((path.name, path.service), path)
-            entry_points[path.name, path.service] = path._replace(
-                ports=tuple(dict.fromkeys(earlier.ports + path.ports)),
-                host_ports=tuple(dict.fromkeys(earlier.host_ports + path.host_ports)),
-            )
+            ports_so_far = tuple(dict.fromkeys(earlier.ports + path.ports))
+            entry_points[path.name, path.service] = path._replace(ports=ports_so_far)
         stores += [known.step(roles(version)[name].group or (name,)) for name in known.unnamed_stores]
 
     # A command can publish a port that no file has.
@@ -64,17 +69,36 @@ def describe_application(result: RunResult) -> Application:
         on_all_replicas=tuple(dict.fromkeys(_name(entry) for entry in scenario.timeline if _hits_all_replicas(entry))),
         stand_ins=tuple(Variables(scenario.file, options).decisive()) if options.stand_in_env else (),
         unsafe_data=dict(_unsafe_data(scenario)) if is_long(result.history) else {},
+        addresses=_addresses(result, specs, entry_points.values()),
     )
+
+
+def _addresses(
+    result: RunResult, specs: WrittenSpecs, entry_points: Iterable[RequestPath]
+) -> dict[str, list[tuple[Micros, list[str]]]]:
+    """Return `Application.addresses`. It has only those of the entry points, because other labels may be secret."""
+    known = {address for path in entry_points for address in (*path.ports, *path.addresses)}
+    masks = [(version.stack, VariableMask.of(version, in_every_key=True)) for version in versions(result.scenario)]
+    by_service: dict[str, list[tuple[Micros, list[str]]]] = {}
+    for write in result.trace.of(ServiceChanged):
+        _, spec = specs[write.event]
+        on_host = (port for port in spec.ports if port.publish_mode is PublishMode.HOST)
+        ports = [*write.event.ports, *(f"{p.published_port}->{p.target_port}/{p.protocol}" for p in on_host)]
+        found = {address for port in ports for address in addresses_of(spec.name, port)}
+        for rule in chain.from_iterable(rules_in(settings_of(spec)).values()):
+            for stack, mask in masks:
+                found.update(host + path for host, path in addresses_in(mask.apply(rule)))
+                found.add(stack.short_name(spec.name))  # stands for a route without a host or path
+        by_service.setdefault(spec.name, []).append((write.at, sorted(found & known)))
+    return by_service
 
 
 def _unsafe_data(scenario: Scenario) -> Iterator[tuple[str, str]]:
     from swarmsim.scenario.workload.data_safety import unsafe_data
 
-    for version in versions(scenario):
-        full_names = {version.stack.short_name(name): name for name in version.services}
-        for harm in unsafe_data(version):
-            if harm.cause is not Cause.EMPTY_VOLUME:  # the run itself shows the starts without data
-                yield full_names[harm.service], harm.text
+    for harm, name in unsafe_data(scenario).items():
+        if harm.cause is not Cause.EMPTY_VOLUME:  # the run itself shows the starts without data
+            yield name, harm.text
 
 
 def _name(entry: TimelineEntry) -> str:

@@ -95,7 +95,7 @@ class Result:
     def _describe_application(self) -> Application:
         from .application import describe_application
 
-        return describe_application(self)
+        return describe_application(self, self.cluster.store_recorder.written_specs)
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:

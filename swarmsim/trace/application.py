@@ -30,7 +30,6 @@ class RequestPath(NamedTuple):
     has_outside_proxy: bool = False  # the proxy is not part of the stack, and is assumed to be up
     route: str = ""  # the host and path at which a proxy forwards to the service; "" for a published port
     ports: tuple[str, ...] = ()  # those at which clients reach the first step, as in `addresses_of`
-    host_ports: tuple[str, ...] = ()  # those of `ports` with `mode: host`
 
     @property
     def addresses(self) -> tuple[str, ...]:
@@ -69,6 +68,8 @@ class Application(NamedTuple):
     jobs: tuple[str, ...] = ()  # the services that have the role of a job, and so need not stay up
     stand_ins: tuple[str, ...] = ()  # the unset variables whose stand-in values decide what runs, or where
     unsafe_data: Mapping[str, str] = {}  # of a long run, by service: a clause such as `db splits its data`
+    #: By service: each time at which its spec was written, with the entry points' ports and routes that the spec has.
+    addresses: Mapping[str, list[tuple[Micros, list[str]]]] = {}
 
     def with_unnamed_stores(self, path: RequestPath) -> RequestPath:
         return path._replace(steps=(*path.steps, *self.unnamed_stores))

@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 from pydantic import TypeAdapter
 
+from swarmsim.advice.impact.quorums import quorums
+from swarmsim.advice.impact.services import impacts
 from swarmsim.analysis.checks.uptime_summary import assumptions
 from swarmsim.analysis.report.page import report_lines
 from swarmsim.analysis.report.uptimes import uptime_lines
@@ -27,6 +29,11 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def write(file: str, services: Data) -> None:
     Path(file).write_text(json.dumps({"services": {name: {"image": "app:1"} | own for name, own in services.items()}}))
+
+
+def routed(*hosts: str, enable: str = "true") -> Data:
+    rule = " || ".join(f"Host(`{host}.example.com`)" for host in hosts)
+    return {"deploy": {"labels": {"traefik.http.routers.web.rule": rule, "traefik.enable": enable}}}
 
 
 def scale(service: str, at: str, replicas: int) -> Data:
@@ -58,9 +65,16 @@ def test_an_entry_point_that_was_closed_before_the_period_fails() -> None:
         pytest.param(PORT, {"web": {"ports": ["80:8000", "443:443"]}}, "PASS", id="one more"),
         pytest.param(PORT, {"web": HOST_PORT}, "PASS", id="another mode"),
         pytest.param(HOST_PORT, {"web": {}, "next": HOST_PORT}, "PASS", id="taken over"),
+        pytest.param(HOST_PORT, {"web": {"ports": [HOST_PORT["ports"][0] | {"published": 81}]}}, "FAIL", id="host 81"),
+        pytest.param(routed("a"), {"web": {}}, "FAIL", id="no label"),
+        pytest.param(routed("a"), {"web": routed("a", enable="false")}, "FAIL", id="a disabled route"),
+        pytest.param(routed("a"), {"web": routed("b")}, "FAIL", id="another host"),
+        pytest.param(routed("a"), {"web": routed("b", "a")}, "PASS", id="one more host"),
+        pytest.param(routed("a"), {"web": {}, "next": routed("a")}, "PASS", id="a route taken over"),
+        pytest.param(routed("a"), {"web": {}, "next": routed("b", "a")}, "PASS", id="taken over as a second host"),
     ],
 )
-def test_a_port_is_down_while_no_service_publishes_it(before: Data, after: Data, state: str, command: Command) -> None:
+def test_an_address_is_down_while_no_service_has_it(before: Data, after: Data, state: str, command: Command) -> None:
     write("old.yml", {"web": before})
     write("new.yml", after)
 
@@ -77,7 +91,19 @@ def test_a_quorum_follows_the_current_size(before: int, after: int, lost: int, s
     etcd = ETCD | PORT | {"deploy": {"replicas": before, "restart_policy": {"delay": "2h"}}}
     kills = [{"at": f"2h{n}m", "kill": "one of etcd"} for n in range(lost)]
 
-    assert run({"etcd": etcd}, scale("etcd", "1h", after), *kills, expect=ALL).verdicts[0].state == state
+    result = run({"etcd": etcd}, scale("etcd", "1h", after), *kills, expect=ALL)
+
+    assert result.verdicts[0].state == state
+    assert bool(quorums(result, impacts(result.history))["etcd"].down) == (state == "FAIL")
+
+
+@pytest.mark.parametrize(("node", "uptime"), [("w1", 100), ("w2", 91.66)])
+def test_a_member_that_is_scaled_to_zero_is_missing_from_the_quorum(node: str, uptime: float) -> None:
+    result = run(CLUSTERED, scale("etcd1", "30m", 0), crash(node), workers=3)
+
+    assert result.entry_point_uptime["port 80"] == pytest.approx(uptime, abs=0.1)
+    in_sweep, *_ = read_downtimes(result, ["web"]).values()
+    assert all(cause.startswith("crash") for cause in in_sweep.causes)
 
 
 @pytest.mark.parametrize(

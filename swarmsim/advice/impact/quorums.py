@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.paths import member_down_periods, overlaps
+from swarmsim.analysis.history.paths import path_down, replicas_without_quorum
+from swarmsim.analysis.history.step_function import merge_periods
 from swarmsim.runner.result import Result
-from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
+from swarmsim.scenario.workload.roles import MemberGroup, roles
+from swarmsim.trace.application import PathStep
 from .services import Impact
 
 
-def without_quorum(history: History, group: MemberGroup, size: int, impacts: Mapping[str, Impact]) -> Impact:
-    """Return the longest time in which fewer of the group's `size` members were up than it needs."""
-    per_service = size if len(group) == 1 else 1  # the members are the replicas of one service, or one service each
-    if isinstance(group, FailoverGroup):
-        per_service, size = 1, len(group)
-    too_many = size - group.members_needed(size) + 1
-    missing = [period for name in group for period in member_down_periods(history, name, per_service)]
-    lost = overlaps(missing, too_many)
+def quorum_impact(history: History, group: MemberGroup, impacts: Mapping[str, Impact]) -> Impact:
+    """Return the longest time in which fewer of the group's members were up than it needed."""
+    step = PathStep(group, group.members_needed(len(group)))
+    lost = path_down([step], lambda name: history.downtime[name].down_periods)
+    if len(group) == 1:  # the members are the replicas of one service
+        largest_quorum = group.members_needed(max(history.services.by_name[group[0]].desired.values))
+        lost = merge_periods([*lost, *replicas_without_quorum(history, group[0], largest_quorum)])
     if not lost:
         return Impact()
     forever = lost[-1].until >= history.end and any(not impacts.get(name, Impact()).recovers for name in group)
@@ -32,7 +32,9 @@ def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
     by_service = {}
     for name, role in roles(result.scenario).items():
         if len(role.group) == 1 and name in impacts:
-            facts = ServiceFacts(result.scenario, name)
-            size = facts.replicas or len(facts.eligible)
-            by_service[name] = without_quorum(result.history, role.group, size, impacts)
+            by_service[name] = quorum_impact(result.history, role.group, impacts)
     return by_service
+
+
+def without_quorum(history: History, group: MemberGroup, size: int, impacts: Mapping[str, Impact]) -> Impact:
+    return quorum_impact(history, group, impacts)

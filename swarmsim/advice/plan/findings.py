@@ -195,13 +195,18 @@ def _shrunk_clusters(plan: Plan) -> Iterator[Finding]:
         after = sum(ServiceFacts(plan.after if is_changed[name] else plan.before, name).size for name in kept)
         needed, names = group.members_needed(before), join_and([*map(plan.short_name, group)], 6)
         replaced = [name for name in kept if actions[name] is Action.REPLACED and ServiceFacts(plan.after, name).size]
+        lowest = after - len(replaced)
+        if len(group) == 1:
+            impacts = (rollout.impacts.get(group[0]) for rollout in plan.rollouts if group not in rollout.quorums)
+            lowest = min((impact.lowest for impact in impacts if impact and impact.degraded), default=after)
         if 0 < after < needed:
             message = f"only {after} of the {before} members of {names} remain"
             why = "The cluster still counts the members that are gone, so it has no quorum."
             fix = "Take one member at a time out of the cluster with its own tools, and then out of the file."
             quotes = [quote(plan, name, "deploy.replicas") for name in kept if is_changed[name]]
-        elif len(group) > 1 and after < before and replaced and after - len(replaced) < needed:
-            message = f"{names} lose their quorum while {join_and([*map(plan.short_name, replaced)])} restarts"
+        elif after < before and replaced and lowest < needed:
+            members = names if len(group) > 1 else f"the members of {names}"
+            message = f"{members} lose their quorum while {join_and([*map(plan.short_name, replaced)])} restarts"
             why = "The deploy also takes members away, and the cluster still counts them."
             fix = "Remove a member and restart another in separate deploys."
             quotes = [quote(plan, replaced[0])]

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, NamedTuple
 
-from swarmsim.advice.impact.quorums import without_quorum
+from swarmsim.advice.impact.quorums import quorum_impact
 from swarmsim.advice.impact.request_counts import ClientPath, RequestCount, count_requests
 from swarmsim.advice.impact.services import Impact, impacts
 from swarmsim.analysis.history import History, StepFunction, View
@@ -88,7 +88,7 @@ class Setup:
     running: Specs
     new: Specs
     prune: bool
-    groups: Mapping[MemberGroup, int]  # the services of each clustered application -> its number of members
+    groups: Sequence[MemberGroup]  # the services of each clustered application
     one_offs: tuple[str, ...] = ()  # the services whose tasks are meant to end
     first: tuple[str, ...] = ()  # the services that are deployed before the others with every seed
     #: By service, the times that are given or measured. The first seed gets their longest values, so that no limit is
@@ -313,7 +313,7 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
     rollout = deploy.with_end_states(rollout)
     rollout = deploy.with_data_risks(rollout)
 
-    quorums = {group: without_quorum(history, group, size, rollout.impacts) for group, size in setup.groups.items()}
+    quorums = {group: quorum_impact(history, group, rollout.impacts) for group in setup.groups}
     rollout = replace(rollout, quorums={group: impact for group, impact in quorums.items() if impact})
     paths: dict[tuple[str, str], ClientPath] = {(c.request, c.from_ or ""): c.path for c in setup.requests}
     return replace(rollout, requests=tuple(count_requests(history, paths, rollout.seen(with_new_services=True), {})))

@@ -15,7 +15,6 @@ from swarmsim.scenario.options.overrides import request_entry
 from swarmsim.scenario.steps.proxy import forwarding
 from swarmsim.scenario.steps.request import parse_rate
 from swarmsim.scenario.workload.entry_points import RequestPaths
-from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import MemberGroup, roles
 from .changes import Action
 from .comparison import Comparison
@@ -146,11 +145,7 @@ def _running_spec(plan: Comparison, name: str) -> ServiceSpec:
     return spec.with_container(behaviour=behaviour)
 
 
-def _groups(plan: Comparison) -> dict[MemberGroup, int]:
-    """Return the running members of each clustered application, with their number."""
-    groups = {}
-    for name, role in roles(plan.before).items():
-        if role.group and name in plan.sent and all(member in plan.sent for member in role.group):
-            members = [ServiceFacts(plan.before, member) for member in role.group]
-            groups[role.group] = sum(member.replicas or len(member.eligible) for member in members)
-    return groups
+def _groups(plan: Comparison) -> list[MemberGroup]:
+    """Return the running members of each clustered application."""
+    groups = dict.fromkeys(role.group for role in roles(plan.before).values() if role.group)
+    return [group for group in groups if all(member in plan.sent for member in group)]

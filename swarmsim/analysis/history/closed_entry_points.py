@@ -1,17 +1,16 @@
-"""Finds when an entry point was *closed*: its port was unpublished, or a service on its path was turned off.
+"""Finds when an entry point was *closed*: its port or route was removed, or a service on its path was turned off.
 
 That is no outage of any service, but users get no answer. An address is not closed before it first opens, or while
-another entry point has taken it over. The trace has no numbers for ports in host mode, so they count as published while
-their service has any such port.
+another entry point has taken it over.
 """
 
 from __future__ import annotations
 
-from functools import partial
+from collections.abc import Sequence
 
-from swarmsim.trace.application import RequestPath, addresses_of
+from swarmsim.trace.application import PathStep, RequestPath
 from . import History
-from .paths import path_down
+from .paths import overlaps, path_down, service_down
 from .reasons import View
 from .step_function import Period, StepFunction, merge_periods, subtract_periods
 
@@ -20,23 +19,32 @@ def closed_periods(history: History, path: RequestPath) -> list[Period]:
     closed: list[Period] = []
     for address in path.addresses:
         if periods := _open_periods(history, path, address):
-            since_opening = Period(periods[0].since, history.end)
+            gaps = list(subtract_periods([Period(periods[0].since, history.end)], periods))
             for other in history.application.entry_points:
-                if other.name != path.name and address in other.addresses:
-                    periods += _open_periods(history, other, address)
-            closed += subtract_periods([since_opening], merge_periods(periods))
+                if gaps and (address in other.addresses or (path.route and other.route)):
+                    gaps = list(subtract_periods(gaps, _open_periods(history, other, address)))
+            closed += gaps
     return merge_periods(closed)
 
 
 def _open_periods(history: History, path: RequestPath, address: str) -> list[Period]:
-    closed = [*_without_replicas(history, path.service), *path_down(path.steps, partial(_turned_off, history))]
-    if path.ports:
-        ports = set(path.ports) if path.route else {address}  # any port of its proxy may serve a route
-        closed += path_down(path.steps[:1], partial(_unpublished, history, path, ports))
+    closed = [*_without_replicas(history, path.service), *_without_addresses(history, path.service, [address])]
+    for step in path.steps:
+        closed += history.derived(_step_closed, path, step)
     return list(subtract_periods([Period(0, history.end)], merge_periods(closed)))
 
 
-def _turned_off(history: History, name: str) -> list[Period]:
+def _step_closed(history: History, path: RequestPath, step: PathStep) -> list[Period]:
+    """Return the periods in which one of the step's services was turned off, and too few of the others were up."""
+    off = {name: turned_off(history, name) for name in step.services}
+    if path.ports and step == path.steps[0]:  # any port of a proxy may serve a route
+        for name in step.services:
+            off[name] += _without_addresses(history, name, path.ports)
+    lost = path_down([step], lambda name: merge_periods(off[name] + service_down(history, name, path.needs_routes)))
+    return overlaps([*lost, *merge_periods(period for periods in off.values() for period in periods)], 2)
+
+
+def turned_off(history: History, name: str) -> list[Period]:
     if name in history.application.jobs:
         return []
     return [period for period in _without_replicas(history, name) if period.since > 0]
@@ -54,12 +62,9 @@ def _without_replicas(history: History, name: str) -> list[Period]:
     return merge_periods(periods)
 
 
-def _unpublished(history: History, path: RequestPath, ports: set[str], name: str) -> list[Period]:
-    """Return the periods in which the service published none of the ports."""
-    published, service = StepFunction(False), history.services.by_name.get(name)
-    for write in service.events if service else ():
-        addresses = [address for port in write.event.ports for address in addresses_of(name, port)]
-        if write.event.has_host_port:
-            addresses += path.host_ports or path.ports  # if no file has one, a command has changed the mode
-        published.put(write.at, not ports.isdisjoint(addresses))
+def _without_addresses(history: History, name: str, wanted: Sequence[str]) -> list[Period]:
+    """Return the periods in which the service's spec had none of these ports or routes."""
+    published = StepFunction(False)
+    for at, addresses in history.application.addresses.get(name, ()):
+        published.put(at, any(address in addresses for address in wanted))
     return [Period(since, until) for since, until, is_open in published.spans(0, history.end) if not is_open]

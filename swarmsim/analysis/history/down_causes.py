@@ -30,7 +30,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.application import RequestPath
 from swarmsim.trace.events import ContainerFailing
 from . import History
-from .closed_entry_points import closed_periods
+from .closed_entry_points import closed_periods, turned_off
 from .downtime import MIN_UPTIME
 from .first_causes import DEPENDENCY_DOWN, ON_ONE_NODE, SINGLE_REPLICA, DownCause, entry_name, first_cause
 from .leaderless import faults_behind
@@ -39,7 +39,7 @@ from .node_faults import NodeFaults
 from .outage_causes import entry_of_loss
 from .paths import overlaps, path_down, service_down
 from .reasons import Reason, Status, View
-from .step_function import Period, StepFunction, clip_periods, period_at, subtract_periods
+from .step_function import Period, StepFunction, clip_periods, merge_periods, period_at, subtract_periods
 from .uptime import LEADER, Subject, down_periods
 
 Part = tuple[Period, DownCause]
@@ -181,7 +181,7 @@ def _path_causes(history: History, path: RequestPath) -> Causes:
     unexplained = list(down_periods(history, path))
     down = {name: service_down(history, name, path.needs_routes) for name in path.services}
     for step in reversed(path.steps):
-        step_down = path_down([step], down.__getitem__)
+        step_down = path_down([step], lambda name: merge_periods(down[name] + turned_off(history, name)))
         for name in step.services:
             own = overlaps([*unexplained, *step_down, *down[name]], 3)
             parts += _service_parts(history, name, own) if own else []

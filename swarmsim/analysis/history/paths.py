@@ -29,16 +29,19 @@ def service_down(history: History, name: str, needs_routes: bool) -> list[Period
         return []
     periods = list(history.downtime[name].down_periods)
     if name in history.application.quorums:
-        periods += _without_quorum(history, name)
+        _, largest_quorum = history.application.quorums[name]
+        periods += replicas_without_quorum(history, name, largest_quorum)
     if needs_routes:
         periods += history.unreachable[name].down_periods
     return merge_periods(periods)
 
 
-def _without_quorum(history: History, name: str) -> Iterator[Period]:
-    """Yield the periods in which too few replicas were up for the size that their cluster had at that time."""
+def replicas_without_quorum(history: History, name: str, largest_quorum: int) -> Iterator[Period]:
+    """Yield the periods in which too few replicas were up for the size that their cluster had at that time.
+
+    `largest_quorum` is 1 for a primary with standbys.
+    """
     service, available = history.services.by_name[name], history.replicas.of(name).counts[View.AVAILABLE]
-    _, largest_quorum = history.application.quorums[name]  # 1 for a primary with standbys
     for outage in history.downtime[name].outages:
         for since, until, (count, size) in joint_spans(outage.since, outage.until, available, service.desired):
             if service.mode == "global":  # a member whose node is gone still has a vote
@@ -58,15 +61,3 @@ def overlaps(periods: Iterable[Period], count: int) -> list[Period]:
         elif is_end and open_now == count - 1 and at > since:
             intervals.append(Period(since, at))
     return intervals
-
-
-def member_down_periods(history: History, service: str, size: int) -> Iterator[Period]:
-    """Yield each period of downtime once for every member that was down in it."""
-    downtime = history.downtime[service]
-    if size == 1:
-        yield from downtime.down_periods
-        return
-    available = history.replicas.of(service).counts[View.AVAILABLE]
-    for outage in downtime.outages:
-        for since, until, count in available.spans(outage.since, outage.until):
-            yield from [Period(since, until)] * (size - count)

@@ -141,7 +141,6 @@ class RequestPaths:
             guessed=tuple(step for step in self.guessed(entry.service) if step != front),
             needs_routes=uses_overlay or any(self.may_be_apart(name, rest) for name in front.services),
             ports=tuple(modes),
-            host_ports=tuple(address for address, mode in modes.items() if mode is PublishMode.HOST),
         )
 
 

@@ -293,3 +293,14 @@ def test_an_accepted_loss_of_quorum_still_counts_against_the_limit(
     planned = plan({"kv": kv}, {"kv": kv | {"image": "kv:2"}}, "--managers 1 --workers 0 --max-downtime 1s")
 
     assert planned.rules() == errors
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "keys", "is_lost"),
+    [(5, 3, RESTART, True), (5, 3, {}, False), (5, 4, RESTART, False), (1, 3, {}, False), (3, 5, RESTART, False)],
+)
+def test_a_resized_cluster_needs_a_majority_of_its_old_members(
+    plan: PlanChange, before: int, after: int, keys: dict[str, Any], is_lost: bool
+) -> None:
+    old, new = ({"x-sim": {"role": "member"}, "deploy": {"replicas": size}} for size in (before, after))
+    assert ("cluster-down" in plan({"kv": old}, {"kv": new | keys}, THREE_NODES).rules()) == is_lost
