@@ -84,12 +84,12 @@ def _addresses(
         _, spec = specs[write.event]
         on_host = (port for port in spec.ports if port.publish_mode is PublishMode.HOST)
         ports = [*write.event.ports, *(f"{p.published_port}->{p.target_port}/{p.protocol}" for p in on_host)]
-        found = {address for port in ports for address in addresses_of(spec.name, port)}
+        addresses = {address for port in ports for address in addresses_of(spec.name, port)}
         for rule in chain.from_iterable(rules_in(settings_of(spec)).values()):
             for stack, mask in masks:
-                found.update(host + path for host, path in addresses_in(mask.apply(rule)))
-                found.add(stack.short_name(spec.name))  # stands for a route without a host or path
-        by_service.setdefault(spec.name, []).append((write.at, sorted(found & known)))
+                addresses.update(host + path for host, path in addresses_in(mask.apply(rule)))
+                addresses.add(stack.short_name(spec.name))  # stands for a route without a host or path
+        by_service.setdefault(spec.name, []).append((write.at, sorted(addresses & known)))
     return by_service
 
 
