@@ -8,11 +8,18 @@ from functools import partial
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.analysis.history.writers import TwoWriters
 from swarmsim.api.specs import UpdateOrder
+from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import label_of
-from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
+from swarmsim.scenario.workload.writers import (
+    WriterCause,
+    WriterRisk,
+    can_have_two_writers,
+    cause_of_overlap,
+    minds_two_writers,
+)
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.text import Predicate, format_length
 from .changes import Action
@@ -80,7 +87,9 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
 
 
 def gets_second_replica(plan: Plan, new: ServiceFacts) -> bool:
-    """Return whether the deploy scales up a database that has been a single server."""
+    """Return whether the deploy scales up a database that has been a single server, unless its copies are intended."""
+    if new.accepts(Cause.SPLIT_DATA) and not can_have_two_writers(new, roles(plan.after)[new.name]):
+        return False
     was_single = new.name in plan.running.services and ServiceFacts(plan.before, new.name).replicas == 1
     is_database = roles(plan.after)[new.name].is_single_database and not new.has_data_per_slot
     return was_single and is_database and (new.replicas or 0) > 1

@@ -1,4 +1,4 @@
-"""Decides from the file and the nodes whether a design is safe for its data.
+"""Decides from the files, the timeline and the nodes whether a design is safe for its data.
 
 An uptime cannot show that: two separate databases are up more often than one. The rules are those from which `plan` and
 `survive` have their findings.
@@ -7,10 +7,14 @@ An uptime cannot show that: two separate databases are up more often than one. T
 from __future__ import annotations
 
 from collections.abc import Iterator
+from copy import copy
 from typing import NamedTuple
 
+from swarmsim.errors import ScenarioError
 from ..compose.findings import Cause
 from ..loader import Scenario
+from ..steps.scale import Scale
+from ..steps.update import Update
 from .data_layout import data_layout
 from .data_risks import data_risks
 from .facts import ServiceFacts
@@ -30,10 +34,30 @@ class UnsafeData(NamedTuple):
         return f"{self.service} {self.effect}"
 
 
-def unsafe_data(scenario: Scenario) -> list[UnsafeData]:
-    """Return the harms that the services do not accept."""
-    services = (ServiceFacts(scenario, name) for name in scenario.services)
-    return [harm for facts in services if facts.size for harm in _harms(facts) if not facts.accepts(harm.cause)]
+def unsafe_data(scenario: Scenario) -> dict[UnsafeData, str]:
+    """Return the harms that the services do not accept, each with the full name of its service."""
+    services = (facts for facts in _service_versions(scenario) if facts.size)
+    return {harm: facts.name for facts in services for harm in _harms(facts) if not facts.accepts(harm.cause)}
+
+
+def _service_versions(scenario: Scenario) -> Iterator[ServiceFacts]:
+    """Yield the services of each file, also after each `scale` and `update`. Only a run knows the order of those."""
+    patches = []
+    for entry in scenario.timeline:
+        if isinstance(step := entry.action, Scale | Update):
+            patch = step.patch if isinstance(step, Update) else {"deploy": {"replicas": step.replicas}}
+            if patch and (entry.targets[entry.verb], patch) not in patches:
+                patches.append((entry.targets[entry.verb], patch))
+    for stack in filter(None, dict.fromkeys([scenario.stack, *scenario.deploys.values()])):
+        specs = scenario.services if stack is scenario.stack else {spec.name: spec for spec in stack.services}
+        yield from (ServiceFacts(scenario.copy_with(stack=stack, services=specs), name) for name in specs)
+        for name, patch in (pair for pair in patches if pair[0] in specs):
+            try:
+                changed = {**specs, name: stack.update(name, patch)}
+            except ScenarioError:
+                continue  # the step is refused
+            # The roles are cached for each stack, and further replicas can form a cluster.
+            yield ServiceFacts(scenario.copy_with(stack=copy(stack), services=changed), name)
 
 
 def _harms(facts: ServiceFacts) -> Iterator[UnsafeData]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from decimal import Decimal
 from functools import partial
@@ -43,3 +44,14 @@ def format_time(seconds: float, sign: str = "") -> str:
 
 def format_time_estimate(estimate: Estimate, sign: str = "") -> str:
     return format_estimate(estimate, sign, number=partial(format_time, sign=sign))
+
+
+def without_repeats(sentences: list[str]) -> list[str]:
+    """Drop each sentence that adds no word to others that begin alike, such as the same list in another order."""
+    kept = list(dict.fromkeys(sentences))
+    tokens = {text: re.findall(r"[\w-]+", text) for text in kept}
+    for text in sorted(kept, key=lambda text: (len(text), -kept.index(text))):
+        alike = [tokens[other] for other in kept if other != text and tokens[other][:3] == tokens[text][:3]]
+        if not set(tokens[text]).difference(*alike):
+            kept.remove(text)
+    return kept

@@ -56,6 +56,7 @@ from swarmsim.scenario.workload.data_safety import unsafe_data
 from swarmsim.text import align_table, count_of, spreadsheet_text
 from .axes import parse_number
 from .dense_runs import SEED, RareOutage, longest_repair
+from .formatting import without_repeats
 from .intervals import Estimate, Z, differences, quantile_of, rate_difference, rate_of
 from .mean_uptime import Difference, DowntimeSample, MeanUptime, mean_uptime
 from .run_downtime import ENTRY_POINT, NOT_MEASURED, RunDowntime, subject_name
@@ -95,7 +96,7 @@ class Variant:
         self.aliases = scenario.known.aliases if scenario else {}  # the services' full names, by short name
         self.repair = longest_repair(scenario) if scenario else 0
         self.duration, self.mtbf = (scenario.duration or 0, _shortest_mtbf(scenario)) if scenario else (0, 0)
-        self.unsafe = unsafe_data(scenario) if scenario and scenario.has_rates else []
+        self.unsafe = list(unsafe_data(scenario)) if scenario and scenario.has_rates else []
         self.rare: dict[str, RareOutage] = {}  # by subject
         self.downtimes: dict[str, dict[int, RunDowntime]] = {}  # by service and seed
         self.again = again  # returns the command that repeats the run of a seed, with any further settings
@@ -103,7 +104,7 @@ class Variant:
         self.values, self.open_ended = array("d"), bytearray()  # flattened: all measures of each run in turn
         self.unused: tuple[Unused, ...] = ()  # the parts of the scenario that had no effect with any seed
         self.caveats: dict[int, Sequence[str]] = {}  # by seed, for the runs that have any
-        self.assumptions: Sequence[str] = ()  # of the run that names the most
+        self.assumptions: Sequence[str] = ()  # of all runs
         self.guessed: Sequence[str] = ()
         self._has_result = False
 
@@ -114,7 +115,7 @@ class Variant:
         self.rare = run.rare or self.rare
         if run.caveats:
             self.caveats[run.seed] = run.caveats
-        self.assumptions = max(self.assumptions, run.assumptions, key=lambda texts: len("".join(texts)))
+        self.assumptions = without_repeats([*self.assumptions, *run.assumptions])
         self.states.append(STATES.index(run.state))
         self.recovered.append(run.recovered)
         self.values.extend(run.values)

@@ -11,7 +11,7 @@ from swarmsim.blocks import paragraph
 from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.text import count_of, format_rough, join_and
 from .dense_runs import MIN_UNSEEN
-from .formatting import format_estimate, format_number, format_time, format_time_estimate
+from .formatting import format_estimate, format_number, format_time, format_time_estimate, without_repeats
 from .grid_results import MIN_MTBFS, SweepGrid, Variant
 from .mean_uptime import MAX_SEEDS, MeanUptime
 from .run_downtime import ENTRY_POINT, subject_name
@@ -92,6 +92,10 @@ def _target_answer(grid: SweepGrid) -> str:
         answer += f", counting the guess that requests need {join_and(guessed, MAX_NAMED)}"
     if left_out := _left_out(grid):
         answer += f". That does not hold if requests need {left_out}, whose downtime is higher"
+    reasons = [verdict.reason for verdict in grid.verdicts.values() if verdict.reason]
+    if reasons and list(by_verdict) == ["misses"]:
+        scope = f"In {count_of(len(reasons), 'variant')}" if grid.axes else "Whatever the uptime"
+        answer += f". {scope}, {' or '.join(dict.fromkeys(reasons))}"
     return f"{answer}."
 
 
@@ -235,7 +239,7 @@ def basis(grid: SweepGrid, variants: Sequence[Variant]) -> Iterator[str]:
             "A fresh swarm is better spread than an old one, so the uptime may be too high, however many seeds you "
             f"add. Use --set duration={longer}."
         )
-    for text in max((variant.assumptions for variant in candidates), key=lambda texts: len("".join(texts))):
+    for text in without_repeats([text for variant in candidates for text in variant.assumptions]):
         yield from paragraph(text)
 
 

@@ -76,3 +76,40 @@ def test_a_log_folder_is_not_named_as_the_data_of_two_writers(survive: Survive) 
 
     finding = str(out.findings["two-writers", "app"])
     assert "/srv/files" in finding and "/srv/logs" not in finding
+
+
+@pytest.mark.parametrize(
+    ("step", "reason"),
+    [
+        ("scale: web, replicas: 2", ""),
+        ("scale: db, replicas: 1", ""),
+        ("scale: db, replicas: 2", "db can have two writers"),
+        ("update: db, deploy: {replicas: 2}", "db can have two writers"),
+        ("deploy: next.yml", "db can have two writers"),
+    ],
+)
+def test_a_second_writer_from_the_timeline_misses_a_target(command: Command, step: str, reason: str) -> None:
+    Path(write_stack({"web": WEB, "db": DB | on(ON_M1, replicas=2)})).rename("next.yml")
+    write_stack({"web": WEB, "db": DB | on(ON_M1)})
+    timeline = f"--set 'timeline=[{{kill: web, mtbf: 1d}}, {{at: 1d, {step}}}]' --set duration=2d"
+
+    out = command(f"sweep site.yml {NODES} {timeline} --target 90% --seeds 1..2 -j 1 --figure ''")
+
+    assert out.code == bool(reason)
+    assert (f"Whatever the uptime, {reason}." in out.text) == bool(reason)
+    assert (f"Data at risk: {reason}" in out.text) == bool(reason)
+
+
+@pytest.mark.usefixtures("without_fixes")
+@pytest.mark.parametrize(("volume", "per_node", "code"), [("store", 1, 0), ("store", 2, 1), ("nfs", 1, 1)])
+def test_accepting_split_data_covers_a_second_replica_only_if_it_has_its_own_files(
+    survive: Survive, command: Command, volume: str, per_node: int, code: int
+) -> None:
+    db = DB | {"volumes": [f"{volume}:/var/lib/postgresql/data"], "x-sim": {"accept": "split-data"}}
+    deploy = {"placement": {"max_replicas_per_node": per_node}}
+    Path(write_stack({"db": db | {"deploy": deploy}})).rename("old.yml")
+
+    surveyed = survive({"db": db | {"deploy": deploy | {"replicas": 2}}}, NODES)
+    planned = command(f"plan site.yml --from old.yml --stack site {NODES}")
+
+    assert (planned.code, surveyed.code) == (code, code)
