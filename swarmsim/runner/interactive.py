@@ -428,7 +428,7 @@ class Cluster(VerbMethods):
 
     def node_ls(self) -> str:
         """Return the output of `docker node ls`."""
-        return tables.node_ls(self._swarm_trace())
+        return tables.node_ls(self.simulation.manager_list.complete(self._swarm_trace().copy(), self.simulation.now))
 
     def service_ls(self) -> str:
         """Return the output of `docker service ls`."""

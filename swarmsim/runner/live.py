@@ -105,10 +105,10 @@ class Simulation:
             self.cluster = self._create_cluster(description)
             self.cluster.dependencies.quorums = quorums_for_needs(self.scenario)
         self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)
-        manager_list = ManagerListRecorder(self.cluster)
+        self.manager_list = ManagerListRecorder(self.cluster)
         for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
             if getattr(e, "aspect", "") == "reachability" or getattr(e, "event", "") == "ManagersListed":
-                manager_list.start()
+                self.manager_list.start()
             if isinstance(e, Expectation) and (e.subject, e.aspect) == ("service", "labels"):
                 self.cluster.store_recorder.expected_labels.setdefault(e.target, []).extend(e.value.items())
         self.env = self.cluster.env
@@ -177,6 +177,7 @@ class Simulation:
         scenario = self.scenario.with_drawn(self.timeline.drawn)
         self.cluster.standstill.catch_up()
         self._events_before_end = len(self.trace)
+        self.manager_list.complete(self.trace, ended_at)
         self.timeline.close(ended_at)
         is_watched = observer is not None or self.cluster.network.observer is not None
         if scenario.duration is None and self.cluster.spec.gossip and not is_watched:
@@ -385,7 +386,7 @@ class Simulation:
         scenario = self.export(file).with_drawn(self.timeline.drawn)
         if is_observed(scenario):  # invariants must observe a run from its start, and end it at the first violation
             return _run(scenario, self.seed)
-        trace, reason = self.trace.copy(), self.stopped or "duration"
+        trace, reason = self.manager_list.complete(self.trace.copy(), self.now), self.stopped or "duration"
         self.timeline.close(self.now, trace)
         trace.record(RunEnded(reason), self.now, 0)
         result = Result(scenario, self.seed, trace, self.now, reason, self.cluster, self._elapsed, runner=_run)

@@ -438,7 +438,8 @@ class ConnectionDelayed(NamedTuple):
 class ManagersListed(NamedTuple):
     """The leader `node` now lists the managers `peers` as unreachable, and the others as reachable.
 
-    Recorded only if the scenario reads `reachability`, or a link between managers is slow. Emitted by runner.
+    Recorded at the end of a run, and at each change if the scenario reads `reachability` or a link between managers is
+    slow. Emitted by runner.
     """
 
     node: str

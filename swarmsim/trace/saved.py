@@ -78,7 +78,7 @@ class UnversionedDigest:
         self._is_earliest |= any(event["ev"] == kind and field not in event for kind, field in self._ADDED_LATER)
         self._all.update(self._line(event))
         cause = self._numbers[event["cause"]]
-        if event["ev"] in self._GOSSIP:
+        if event["ev"] in self._GOSSIP or event["ev"] == "ManagersListed":
             self._numbers.append(cause)
             return
         self._count += 1

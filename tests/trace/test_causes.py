@@ -19,6 +19,7 @@ from swarmsim.trace.events import (
     FaultStarted,
     HeartbeatExpired,
     HostCrashed,
+    ManagersListed,
     MessageDropped,
     NodeChanged,
     NodeRegistered,
@@ -59,7 +60,7 @@ DOWN = {
 }
 RUNS_WITH_ELECTION = ["leader loses power", "leader's engine dies", "leader is cut off"]
 #: Events about the run itself, which have no recorded cause.
-UNCAUSED_EVENTS = (DrawMade, EntryNotFired, RunEnded, SteadyReached)
+UNCAUSED_EVENTS = (DrawMade, EntryNotFired, ManagersListed, RunEnded, SteadyReached)
 
 
 def run(*entries: dict[str, Any], seed: int = 1) -> Trace:

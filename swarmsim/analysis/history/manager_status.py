@@ -2,7 +2,7 @@
 
 The status is the leader's view: a member is reachable while its stream works (manager/state/raft `GetMemberlist`). It
 is read from `ManagersListed`, which has the API's answer. Faults and connections give the reason. They also stand in
-for that event in a trace without it, and can then be up to three seconds early.
+for that event before its first record, as in an older trace, and can then be up to three seconds early.
 """
 
 from __future__ import annotations
@@ -45,16 +45,8 @@ def _listed_as_unreachable(history: History) -> StepFunction[tuple[str, ...] | N
 def why_unreachable(history: History, member: NodeHistory, at: Micros) -> str:
     """Return the reason why the leader cannot reach a member, or "" if it can."""
     listed = history.derived(_listed_as_unreachable).at(at)
-    if listed is None:
-        return _obstacle(history, member, at)
-    if member.name not in listed:
-        return ""
-    return _obstacle(history, member, at) or f"{member.name} had not answered the leader in time"
-
-
-def _obstacle(history: History, member: NodeHistory, at: Micros) -> str:
     leader, name = history.nodes.leader.at(at), member.name
-    if name == leader:
+    if name == leader or (listed is not None and name not in listed):
         return ""
     if not member.on.at(at) or (member.role.at(at) is RaftRole.NONE and not member.has_empty_log.at(at)):
         return f"no manager was running on {name}"
@@ -67,7 +59,7 @@ def _obstacle(history: History, member: NodeHistory, at: Micros) -> str:
     states = history.partitions.during(at - STREAM_TIMEOUT, at)
     if at >= STREAM_TIMEOUT and all(state.is_blocked(leader, name, CONTROL) for _, state in states):
         return f"the link from the leader {leader} to {name} was blocked"
-    return ""
+    return "" if listed is None else f"{name} had not answered the leader in time"
 
 
 def reachability_at(history: History, node: NodeHistory, at: Micros) -> str:

@@ -36,7 +36,8 @@ def _output(command: CommandKeys, simulation: Simulation, where: str) -> str:
         if command.entry not in errors:
             raise SwarmsimError(f"{where}: no entry named `{command.entry}` is answered by the end of this step")
         return errors[command.entry] or simulation.timeline.sent_specs.printed.get(command.entry, "(succeeded)")
-    table = _table(command.run, History(simulation.trace), simulation.now, where)
+    trace = simulation.manager_list.complete(simulation.trace.copy(), simulation.now)
+    table = _table(command.run, History(trace), simulation.now, where)
     try:
         return table if Daemon(simulation.cluster, command.node).view() else "(waits for a leader)"
     except ApiError as error:

@@ -9,7 +9,7 @@ import pytest
 import swarmsim
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.manager_status import reachability_of
-from swarmsim.analysis.report.tables import manager_status
+from swarmsim.analysis.report.tables import manager_status, node_ls
 from swarmsim.trace.reader import read_trace
 
 Data = dict[str, Any]
@@ -107,6 +107,25 @@ def test_the_expectation_is_not_ahead_of_the_api_and_keeps_the_digest(verb: str,
 
     assert result.verdicts[0].passed == dict(result.cluster.nodes["m1"].raft.group.statuses())["m3"]
     assert result.digest == run(timeline, duration=duration).digest
+
+
+@pytest.mark.parametrize("fault", [*({verb: "m3"} for verb in FAULTS), {"loss": "m3", "share": "60%"}])
+def test_node_ls_gives_the_answer_of_the_api_without_an_expectation(fault: Data) -> None:
+    timeline = [{"at": "1s", **fault, "for": "10s"}]
+    swarm = swarmsim.Cluster(scenario=swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, timeline=timeline))
+    answers = set()
+
+    for _ in range(20):
+        swarm.run_for("700ms")
+        is_reachable = dict(swarm.nodes["m1"].raft.group.statuses())["m3"]
+        answers.add(is_reachable)
+        repeated = swarmsim.run(swarm.export())
+        stored = read_trace(repeated.trace.lines(), "stored")
+
+        assert ("Unreachable" not in swarm.node_ls()) == is_reachable
+        assert node_ls(stored) == swarm.node_ls()
+        assert repeated.trace.events == swarm.result().trace.events
+    assert answers == {True, False}
 
 
 def test_a_run_without_duration_waits_for_the_leader_to_connect_again() -> None:
