@@ -9,9 +9,11 @@ from typing import Any
 
 import pytest
 
+from swarmsim.advice.survive.remedy_search import RemedySearch
 from swarmsim.cli import app
 from swarmsim.tools.sweep.grid_results import SweepGrid
 from swarmsim.tools.sweep.ranking import Ranking
+from tests.support.command import Command
 
 SITE = """
 services:
@@ -217,3 +219,18 @@ def test_a_change_that_ends_the_downtime_gets_no_more_seeds(monkeypatch: pytest.
     [managers] = [change["saves"]["port 80"] for change in ranking["changes"] if "3 managers" in change["change"]]
     whole = ranking["uptime"]["port 80"]["down_per_year"]["value"]
     assert managers["down_per_year"]["value"] == pytest.approx(whole, rel=0.02)
+
+
+def test_the_ranking_does_not_test_fixes_that_concern_only_updates(
+    monkeypatch: pytest.MonkeyPatch, command: Command
+) -> None:
+    tested: list[Any] = []
+    changes: list[Any] = []
+    monkeypatch.setattr(RemedySearch, "_test", lambda _, attempts: tested.extend(attempts))
+    monkeypatch.setattr(Ranking, "_measure", lambda _, bench, listed, *rest: changes.extend(listed))
+    Path("site.yml").write_text("services: {web: {image: web, ports: ['80:80'], deploy: {replicas: 3}}}")
+
+    command("survive site.yml --managers 1 --workers 0 --seeds 1 -j 1 --mtbf 60d --mttr 1h")
+
+    assert {attempt.symptom.problem.cause for attempt in tested} == {"no-healthcheck", "quorum-lost"}
+    assert any(change.concerns_only_updates for change in changes)

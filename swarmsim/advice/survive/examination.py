@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import islice
 
+from swarmsim.advice.findings.finding import Fix
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose.findings import Category
 from swarmsim.scenario.compose.reader import read_yaml
@@ -25,6 +26,7 @@ from swarmsim.scenario.survival.failure_cases import (
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, guess_shape, one_node_options
 from .bench import Bench
 from .blocks import is_repeated, symptoms_with_fixes
+from .changes import Change
 from .findings import Survey, Surveyor, Symptom
 from .fixes import proposals
 from .remedies import Remedy
@@ -112,12 +114,21 @@ class Examination:
             self._search(own, search, rest, alone=len(rest) if len(own.services) <= FEW_SERVICES else 0)
         report.repair.runs = sum(bench.runs for bench in self._benches)
 
-    def tested_remedies(self, report: Report) -> list[Remedy]:
-        """Return those of all findings on the likely shape. Call `find_remedies` first. The report stays as it is."""
+    def remedies_to_rank(self, report: Report) -> list[Remedy]:
+        """Return those of all findings on the likely shape. Call `find_remedies` first. The report stays as it is.
+
+        Fixes that concern only updates may be untested, because the ranking neither measures nor advises them.
+        """
         own = replace(report, other=None, repair=Repair(remedies=dict(report.repair.remedies)))
-        symptoms = list(own.survey.symptoms.values())
+        scenario, symptoms, untested = own.survey.scenario, [], []
+        for key, symptom in own.survey.symptoms.items():
+            fixes = tuple(f for f in proposals(symptom.problem, scenario, scenario) if f.settings or f.experiment)
+            if key not in own.repair.remedies and Change(Fix(""), fixes).concerns_only_updates:
+                untested.append(Remedy(fixes[:1], symptom.problem.effect))
+            else:
+                symptoms.append(symptom)
         self._search(own, self._searches[0], symptoms, alone=len(symptoms) if len(own.services) <= FEW_SERVICES else 0)
-        return [remedy for symptom in symptoms for remedy in own.remedies(symptom) if remedy.after]
+        return [remedy for symptom in symptoms for remedy in own.remedies(symptom) if remedy.after] + untested
 
     def _search(self, report: Report, search: RemedySearch, symptoms: Iterable[Symptom], alone: int) -> None:
         remedies = report.repair.remedies

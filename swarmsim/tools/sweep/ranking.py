@@ -112,7 +112,7 @@ class Ranking:
         bench = examination.likely_bench
         try:
             self._measure(
-                bench, list_changes(report, bench, examination.tested_remedies(report)), seeds, jobs, progress
+                bench, list_changes(report, bench, examination.remedies_to_rank(report)), seeds, jobs, progress
             )
         except KeyboardInterrupt:
             self.is_interrupted = True

@@ -155,7 +155,7 @@ class _SweepWorker:
         scenario = scenarios[variant]
         try:
             result = run(scenario, seed, gossip=any(_needs_gossip(item, scenario) for item in self.measures.values()))
-            services = measured_services(scenario, self.service, result.history.services.by_name)
+            services = self._services(job, result, result.history.services.by_name)
             readings = [_read_measure(name, measure, result, services) for name, measure in self.measures.items()]
         except SwarmsimError as error:
             raise SwarmsimError(f"{error}\nagain: {job.again(seed)}") from None
@@ -172,12 +172,17 @@ class _SweepWorker:
             caveats=self._caveats(result) if self.measures else (),
             assumptions=list(assumptions(result.history)) if self.has_rates else (),
             guessed=guessed_needs(result, services) if self.has_rates else (),
-            rare=self._rare_outages(scenario, subjects_of(result, services), job.again) if job.has_dense_runs else None,
+            rare=self._rare_outages(scenario, subjects_of(result, services), job) if job.has_dense_runs else None,
         )
 
-    def _rare_outages(
-        self, scenario: Scenario, names: Iterable[str], again: Callable[..., str]
-    ) -> dict[str, RareOutage]:
+    def _services(self, job: _Job, result: Result, present: Iterable[str]) -> list[str]:
+        """Return the services to measure. A change in the ranking is judged only by its entry points and lost data."""
+        application = result.history.application
+        if job.variant and not self.measures and (fronts := {path.service for path in application.entry_points}):
+            return [name for name in present if name in fronts or name in application.starts_without_data]
+        return measured_services(result.scenario, self.service, present)
+
+    def _rare_outages(self, scenario: Scenario, names: Iterable[str], job: _Job) -> dict[str, RareOutage]:
         worst: dict[str, RareOutage] = {}
         for settings in dense_settings(scenario):
             try:
@@ -185,10 +190,10 @@ class _SweepWorker:
             except ScenarioError:  # it has too many failures to simulate, so nothing is ruled out
                 return dict.fromkeys(names, RareOutage((scenario.duration or 0) / 2e6, 0, False, "", (), False))
             except SwarmsimError as error:
-                raise SwarmsimError(f"{error}\nagain: {again(SEED, *settings)}") from None
+                raise SwarmsimError(f"{error}\nagain: {job.again(SEED, *settings)}") from None
             if result.history.entries.steady_at is None:
                 break
-            services = measured_services(scenario, self.service, result.history.downtime)
+            services = self._services(job, result, result.history.downtime)
             for name, subject in subjects_of(result, services).items():
                 outage = read_rare_outage(result, subject, settings, scenario.duration or 0)
                 worst[name] = worst.get(name, outage).worse(outage)
