@@ -275,6 +275,10 @@ class Outbox:
         """Return whether this manager's messages to the manager on `node` time out before their answers arrive."""
         return False
 
+    def is_one_way(self, node: str) -> bool:
+        """Return whether this manager can connect to the manager on `node`, which cannot connect to this one."""
+        return False
+
     def disturbed_hosts(self) -> Collection[str] | None:
         """Return all hosts for which `quiet` is false, or None if it is false for every host."""
         raise NotImplementedError

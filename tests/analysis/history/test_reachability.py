@@ -177,12 +177,12 @@ def test_the_timeline_and_why_explain_a_partition() -> None:
         ({}, "Unreachable"),
         ({"direction": "out"}, "Unreachable"),
         ({"port": 2377, "direction": "in"}, "Unreachable"),
-        ({"port": 2377, "direction": "out"}, "Unreachable"),  # as in our API; SwarmKit counts only failed sends
+        ({"port": 2377, "direction": "out"}, "Reachable"),
         ({"port": 7946}, "Reachable"),
         ({"at": "4s"}, "Reachable"),
     ],
 )
-def test_a_manager_is_unreachable_once_it_cannot_answer_the_leader(settings: dict[str, Any], status: str) -> None:
+def test_a_manager_is_unreachable_once_the_leader_cannot_connect_to_it(settings: dict[str, Any], status: str) -> None:
     assert manager_status(run({"partition": "m3", **settings}).history, "m3") == status
 
 

@@ -166,7 +166,9 @@ class RaftNodeState(Machine):
             return id not in self._absent
         if self.now < self._assumes_active_until:
             return True
-        return id in self._last_contact and self.now - self._last_contact[id] <= INACTIVE_AFTER
+        if id in self._last_contact and self.now - self._last_contact[id] <= INACTIVE_AFTER:
+            return True
+        return self.raw.role is LEADER and self._out.is_one_way(self.group.host(id))
 
 
 def recover(
