@@ -34,7 +34,3 @@ def quorums(result: Result, impacts: Mapping[str, Impact]) -> dict[str, Impact]:
         if len(role.group) == 1 and name in impacts:
             by_service[name] = quorum_impact(result.history, role.group, impacts)
     return by_service
-
-
-def without_quorum(history: History, group: MemberGroup, size: int, impacts: Mapping[str, Impact]) -> Impact:
-    return quorum_impact(history, group, impacts)

@@ -21,7 +21,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import cached_property
 
-from swarmsim.advice.impact.quorums import without_quorum
+from swarmsim.advice.impact.quorums import quorum_impact
 from swarmsim.advice.impact.services import Impact, desired_tasks, rejection_error
 from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.analysis.history.members import Membership
@@ -158,7 +158,7 @@ class _Diagnosis:
         if impact.stuck or (impact.crashing and impact.recovers):
             return True
         # A service that is left with fewer replicas keeps serving, and so does a cluster that keeps its quorum.
-        judged = self._cluster_impact(group) if group else impact
+        judged = quorum_impact(self.history, group, self.impacts) if group else impact
         return judged.ends_down or self._is_too_long(judged)
 
     def _causes(self, facts: ServiceFacts, impact: Impact) -> list[Cause | None]:
@@ -186,11 +186,6 @@ class _Diagnosis:
             return False
         return impact.longest > self.within or not impact.recovers
 
-    def _cluster_impact(self, group: MemberGroup) -> Impact:
-        members = (ServiceFacts(self.scenario, name) for name in group)
-        size = sum(member.replicas or len(member.eligible) for member in members)
-        return without_quorum(self.history, group, size, self.impacts)
-
     def clusters(self) -> Iterator[ServiceProblem]:
         """Yield a problem for each member of a cluster that lost its quorum.
 
@@ -202,7 +197,7 @@ class _Diagnosis:
         for group in dict.fromkeys(role.group for role in self.roles.values() if role.group):
             if self.kind.hits_every_service and len(group) > 1:
                 continue  # no arrangement of the members helps
-            impact = self._cluster_impact(group)
+            impact = quorum_impact(self.history, group, self.impacts)
             severe = impact.ends_down or self._is_too_long(impact)
             if impact and (severe or is_avoidable):
                 yield from self._cluster_problems(group, impact, severe)
