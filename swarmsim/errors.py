@@ -9,12 +9,13 @@ from __future__ import annotations
 
 import inspect
 import os
-import shlex
 import sys
 from dataclasses import dataclass, field
 from importlib.util import find_spec
 from types import FrameType
 from typing import Any, NamedTuple
+
+from swarmsim.text import shell_join, shell_path
 
 #: The Docker client's message when it cannot reach the engine.
 NO_DAEMON = "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?"
@@ -54,9 +55,10 @@ EXTRAS = {
 
 def install_command(extra: str) -> str:
     """Return a command that installs an extra's packages for this Python, whichever `pip` is on the PATH."""
+    python, packages = shell_path(sys.executable), shell_join(EXTRAS[extra])
     if find_spec("pip") is None:  # uv creates environments without it
-        return shlex.join(["uv", "pip", "install", "--python", sys.executable, *EXTRAS[extra]])
-    return shlex.join([sys.executable, "-m", "pip", "install", *EXTRAS[extra]])
+        return f"uv pip install --python {python} {packages}"
+    return f"{python} -m pip install {packages}"
 
 
 def missing_extra_message(feature: str, error: ModuleNotFoundError, extra: str) -> str:

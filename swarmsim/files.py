@@ -153,6 +153,14 @@ def is_stream(path: str | os.PathLike[str]) -> bool:
 _DESCRIPTORS = ("/dev/stdout", "/dev/stderr", "/dev/fd/", "/proc/self/fd/")
 
 
+def is_closed_pipe(error: OSError) -> bool:
+    """Return whether a write failed because its reader has stopped. Windows reports that as an invalid argument."""
+    if sys.platform == "win32" and error.errno == errno.EINVAL:
+        # Python also gives this number to unknown errors of the Windows API. Those have a `winerror`.
+        return error.filename is None and getattr(error, "winerror", None) is None
+    return isinstance(error, BrokenPipeError)
+
+
 def replace_file(path: str | os.PathLike[str], chunks: Chunks) -> None:
     """Write a file atomically, so that an error or Ctrl-C leaves the previous content intact.
 
@@ -189,7 +197,8 @@ def _open_stream(path: str | os.PathLike[str]) -> BinaryIO:
     """
     for descriptor in (1, 2):
         with suppress(OSError):
-            if os.path.samestat(os.stat(path), os.fstat(descriptor)):
+            # On Windows, all pipes and devices have the inode 0, so NUL would equal any of them.
+            if os.stat(path).st_ino and os.path.samestat(os.stat(path), os.fstat(descriptor)):
                 return open(descriptor, "wb", closefd=False)
     return open(path, "ab")
 

@@ -6,8 +6,11 @@ not.
 
 from __future__ import annotations
 
+import codecs
+import io
 import os
 import re
+import sys
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
@@ -18,6 +21,7 @@ if TYPE_CHECKING:
 
 #: Each replacement is one character, to keep columns aligned. Arrows may be longer: they appear only in sentences.
 _ASCII_FALLBACKS = str.maketrans({"│": "|", "┊": ":", "×": "x", "✗": "X", "·": "-", "…": "~", "→": "->", "↔": "<->"})
+_ASCII_FALLBACKS |= str.maketrans({"–": "-", "▪": "*", "μ": "u", "↑": "^"})
 #: Matches a verdict at the start of a line or of a column, and the word that starts an error or a warning.
 _KEYWORD = re.compile(r"(?:^|(?<=\S  ) *)(PASS|FAIL|UNKNOWN|ERROR)\b|^(error|warning)(?=[:\[])|^ +(-->)", re.MULTILINE)
 _KEYWORD_STYLES = {
@@ -55,13 +59,23 @@ def print_lines(lines: Iterable[Line], out: TextIO) -> None:
 
 
 def make_encodable(text: str, out: TextIO) -> str:
-    """Return the text, converted to ASCII if the encoding of `out` cannot represent it."""
+    """Return the text, with ASCII in place of each character that the encoding of `out` lacks."""
     encoding = getattr(out, "encoding", None) or "utf-8"
-    try:
-        text.encode(encoding)
-    except (UnicodeEncodeError, LookupError):
-        return text.translate(_ASCII_FALLBACKS).encode("ascii", "replace").decode("ascii")
-    return text
+    return text.encode(encoding, "swarmsim").decode(encoding)
+
+
+def replace_unencodable_output() -> None:
+    """Let no `print` of this process fail over a character. On Windows, redirected output is not UTF-8."""
+    if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.encoding != "utf-8":
+        sys.stdout.reconfigure(errors="swarmsim")
+
+
+def _ascii_fallback(error: UnicodeError) -> tuple[str, int]:
+    assert isinstance(error, UnicodeEncodeError), error
+    return _ASCII_FALLBACKS.get(ord(error.object[error.start]), "?"), error.start + 1
+
+
+codecs.register_error("swarmsim", _ascii_fallback)
 
 
 def _colorize(plain: str, text_start: int) -> Text:

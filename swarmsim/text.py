@@ -5,6 +5,7 @@ from __future__ import annotations
 import difflib
 import re
 import shlex
+import sys
 import textwrap
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
@@ -42,7 +43,38 @@ def spreadsheet_text(cell: str) -> str:
 
 
 def shell_quote(text: str) -> str:
-    """Quote one argument of a printed command. Control characters need `$'…'`, which bash and zsh support."""
+    """Quote one argument of a printed command for the shells of this platform."""
+    return _windows_quote(text) if sys.platform == "win32" else posix_quote(text)
+
+
+def shell_join(arguments: Iterable[str]) -> str:
+    return " ".join(map(shell_quote, arguments))
+
+
+#: What PowerShell interprets inside double quotes, other than `$NAME`. It accepts typographic quotes, too.
+_POWERSHELL_SYNTAX = re.compile(r"[`\u201c-\u201e]|\$(?=[({\[$?^:])")
+
+
+def _windows_quote(text: str) -> str:
+    """Quote for both cmd.exe and PowerShell. Where no form suits both, neither may run a part of the text."""
+    text = printable(text).replace("\n", "\\n").replace("\t", "\\t")
+    if re.fullmatch(r"(--|[\w./])[\w@+=:./-]*|-\w*", text):
+        return text
+    if _POWERSHELL_SYNTAX.search(text) and not re.search(r"""[&|<>^%"'\u2018-\u201b]""", text):
+        return f"'{text}'"  # right in PowerShell, and harmless in cmd.exe
+    text = _POWERSHELL_SYNTAX.sub(lambda match: f"\\u{ord(match[0]):04x}", text)
+    if re.search(r"\$\w|%.+%", text):  # a quote between the sign and the name prevents the expansion: a"$"b
+        return re.sub(r"[^\w./]+", lambda match: _double_quote(match[0]), text)
+    return _double_quote(text)
+
+
+def _double_quote(text: str) -> str:
+    """Double each quote, and the backslashes before a quote. A backslash would not hide a quote from the shells."""
+    return '"' + re.sub(r'\\+(?="|$)', r"\g<0>\g<0>", text).replace('"', '""') + '"'
+
+
+def posix_quote(text: str) -> str:
+    """Quote one argument for a POSIX shell. Control characters need `$'…'`, which bash and zsh support."""
     if not _CONTROL.search(text) and "\n" not in text and "\t" not in text:
         return shlex.quote(text)
     escapes = {"\n": "\\n", "\t": "\\t", "\\": "\\\\", "'": "\\'"}
@@ -57,6 +89,8 @@ def _utf8(character: str) -> bytes:
 
 def shell_path(path: str) -> str:
     """Quote a path for a printed command, making sure that a leading dash is not read as an option."""
+    if sys.platform == "win32":
+        path = path.replace("\\", "/")  # forward slashes need no quotes in any shell
     return shell_quote(f"./{path}" if path.startswith("-") and path != "-" else path)
 
 

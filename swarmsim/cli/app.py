@@ -23,9 +23,10 @@ from typing import Annotated, Any
 import typer
 
 from swarmsim.errors import InputError, ScenarioError, SwarmsimError
-from swarmsim.files import tracking_inputs
+from swarmsim.files import is_closed_pipe, tracking_inputs
 from swarmsim.scenario.options.typed_command import typed_arguments
-from swarmsim.text import shell_quote
+from swarmsim.terminal import replace_unencodable_output
+from swarmsim.text import shell_join
 from .commands.checksums import judging_command
 from .commands.earlier_reports import EarlierReports
 from .commands.help_examples import FIRST_STEPS
@@ -161,6 +162,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Run a command and return its exit code; never show a traceback."""
     arguments = list(sys.argv[1:] if arguments is None else arguments)
     sys.stdout = sys.stdout or open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115 (it was closed with `>&-`)
+    replace_unencodable_output()
     gc.set_threshold(500_000, 10, 10)  # imports create no garbage, and scanning them costs a tenth of the startup time
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")  # plugin discovery reads all installed packages
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's threads would only spin while a figure is drawn
@@ -182,10 +184,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
         with suppress(OSError):  # after SIGHUP, the terminal may be gone
             print(("\r\033[K" if sys.stderr.isatty() else "") + "terminated", file=sys.stderr)
         return 128 + error.number
-    except BrokenPipeError:  # `swarmsim run … | head`: the reader has stopped
-        _discard_stdout()
-        return EXIT_BROKEN_PIPE
     except OSError as error:
+        if is_closed_pipe(error):  # `swarmsim run … | head`: the reader has stopped
+            _discard_stdout()
+            return EXIT_BROKEN_PIPE
         if error.filename is not None or error.errno not in _DISK_FULL_ERRORS:
             return _report_bug(error, arguments)
         _discard_stdout()
@@ -274,7 +276,7 @@ def _report_bug(error: Exception, arguments: list[str]) -> int:
     _show_traceback(error)
     echo(f"a bug in swarmsim: {describe_bug(error)}", file=sys.stderr)
     print("please report it together with the file; SWARMSIM_TRACEBACK=1 shows the traceback", file=sys.stderr)
-    echo(f"again: swarmsim {' '.join(map(shell_quote, _without_values(arguments)))}", file=sys.stderr)
+    echo(f"again: swarmsim {shell_join(_without_values(arguments))}", file=sys.stderr)
     return EXIT_BUG
 
 

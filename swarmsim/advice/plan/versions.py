@@ -125,7 +125,7 @@ def what_a_pipeline_sees(plan: Plan, name: str) -> tuple[list[str], Fix | None]:
         return [f"{command} exits with {code}."], None
     sentence = f"{command} still exits with 0, so a pipeline does not notice."
     if all(name in rollout.rolled_back for rollout in plan.rollouts):
-        check = f"docker service inspect --format '{{{{.UpdateStatus.State}}}}' {shell_quote(name)}"
+        check = f"docker service inspect --format {shell_quote('{{.UpdateStatus.State}}')} {shell_quote(name)}"
         text = "After the deploy, fail the pipeline if this prints rollback_completed:"
         return [sentence, "docker service ls shows all replicas again."], Fix(text, (check,), "check")
     check = f"docker service ps --no-trunc {shell_quote(name)}"

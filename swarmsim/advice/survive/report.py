@@ -5,7 +5,6 @@ A *survey* holds the trials of one stack. Each *finding* is a cause, with a *sym
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -28,7 +27,7 @@ from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, de
 from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_service
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
-from swarmsim.text import count_of, format_length, join_and, join_commas
+from swarmsim.text import count_of, format_length, join_and, join_commas, shell_join
 from swarmsim.trace.application import PathStep, RequestPath
 from . import sensitivity
 from .assumptions import assumptions
@@ -523,7 +522,7 @@ def time_unreachable(impact: Impact) -> str:
 
 def deploy_command(files: Sequence[str], override: str, stack: str) -> str:
     options = (word for file in (*files, override) for word in ("-c", file))
-    return shlex.join(["docker", "stack", "deploy", *options, stack])
+    return shell_join(["docker", "stack", "deploy", *options, stack])
 
 
 def format_requests(trial: Trial) -> str:

@@ -20,7 +20,7 @@ from swarmsim.machine import SECOND
 from swarmsim.scenario.docker_import.error_text import MASK, safe_error
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import RealTask
-from swarmsim.text import count_of, format_range, join_and, shell_path
+from swarmsim.text import count_of, format_range, join_and, posix_quote
 from .addresses import FREE_ADDRESSES
 from .diagnosis import Certainty, LiveFinding, docker, force
 from .restarts import sorts_mounts
@@ -166,7 +166,8 @@ def _mount(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> 
     named = [path for path in binds if re.search(rf"does not exist: {re.escape(path)}/?$", last.error, flags)]
     if not named:
         return Certainty.CERTAIN, f"A mount of the service fails on {nodes}.", [], [_full_error(service)]
-    command, where = f"ls -ld {shell_path(named[0])}", f"on {last.node or 'its node'}"
+    path = f"./{named[0]}" if named[0].startswith("-") else named[0]
+    command, where = f"ls -ld {posix_quote(path)}", f"on {last.node or 'its node'}"
     if service.is_on_windows(last) or (not last.node and not named[0].startswith("/")):
         quoted = _POWERSHELL_QUOTE.sub(r"\g<0>\g<0>", named[0])
         command, where = f"Test-Path -LiteralPath '{quoted}'", f"in PowerShell {where}"

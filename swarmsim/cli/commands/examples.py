@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import os
-import shlex
 from typing import Annotated
 
 import typer
 
 from swarmsim.errors import SwarmsimError, install_command
 from swarmsim.files import has_content
-from swarmsim.text import count_of, format_names
+from swarmsim.text import count_of, format_names, shell_path
 from .output import checked_folder, echo, ensure_writable, write_new
 
 
@@ -37,7 +36,7 @@ def examples(
         echo(f"kept your version of {format_names(changed, 5)}")
 
     def path(name: str) -> str:
-        return shlex.quote(os.path.normpath(os.path.join(folder, name)))
+        return shell_path(os.path.normpath(os.path.join(folder, name)))
 
     echo("try these next:")
     echo(f"  swarmsim run {path('scenarios/worker-crash.yaml')}")

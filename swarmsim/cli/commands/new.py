@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 from pathlib import Path
 from typing import Annotated
 
@@ -11,6 +10,7 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import is_standard_output
+from swarmsim.text import shell_path
 from .output import Force, echo, write_new
 from .schema import schema_text
 
@@ -59,5 +59,5 @@ def new(
     if not os.path.lexists(schema_file):
         write_new(schema_file, schema_text())
         echo(f"{schema_file} created for your editor")
-    echo(f"{file} created; run it: swarmsim run {shlex.quote(file)}")
+    echo(f"{file} created; run it: swarmsim run {shell_path(file)}")
     return 0

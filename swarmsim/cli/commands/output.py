@@ -26,6 +26,7 @@ from swarmsim.files import (
     Chunks,
     find_matching_input,
     has_content,
+    is_closed_pipe,
     is_standard_output,
     is_stream,
     replace_file,
@@ -268,9 +269,9 @@ def _numbered(path: str) -> Iterator[str]:
 def _reporting_write_errors(path: str) -> Iterator[None]:
     try:
         yield
-    except BrokenPipeError:  # a closed pipe has its own exit code
-        raise
     except OSError as error:
+        if is_closed_pipe(error) and not is_file_name(path):  # it has its own exit code
+            raise
         raise SwarmsimError(f"{path}: cannot be written: {error.strerror}") from None
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import os
 import shutil
 import sys
@@ -15,7 +16,7 @@ from typer.core import TyperCommand, TyperGroup
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import is_stream, is_yaml, read_start
-from swarmsim.text import join_and, shell_quote
+from swarmsim.text import join_and, shell_join, shell_quote
 from .help_examples import COMMON_OPTIONS, EXAMPLES
 from .output import echo, is_output
 
@@ -105,6 +106,8 @@ class CliCommand(TyperCommand):
             ctx.meta["command"] = args[separator + 1 :]
             args = args[:separator]
         options = [param for param in self.get_params(ctx) if param.param_type_name == "option"]
+        if sys.platform == "win32":
+            args = _expand_for_windows(args, options)
         takes_value = {flag: not getattr(param, "is_flag", False) for param in options for flag in param.opts}
         own_args = list(takewhile(lambda arg: arg != "--", args))
         _reject_option_as_value(ctx, own_args, takes_value)
@@ -165,6 +168,23 @@ class CliCommand(TyperCommand):
         return [(option, values[option.name]) for option in single if len(set(values.get(option.name, ()))) > 1]
 
 
+def _expand_for_windows(args: list[str], options: list[Any]) -> list[str]:
+    """Expand the patterns in the names of inputs, and read `''` as empty. Other systems' shells have done both."""
+    not_inputs = set()
+    for option in options:
+        if not option.is_flag and (is_output(option) or option.metavar not in ("FILE", "PATH", "[NAME=]FILE")):
+            not_inputs.update(option.opts)
+    expanded = []
+    for previous, arg in pairwise(["", *args]):
+        matches = []
+        if previous not in not_inputs and not os.path.lexists(arg):
+            # Brackets are more often part of a name than a set of characters.
+            matches = glob.glob(arg.replace("[", "[[]"), recursive=True) or glob.glob(arg, recursive=True)
+        paths = sorted(f"./{path}" if path.startswith("-") else path for path in matches)
+        expanded += paths or ["" if arg == "''" else arg]
+    return expanded
+
+
 def _reject_option_as_value(ctx: Any, args: list[str], takes_value: Mapping[str, bool]) -> None:
     """Reject `--fix --all`, where the parser would take `--all` as the name of a file."""
     for flag, value in pairwise(args):
@@ -193,7 +213,7 @@ def _reject_script_without_separator(ctx: Any, args: list[str], takes_value: Map
                 corrected = _with_separator(args, index, takes_value)
                 if not has_file and ctx.info_name != "serve":
                     corrected.insert(0, "FILE")
-                line = " ".join(map(shell_quote, corrected))
+                line = shell_join(corrected)
                 raise SwarmsimError(f"{arg}: a command to run goes after --; write: {ctx.command_path} {line}")
         has_file = True
 

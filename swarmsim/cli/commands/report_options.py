@@ -6,7 +6,10 @@ from typing import Annotated
 
 import typer
 
+from swarmsim.text import shell_quote
 from .output import output_option
+
+_EMPTY = shell_quote("")
 
 Strict = Annotated[
     bool,
@@ -22,10 +25,12 @@ Junit = Annotated[str | None, output_option(help="Write a JUnit report.")]
 Markdown = Annotated[str | None, output_option(help="Write a Markdown summary for CI or a pull request.")]
 Sarif = Annotated[str | None, output_option(help="Write the findings as SARIF, for code review.")]
 FigureFolder = Annotated[
-    str | None, typer.Option(metavar="DIR", help="Folder to write the figure to; '' for no figure; default: out.")
+    str | None,
+    typer.Option(metavar="DIR", help=f"Folder to write the figure to; {_EMPTY} for no figure; default: out."),
 ]
 FigureFile = Annotated[
-    str | None, output_option("-o", "--output", "--figure", help="The figure's SVG, PNG or PDF file; '' for none.")
+    str | None,
+    output_option("-o", "--output", "--figure", help=f"The figure's SVG, PNG or PDF file; {_EMPTY} for none."),
 ]
 UpdateBaseline = Annotated[
     bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")

@@ -9,13 +9,13 @@ import typer
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.files import note_input
 from swarmsim.scenario.options.overrides import Overrides
+from swarmsim.text import shell_quote
 from .termination import raising_on_termination
 
+_EXAMPLE = shell_quote("web:2=run: 3s, exit: 1")
 XSim = Annotated[
     list[str] | None,
-    typer.Option(
-        metavar="IMAGE=SETTINGS", help="How containers behave that a command deploys, such as 'web:2=run: 3s, exit: 1'."
-    ),
+    typer.Option(metavar="IMAGE=SETTINGS", help=f"How containers behave that a command deploys, such as {_EXAMPLE}."),
 ]
 AllowDaemon = Annotated[
     list[str] | None,
@@ -89,7 +89,7 @@ def parse_x_sim(options: list[str]) -> dict[str, Any]:
         image, _, value = text.partition("=")
         settings = read_value(value if value.lstrip().startswith("{") else f"{{{value}}}")
         if not image or not value or not isinstance(settings, dict):
-            raise SwarmsimError(f"--x-sim: `{text}` is not IMAGE=SETTINGS; write for instance 'web:2=run: 3s, exit: 1'")
+            raise SwarmsimError(f"--x-sim: `{text}` is not IMAGE=SETTINGS; write for instance {_EXAMPLE}")
         images[image] = {**images.get(image, {}), **settings}
     check_images(images)
     return images

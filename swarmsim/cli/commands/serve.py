@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 import sys
 from dataclasses import replace
 from functools import partial
@@ -14,7 +13,7 @@ import typer
 from swarmsim.errors import SwarmsimError, missing_extra_message
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.terminal import print_lines
-from swarmsim.text import shell_path
+from swarmsim.text import shell_join, shell_path
 from .option_groups import with_overrides
 from .output import DEFAULT_FOLDER, Force, Outputs, echo, folder_for_failures, output_option, write_numbered
 from .report_options import Strict
@@ -204,7 +203,7 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     fails_as_test = script_run.returncode or finished_command.is_swarm_dissolved
     if fails_as_test and (finished_command.had_faults or not Judge(finished_command).violations()):
         result = replace(result, repeated_by="serve")
-    exited = f"FAIL     `{shlex.join(script_run.command)}` exited with code {script_run.returncode}"
+    exited = f"FAIL     `{shell_join(script_run.command)}` exited with code {script_run.returncode}"
     again = [*([exited] if script_run.returncode else []), *page.again_lines(result)]
     print_lines(page.report_lines(result, again=again), sys.stdout)
     return 1

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import shlex
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from swarmsim.errors import SwarmsimError
+from swarmsim.text import shell_path
 from .output import checked_folder, echo
 
 
@@ -28,5 +28,5 @@ def site(
         raise SwarmsimError("the name of the folder is empty; write for instance `swarmsim site public`")
     size = build(Path(checked_folder(folder)), lesson_files(lessons or []), echo, [SITE_PART])
     echo(f"wrote the site to {folder} ({size / 1e6:.0f} MB); copy it to any static host, or try it here:")
-    echo(f"  python -m http.server --bind 127.0.0.1 --directory {shlex.quote(folder)}")
+    echo(f"  python -m http.server --bind 127.0.0.1 --directory {shell_path(folder)}")
     return 0

@@ -161,6 +161,8 @@ def _detach() -> None:
     null = os.open(os.devnull, os.O_RDWR)
     for descriptor in (0, 1, 2):
         os.dup2(null, descriptor)
+    # On Windows, the old streams expect a console or lack characters, so a `print` would fail the submission.
+    sys.stdout = sys.stderr = os.fdopen(null, "w", encoding="utf-8", errors="replace")
 
 
 def _set_resource_limits() -> None:

@@ -26,6 +26,7 @@ from typing import Any
 
 from swarmsim.scenario.compose.reader import _PIPED, set_standard_input
 from swarmsim.signals import TERMINATION_SIGNALS, postponing
+from swarmsim.terminal import replace_unencodable_output
 from .fingerprint import ScenarioLoader
 from .pickling import call_serialized, serialize
 
@@ -157,6 +158,7 @@ def _init_worker(prepare: Callable[[], object] | None, piped: bytes | None) -> N
     for number in TERMINATION_SIGNALS:
         if number == signal.SIGTERM or signal.getsignal(number) is not signal.SIG_IGN:
             signal.signal(number, signal.SIG_DFL)
+    replace_unencodable_output()  # a component may print
     parent = multiprocessing.parent_process()
     if parent is not None:
         threading.Thread(target=_exit_with_parent, args=(parent.sentinel,), daemon=True).start()

@@ -15,6 +15,7 @@ from swarmsim.api.constraints import (
 )
 from swarmsim.api.specs import PublishMode, ServiceSpec
 from swarmsim.api.states import NodeRole
+from swarmsim.text import shell_quote
 from ..language.cluster_schema import HostConfig
 
 NODE_LABEL_PREFIX, ENGINE_LABEL_PREFIX = "node.labels.", "engine.labels."
@@ -130,4 +131,4 @@ def _advice(constraints: Sequence[Constraint], hosts: Sequence[HostConfig], opti
     pairs = [(c.key[len(NODE_LABEL_PREFIX) :], c.value) for c in labels]
     if not options:
         return "; give one of them " + ", ".join(f"the label {label}: {value}" for label, value in pairs)
-    return "; write " + " ".join(f"--label {node.name}:{label}={value}" for label, value in pairs)
+    return "; write " + " ".join("--label " + shell_quote(f"{node.name}:{label}={value}") for label, value in pairs)

@@ -21,7 +21,7 @@ from typing import Any, NamedTuple, NoReturn
 from swarmsim.api.docker_json import responses
 from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
 from swarmsim.errors import InputError, Problem, ScenarioError
-from swarmsim.text import describe_value, shell_path
+from swarmsim.text import describe_value, shell_path, shell_quote
 from ..compose.reader import MAX_BYTES, STANDARD_INPUT, KeyPath, line_in, parse_yaml, read_text
 from ..language.problems import MAX_PROBLEMS
 from ..steps.deploy import NAMESPACE_LABEL
@@ -34,7 +34,7 @@ SAVE_COMMANDS = {
     "service": "docker service inspect $(docker service ls -q) > services.json",
     "task": "docker inspect $(docker service ps -q $(docker service ls -q)) > tasks.json",
     "network": "docker network inspect $(docker network ls -q) > networks.json",
-    "swarm": "docker info --format '{{json .}}' > info.json",
+    "swarm": f"docker info --format {shell_quote('{{json .}}')} > info.json",
 }
 NODES_COMMAND = SAVE_COMMANDS["node"]
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any, Literal
 
 from swarmsim.errors import ScenarioError
-from swarmsim.files import read_start
+from swarmsim.files import encoding_of, read_start
 from swarmsim.text import closest_match
 from ..compose.reader import read_text, read_yaml
 from ..language.schema import COMPOSE_KEYS
@@ -76,7 +76,8 @@ def _top_keys(path: str) -> list[str]:
 def _read_beginning(path: str) -> str:
     """Return the first MiB of a file that is too large or is not UTF-8."""
     try:
-        return read_start(path, 1 << 20).decode("utf-8-sig", "replace")
+        data = read_start(path, 1 << 20)
+        return data.decode(encoding_of(data), "replace")
     except OSError:
         return ""
 

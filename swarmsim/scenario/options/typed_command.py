@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from contextvars import ContextVar
 from itertools import pairwise
 
-from swarmsim.text import shell_quote
+from swarmsim.text import shell_join
 from .overrides import printable_variable
 
 #: The words after `swarmsim`. There are none if swarmsim is called from Python.
@@ -21,7 +21,7 @@ def typed_command_with(options: Sequence[str], shown: Collection[str]) -> str:
     for argument in [*arguments[:end], *options]:
         split += argument.split("=", 1) if argument.startswith(("--env=", "--from-env=", "--set=")) else [argument]
     printable = [_printable(flag, word, shown) for flag, word in pairwise(split)]
-    return " ".join(map(shell_quote, ["swarmsim", *printable, *arguments[end:]]))
+    return shell_join(["swarmsim", *printable, *arguments[end:]])
 
 
 def _printable(flag: str, value: str, shown: Collection[str]) -> str:

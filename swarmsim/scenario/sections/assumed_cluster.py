@@ -13,7 +13,6 @@ assumed on only one node, unless another service needs the label on more nodes t
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import count
@@ -26,6 +25,7 @@ from swarmsim.api.mounts import local_data
 from swarmsim.api.objects import BUILT_IN_PLUGINS, LINUX
 from swarmsim.api.specs import GenericResource, Global, NetworkSpec, Platform, Replicated, ServiceSpec
 from swarmsim.errors import SwarmsimError
+from swarmsim.text import shell_quote
 from ..deployment.placement_check import (
     ENGINE_LABEL_PREFIX,
     NODE_LABEL_PREFIX,
@@ -481,7 +481,7 @@ def _options(nodes: Mapping[str, Mapping[str, Any]]) -> list[str]:
     nodes_by_option = group_pairs((pair, name) for name, keys in nodes.items() for pair in _pairs(keys))
     order = list(nodes)
     return [
-        f"--{option} {shlex.quote(f'{selector}:{text}')}"
+        f"--{option} {shell_quote(f'{selector}:{text}')}"
         for (option, text), names in nodes_by_option.items()
         for selector in ranges(names, order)
     ]
