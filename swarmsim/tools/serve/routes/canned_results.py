@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import asyncio
 import re
-import shlex
 import struct
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from fnmatch import fnmatchcase
@@ -29,6 +28,7 @@ from swarmsim.api.states import TaskState
 from swarmsim.errors import EngineError
 from swarmsim.scenario.steps.daemon.api_filters import flag, invalid
 from swarmsim.scenario.steps.daemon.local_images import find_image, image_name
+from swarmsim.text import shell_quote
 from swarmsim.world.sim.container import Container
 from ..container_json import Json, default_fields, name_of
 from ..local_state import ContainerCommand
@@ -63,7 +63,7 @@ def _find_result(settings: Json, command_line: str) -> CommandResult | None:
 
 
 def _no_result_error(verb: str, image: str, text: str) -> EngineError:
-    option = shlex.quote(f'{image.partition("@")[0]}=commands: {{"*": {{exit: 0, output: ok}}}}')
+    option = shell_quote(f'{image.partition("@")[0]}=commands: {{"*": {{exit: 0, output: ok}}}}')
     operation = f"`docker {verb}`" + (f" of `{text}`" if text else "")
     return not_simulated(operation, f"to set its result, start the server with --x-sim {option}")
 
