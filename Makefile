@@ -1,6 +1,9 @@
 # Each target creates .venv if it is missing, and reinstalls when the dependencies change.
+# macOS has GNU make 3.81, so use no newer syntax.
 
-PYTHON ?= python3
+IS_SUPPORTED := -c 'import sys; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
+PYTHONS := python3 python3.11 python3.12 python3.13 python3.14 python3.15 python
+PYTHON ?= $(shell for name in $(PYTHONS); do $$name $(IS_SUPPORTED) && echo $$name && exit; done; echo python3)
 PYTEST_ARGS ?= -n $(shell nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 
 # Without cached bytecode, every process of the tests would compile swarmsim again.
@@ -24,7 +27,8 @@ SELECTION := -m 'not slow and not nightly' $(addprefix tests/,$(QUICK_FOLDERS))
 LEFT_OUT := slow tests and folders outside QUICK_FOLDERS (make test ALL=1), and nightly tests (make nightly)
 endif
 
-.PHONY: help demo test lint test-fast nightly frontend lowest bench bench-largest real docs notebooks docs/images/page.png clean
+.PHONY: help demo test lint test-fast nightly frontend lowest windows bench bench-largest real docs notebooks \
+	docs/images/page.png clean check-python new-venv
 .DELETE_ON_ERROR:
 
 help:
@@ -36,6 +40,7 @@ help:
 	@echo 'make nightly    all tests, with the long searches in full; TESTS=FOLDER runs only those'
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
+	@echo 'make windows    install the wheel under Wine, and run the portable tests (needs wine and micromamba)'
 	@echo 'make bench      time the simulator'
 	@echo 'make bench-largest  time 100,000 tasks on 10,000 nodes (needs 2 GB)'
 	@echo 'make real FILE=scenario.yaml  run it on real Docker daemons and in the simulator (needs root)'
@@ -83,13 +88,16 @@ with open('pyproject.toml', 'rb') as file:
 endef
 export LOWEST
 
-lowest:
+lowest: check-python
 	$(PYTHON) -m venv --clear build/lowest
 	$(PYTHON) -c "$$LOWEST" | sed 's/>=/==/' >build/lowest/requirements.txt
 	build/lowest/bin/python -m pip install --quiet --disable-pip-version-check --no-compile \
 		--requirement build/lowest/requirements.txt
 	build/lowest/bin/python -m swarmsim run --help
 	build/lowest/bin/python -m swarmsim run scenarios/worker-crash.yaml --out build/lowest
+
+windows: $(VENV)/.installed
+	.ci/windows
 
 bench: $(VENV)/.installed
 	$(BIN)/python tests/benchmarks/bench.py
@@ -134,11 +142,22 @@ clean:
 	rm -rf $(VENV) node_modules out build dist .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
-$(BIN)/python:
-	$(PYTHON) -m venv $(VENV)
+check-python:
+	@$(PYTHON) $(IS_SUPPORTED) || { \
+		echo swarmsim needs Python 3.11 or newer, but $(PYTHON) is "$$($(PYTHON) -c \
+			'import platform; print(platform.python_version())' 2>/dev/null || echo not available)."; \
+		echo 'Install a newer one, or give its path: make $(MAKECMDGOALS) PYTHON=/path/to/python3'; \
+		exit 2; } >&2
+
+# An existing environment is replaced if its Python is too old, or has been removed.
+NEW_VENV := $(shell $(BIN)/python $(IS_SUPPORTED) || echo new-venv)
+
+# Without Debian's python3-venv, this fails after it has made an environment that has no pip.
+new-venv: check-python
+	$(PYTHON) -m venv --clear $(VENV) || { rm -rf $(VENV); exit 1; }
 
 # Install the build backend first and build without isolation, so that its version is pinned like all the others.
-$(VENV)/.installed: pyproject.toml constraints.txt | $(BIN)/python
+$(VENV)/.installed: pyproject.toml constraints.txt $(NEW_VENV)
 	$(INSTALL) hatchling editables
 	$(INSTALL) --no-build-isolation --editable .
 	@touch $@

@@ -64,3 +64,22 @@ jobs:
       - run: make test
       # The simulated clock of a user's program replaces private parts of `threading`, which any release may change.
       - run: .venv/bin/python -m pytest tests/tools/scripts/test_waits.py
+
+  portable:
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-latest, macos-latest]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - run: python -m pip install --constraint constraints.txt ".[play]" pytest hypothesis docker
+      - run: python -m pytest tests/portable tests/smoke
+      - if: runner.os == 'macOS'
+        run: make demo
