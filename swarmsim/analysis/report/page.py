@@ -186,7 +186,7 @@ def _remark_lines(result: RunResult, quiet: bool = False) -> list[Line]:
     lines = [*_outcome_section(result, is_brief=True), *_warning_lines(result)]
     notable = [v for v in result.verdicts if v.caveat or (v.violates and v.passed and not quiet)]
     if result.restarts is not None and result.command_verdict.passed and (result.restarts or not quiet):
-        notable.append(result.command_verdict)
+        notable += [] if result.command_verdict.caveat else [result.command_verdict]
     if notable:
         from .verdicts import verdict_lines
 
