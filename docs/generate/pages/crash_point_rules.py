@@ -72,6 +72,12 @@ With the same two exceptions, a program must also keep each condition with `from
 was interrupted. If the condition breaks before the program has written anything, that is only a warning. So is an end
 state that a periodic program meets only in a part of its cycle.
 
+A periodic controller has no end state, so it must keep its *rhythm* instead. In the last half of the run, it must make
+the same changes as undisturbed, at the same intervals give or take a quarter, and stop no job before its end. Otherwise
+the point gets a warning, which fails a strict run. Later rounds that only repeat the changes of your run need no
+points. A rhythm needs three rounds in the undisturbed run. Values that keep growing, and objects with a time in their
+name, have no rhythm.
+
 Some failures are only warnings, unless you pass `--strict`: a known limitation, a
 [difference by SwarmKit's design](limitations.md#differences-at-crash-points), and the effects of a timeline entry that
 went differently than in the undisturbed run. In the last two cases, the point still fails if your logic had already
@@ -83,7 +89,7 @@ A PASS does not cover:
 - a kill in the middle of a read, or a task that is pending or slow to start, unless your scenario causes that;
 - damage that is repaired later, unless it breaks a condition with `from`;
 - a needless restart that only repeats an earlier one;
-- a rollout that fails or never ends; [try one](../controllers.md#test-a-rollout-that-fails) with `--missing`;
+- a rollout that fails or never ends; the report gives [commands](../controllers.md#slow-and-failed-rollouts) for that;
 - a program's own files, and what it sends to other servers;
 - interruptions at `docker run`, `exec`, `kill` and other requests that change only one node.
 
