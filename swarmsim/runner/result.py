@@ -148,6 +148,8 @@ class Result:
     @cached_property
     def verdicts(self) -> list[Verdict]:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
+        if self.is_in_doubt:  # the doubt comes last, because some rules excuse an UNKNOWN but not a FAIL
+            return list(map(self._with_doubt, replace(self, is_in_doubt=False).verdicts))
         scenario = self.scenario
         verdicts = self.standard_verdicts
         # Otherwise nothing would change, so save the time of importing the invariants.
@@ -157,15 +159,18 @@ class Result:
             verdicts = final_verdicts(self, self.is_strict)
         if self.further_judge is not None and all(verdict.passed for verdict in verdicts):
             verdicts = [*verdicts, *self.further_judge(self)]
-        return list(map(self._with_doubt, verdicts)) if self.is_in_doubt else verdicts
+        return verdicts
 
     def _with_doubt(self, verdict: Verdict) -> Verdict:
         from swarmsim.analysis.checks.verdict import FAIL, UNKNOWN
 
         if verdict.state is not FAIL or verdict is self.command_verdict:
             return verdict
-        seen = f"the command did not run as it really would, which may explain this: {verdict.seen}"
-        return replace(verdict, state=UNKNOWN, seen=seen, explanation=None)
+        doubt = "the command did not run as it really would, which may explain this: "
+        explanation = verdict.explanation
+        if explanation is not None:
+            explanation = explanation._replace(headline=doubt + explanation.headline)
+        return replace(verdict, state=UNKNOWN, seen=doubt + verdict.seen, explanation=explanation)
 
     def _command_verdicts(self) -> list[Verdict]:
         from swarmsim.analysis.checks.verdict import UNKNOWN, Verdict

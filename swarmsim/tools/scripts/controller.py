@@ -17,6 +17,7 @@ from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, format_seconds
+from ..serve.real_clocks import Doubt
 from .records import FinishedCommand, last_lines
 
 #: Without `duration`, a controller has this long to react after the last entry and the last deadline.
@@ -27,6 +28,8 @@ AFTERMATH: Micros = 60_000_000
 MAX_CRASHES = 60
 #: The steps in which the swarm runs on after the controller, while a check is undecided.
 SETTLING_STEPS = [5_000_000 * 2**doublings for doublings in range(7)]
+#: The kind of caveat for a `Doubt`.
+UNCERTAIN_CLOCK = "uncertain-clock"
 
 
 def check_scenario(scenario: Scenario) -> None:
@@ -92,11 +95,23 @@ def with_controller(result: Result, done: FinishedCommand) -> Result:
     if not (doubt or result.scenario.crash_point_settings) and (crashes := _crashes_without_fault(done)) > 1:
         caveat = f"it exited with an error {count_of(crashes, 'time')} without any fault"
         verdict = replace(verdict, seen=f"{text}; {caveat}", caveat=caveat, caveat_kind="controller-keeps-crashing")
+    verdict = with_clock_caveat(verdict, done.clock_problems)
     if done.escapes:
         problems = tuple(violation("left-simulation", "{text}", text=text, at=done.ended_at) for text in done.escapes)
         verdict = replace(verdict, state=FAIL, seen=done.escapes[0], violations=problems)
     result = replace(result, command=done.command, command_verdict=verdict, restarts=done.restarts)
-    return replace(result, verdicts_at_stop=tuple(done.verdicts_at_stop), is_in_doubt=bool(doubt))
+    return replace(
+        result, verdicts_at_stop=tuple(done.verdicts_at_stop), is_in_doubt=bool(doubt or done.clock_problems)
+    )
+
+
+def with_clock_caveat(verdict: Verdict, problems: list[str]) -> Verdict:
+    if not (verdict.passed and problems):
+        return verdict
+    text = f"its timing is uncertain. {' '.join(problems).removesuffix('.')}"
+    caveat = f"{verdict.caveat}; {text}" if verdict.caveat else text
+    kind = verdict.caveat_kind or UNCERTAIN_CLOCK
+    return replace(verdict, seen=f"{verdict.seen}; {text}", caveat=caveat, caveat_kind=kind)
 
 
 def is_stuck(done: FinishedCommand) -> bool:
@@ -132,4 +147,4 @@ def _doubt(done: FinishedCommand) -> str:
         return f"the simulation stopped because of {done.server.simulation.stopped}"
     if done.log.fault is not None and done.log.hit is None:
         return f"the controller did not send the request that `command.fault` names: {done.log.fault.write}"
-    return " ".join(done.clock_problems).removesuffix(".")
+    return " ".join(text for text in done.clock_problems if not isinstance(text, Doubt)).removesuffix(".")

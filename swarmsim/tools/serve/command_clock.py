@@ -9,6 +9,7 @@ one of the clock's `problems`, unless the run is in real time. An answer from an
 A command's time starts at 2025-01-01 00:00 UTC, and the API's timestamps follow it. A request takes 10 ms; in a loop
 that never sleeps, that grows to 2 s after the first 100. A long sleep uses up only one minute of the time limit.
 Without /proc, a sleep ends once the command has sent no request for 1% of its length in real time, or for 2 s.
+A command that does not sleep counts as working for 2 s, or for 0.5 s if it reads a stream.
 """
 
 from __future__ import annotations
@@ -52,6 +53,8 @@ ANSWER_SECONDS, STEP_WORK_SECONDS = 3.0, 10.0
 #: Without /proc, a command may still be working while it sleeps in the background. Time jumps to the end of a sleep
 #: only after the command has been quiet for this fraction of it in real time, or for `MAX_QUIET_SECONDS`.
 QUIET_FRACTION, MAX_QUIET_SECONDS = 0.01, 2.0
+#: Without /proc, the real seconds that a command has to react to an event.
+REACTION_SECONDS = 0.5
 #: Real seconds between two scans of the processes. A request or a sleep triggers a scan immediately.
 MIN_SCAN_INTERVAL, MAX_SCAN_INTERVAL = 0.001, 0.016
 #: Event loop iterations that it takes for a request to reach its handler, or for a response to reach its socket.
@@ -107,6 +110,7 @@ class CommandClock:
         self.timed_out.clear()
         self._poll_count = self._read_count = 0
         self._problems, self._inspected, self._silent_sockets = [], set(), 0
+        self._active_at = time.monotonic()
 
     def problems(self) -> list[str]:
         """Return a sentence for each clock that could not be simulated. Call this before stopping the command."""
@@ -117,7 +121,7 @@ class CommandClock:
 
     async def step(self, duration: Micros, condition: Callable[[], bool] = never) -> None:
         """Simulate `duration` as fast as the command's programs allow. If one of them spins, go on without it."""
-        pids, until = set(self.scan_processes()), self.simulation.now + duration
+        pids, until = set(self.scan_processes()) or self.controller_pids, self.simulation.now + duration
         # With a waiter, the server may be about to start a program again.
         if not pids or (pids == {os.getpid()} and not self.pacer.waiters):
             return await self.pacer.step(duration, condition)
@@ -169,8 +173,10 @@ class CommandClock:
                 await self.pacer.sleep(CLOCK_READ_LATENCY)
             if kind == b"problem":  # before the reply, after which the command may end at once
                 self._problems.append(text.decode().strip())
+            elif kind == b"doubt":
+                self._problems.append(real_clocks.Doubt(text.decode().strip()))
             writer.write(b"%d\n" % self.pacer.current_timestamp())
-            if kind not in (b"now", b"problem"):
+            if kind not in (b"now", b"problem", b"doubt"):
                 timer = CommandTimer(_peer_pid(writer), self.simulation.now + int(duration), kind == b"sleep")
                 # In `timeout 5 sleep 5`, the limit starts first, so it must also end first.
                 if timer.is_sleep and any(other.until == timer.until and not other.is_sleep for other in self._timers):
@@ -321,10 +327,15 @@ class CommandClock:
 
     def _may_be_working(self) -> bool:
         """Guess, without /proc, whether the command is doing something besides its sleeps."""
-        if self.pacer.driving_waiters or self.paced or not any(timer.is_sleep for timer in self._timers):
+        if self.pacer.driving_waiters or self.paced:
             return False
+        quiet_seconds = time.monotonic() - self._active_at
+        if not any(timer.is_sleep for timer in self._timers):
+            if self._is_test_process(self.root_pid) and not self._steps:
+                return False
+            return quiet_seconds < (REACTION_SECONDS if self.open_requests else MAX_QUIET_SECONDS)
         remaining_seconds = (min(timer.until for timer in self._timers) - self.simulation.now) / 1e6
-        return time.monotonic() - self._active_at < min(remaining_seconds * QUIET_FRACTION, MAX_QUIET_SECONDS)
+        return quiet_seconds < min(remaining_seconds * QUIET_FRACTION, MAX_QUIET_SECONDS)
 
     def scan_processes(self) -> dict[int, ProcessSnapshot]:
         if not processes.AVAILABLE or self.root_pid is None:
@@ -360,6 +371,8 @@ class CommandClock:
         streams = min(max(self.open_requests - pending_waits, 0), stream_readers)
         if len(waiting_processes) > pending_waits + streams:
             return next((process.name for process in waiting_processes if process.name != "docker"), "docker")
+        if not processes.AVAILABLE and self.simulation.scenario.has_controller:
+            streams = self.open_requests
         # A sleep always counts. The timer of a `timeout` counts only if the processes could be inspected, which is the
         # case if `blocked` is not empty.
         has_timer = any(timer.is_sleep or blocked for timer in self._timers)
@@ -379,6 +392,7 @@ class CommandClock:
             del self._steps[ended]
             ended.set_result(None)
         await self._drive(until)
+        self._active_at = time.monotonic()
 
     async def _jump(self) -> None:
         """Advance as fast as possible to the earliest timer, or toward the time limit if there is no timer."""

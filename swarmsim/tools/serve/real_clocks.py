@@ -20,7 +20,12 @@ from pathlib import Path
 from swarmsim.files import read_start
 from .processes import ProcessSnapshot
 
-WITHOUT_PROC = (
+
+class Doubt(str):
+    """A problem with a clock that need not affect the run. A failure is UNKNOWN, but even a controller can pass."""
+
+
+WITHOUT_PROC = Doubt(
     "Without Linux's /proc, swarmsim cannot see whether the command is working or waiting, so its sleeps and time "
     "limits can end too early. Run swarmsim on Linux, for example in a container."
 )
@@ -43,6 +48,7 @@ _REAL_TIMES = {
     "A file's time in `-nt` or `-ot`": r"(\[|\btest) [^]\n;]* -[no]t ",
     "A file's time in the output of `ls` or `stat`": r"--full-time|--time-style|\bstat .*\|.*\b(Modify|Change)\b",
 }
+_SQLITE_NOW = r"(?i)'now'|\bcurrent_(time|date|timestamp)\b|\b(date|time|datetime|julianday|unixepoch)\(\)"
 #: Go, Node and Java are recognized by their threads. These interpreters have only one.
 INTERPRETERS = ("perl", "ruby", "php", "lua", "tclsh", "expect")
 #: These have threads, but their clock is simulated, or they set no deadline for their children.
@@ -52,6 +58,7 @@ _MAX_SCRIPT_BYTES = 1 << 20
 
 def shell_problem(pid: int) -> str | None:
     """Return a sentence if the process is a shell whose script uses a clock that is not simulated."""
+    doubt = None
     with suppress(OSError, IndexError):  # the process has ended
         process, program = Path(f"/proc/{pid}"), program_of(pid)
         shell = next((name for name in (*_SHELL_CLOCKS, "dash") if program.startswith(name)), None)
@@ -64,9 +71,11 @@ def shell_problem(pid: int) -> str | None:
         for name, pattern in _REAL_TIMES.items():
             if re.search(pattern, text):
                 return f"{name} follows the real clock. Use `date +%s` instead."
+        if re.search(r"\bsqlite3 ", text) and re.search(_SQLITE_NOW, text):
+            doubt = Doubt("SQLite follows the real clock. Pass it the output of `date +%s` instead.")
         is_prepared = shell == "bash" and _has_read_startup_file(arguments, _read(process / "environ").split("\0"))
         if shell not in _SHELL_CLOCKS or (is_prepared and not _is_old_bash(os.readlink(process / "exe"))):
-            return None
+            return doubt
         if is_prepared:
             # An old bash gets a DEBUG trap for SECONDS, if its main script has that word.
             main = "".join([*arguments, *(_read(script) for script in scripts if script.is_file())])
@@ -77,7 +86,7 @@ def shell_problem(pid: int) -> str | None:
             place = "bash that is in POSIX mode or lacks swarmsim's BASH_ENV" if shell == "bash" else shell
         if clock := re.search(_SHELL_CLOCKS[shell], text):
             return f"{clock[0]} follows the real clock in {place}. Use `date +%s` instead."
-    return None
+    return doubt
 
 
 def hang_problems(tree: dict[int, ProcessSnapshot]) -> list[str]:

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
 import subprocess
 import sys
+import time
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -133,6 +136,7 @@ def needing(program: str, *values: str) -> object:
         ("touch -d '1 minute ago' limit; [ wait.bash -ot limit ]", "A file's time in `-nt` or `-ot`"),
         ("read up idle </proc/uptime", "/proc/uptime follows the real clock"),
         ("date -d 'Jan 5 +1 day'", "used the real date"),
+        needing("sqlite3", "sqlite3 :memory: 'select current_time'; sleep 1", "SQLite follows the real clock"),
         needing("zsh", """echo 'source "${0:h}/wait.bash"; pause' >main; zsh main""", "real clock in zsh"),
         needing("perl", "perl -e 'my $end = time + 60; system qw(sleep 50) while time < $end'", "perl reads the real"),
         needing("node", """node -e 'for (;;) child_process.execSync("sleep 50")'""", "node reads the real clock"),
@@ -172,6 +176,7 @@ def test_without_proc_a_background_sleep_does_not_overtake_docker(monkeypatch: p
     done = sh("sleep 600 & docker service update -q --image shop:2 web; kill $!")
 
     assert done.passed, done
+    assert done.verdict.caveat_kind == "uncertain-clock"
 
 
 @pytest.mark.slow
@@ -326,7 +331,7 @@ def test_the_timers_of_asyncio_end_exactly_on_time() -> None:
     "stamp",
     [
         "os.path.getmtime('bin/new')",
-        "os.path.getmtime('wait.bash')",
+        "os.utime('wait.bash') or os.path.getmtime('wait.bash')",
         "asyncio.run(asyncio.to_thread(os.path.getmtime, 'bin/new'))",
         "os.stat('bin/new')[stat.ST_MTIME]",
         "Path('bin/new').stat().st_mtime_ns / 1e9",
@@ -366,3 +371,121 @@ def test_a_failure_is_not_excused_by_files_whose_times_are_not_used(folder: Path
     done = failing(f"echo pass >new.py; {sys.executable} main.py; stat -c %s new.py; find . -name lock | sort -nt ,")
 
     assert (done.output.split(), done.verdict.state, done.notes) == (["5", "5", "5", "./lock"], "FAIL", [])
+
+
+CONTROLLER_START = """import docker, os, sqlite3, subprocess, time
+client = docker.from_env()
+web = client.services.get("web")
+"""
+
+
+def controller(work: str) -> CommandRun:
+    """Run a controller in Python that is expected to scale web to 3."""
+    scenario = keys(duration="30s", command={"controller": True}, expect=[{"service": "web", "running": 3}])
+    return sh(f"{CONTROLLER_START}{work}\ntime.sleep(30)", scenario, shell="python")
+
+
+@pytest.mark.parametrize(("replicas", "state"), [(3, "PASS"), (4, "UNKNOWN")])
+def test_without_proc_a_controller_is_judged_with_a_caveat(
+    monkeypatch: pytest.MonkeyPatch, replicas: int, state: str
+) -> None:
+    monkeypatch.setattr(processes, "AVAILABLE", False)
+
+    done = controller(f"web.scale({replicas})")
+
+    assert (done.result.state, done.verdict.caveat_kind) == (state, "uncertain-clock")
+    assert all("but it had 4" in verdict.seen for verdict in done.result.verdicts if not verdict.passed)
+
+
+def test_without_proc_time_passes_while_a_controller_awaits_events(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(processes, "AVAILABLE", False)
+
+    done = controller("web.scale(3); list(client.events(filters={'type': 'secret'}))")
+
+    assert done.passed, done
+
+
+def test_without_proc_a_step_waits_for_the_controller(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(processes, "AVAILABLE", False)
+    with ServedSwarm(managers=1, workers=0, paused=True) as swarm:
+        send(swarm, "POST /services/create", service(replicas=1))
+        swarm.start_controller([sys.executable, "-c", f"{CONTROLLER_START}web.scale(3); time.sleep(60)"])
+
+        with pytest.warns(UserWarning, match="/proc"):
+            for _ in range(10):  # a busy computer may start Python slowly
+                swarm.step("20s")
+                if len(swarm.running("web")) == 3:
+                    break
+
+        assert len(swarm.running("web")) == 3
+
+
+@pytest.mark.parametrize(("replicas", "state"), [(3, "PASS"), (4, "FAIL")])
+def test_an_unchanged_file_keeps_its_age_and_does_not_affect_the_verdict(
+    folder: Path, replicas: int, state: str
+) -> None:
+    os.utime("wait.bash", (0, time.time() - 3 * 86_400))
+
+    done = controller(f"""seen = os.path.getmtime("wait.bash")
+time.sleep(5)
+assert round((time.time() - seen) / 86_400) == 3
+assert int(seen) == os.stat("wait.bash")[8] == os.stat("wait.bash").st_mtime_ns // 10**9
+web.scale({replicas})""")
+
+    assert (done.result.state, done.verdict.caveat) == (state, "")
+
+
+@pytest.mark.parametrize(("prepare", "state"), [("true", "PASS"), ("touch wait.bash", "UNKNOWN")])
+def test_a_controller_that_calls_stat_can_pass_if_the_file_is_unchanged(folder: Path, prepare: str, state: str) -> None:
+    os.utime("wait.bash", (0, time.time() - 60))
+
+    done = controller(f"os.system('{prepare}; stat -c %Y wait.bash; date -r wait.bash +%s'); web.scale(3)")
+
+    assert done.result.state == state
+
+
+@pytest.mark.parametrize(
+    ("query", "replicas", "state"),
+    [
+        ("insert into jobs default values", 3, "PASS"),
+        ("insert into jobs default values", 4, "UNKNOWN"),
+        ("select strftime('%s', 'NOW')", 4, "UNKNOWN"),
+        ("insert into jobs values ('now', datetime(0, 'unixepoch'))", 4, "FAIL"),
+    ],
+)
+def test_sqlite_excuses_a_failure_only_if_it_was_asked_for_the_time(query: str, replicas: int, state: str) -> None:
+    done = controller(f"""db = sqlite3.connect(":memory:")
+db.executescript("create table jobs (name, at default current_timestamp); create index days on jobs (date(at))")
+assert db.execute("select date('2020-02-28', '+1 day'), date(null)").fetchone() == ("2020-02-29", None)
+db.execute({query!r})
+web.scale({replicas})""")
+
+    assert (done.result.state, len(done.writes)) == (state, 1)
+    assert ("SQLite" in done.verdict.caveat) == (state != "FAIL")
+
+
+def test_clocks_can_be_pickled_and_copied() -> None:
+    script = """if True:
+        import copy, datetime, os, pickle, time
+        clocks = [time.time, time.monotonic_ns, time.sleep, time.gmtime, os.times, datetime.datetime.now]
+        print(pickle.loads(pickle.dumps(clocks)) == copy.deepcopy(clocks) == clocks)"""
+
+    assert sh(script, shell="python").output == "True\n"
+
+
+@pytest.mark.slow
+@needs_cli
+@pytest.mark.parametrize(("operator", "code"), [(";", 0), ("&&", 1)])
+def test_without_proc_crash_points_show_a_lost_write_as_unknown(
+    cli: Any, monkeypatch: pytest.MonkeyPatch, operator: str, code: int
+) -> None:
+    monkeypatch.setattr(processes, "AVAILABLE", False)
+    Path("web.yaml").write_text(json.dumps(keys()))
+    Path("scale.sh").write_text(f"mkdir begun {operator} docker service scale -d web=3 && sleep 9")
+
+    exit_code, output = cli("test web.yaml --crash-points --jobs 1 -- sh scale.sh")
+
+    assert exit_code == code, output
+    assert ("2 replicas instead of 3" in output) == bool(code), output
+    assert "/proc" in output, output
+    assert not re.search("FAIL|not fully judged", output), output

@@ -33,8 +33,11 @@ def _patch_time(clock: Any) -> None:
     class Function:
         """A callable that does not become a method when a class stores it. `logging` expects that of built-ins."""
 
-        def __init__(self, name: str, function: Any) -> None:
-            self.__name__, self.function = name, function
+        def __init__(self, module: str, name: str, function: Any) -> None:
+            self.__module__, self.__name__, self.function = module, name, function
+
+        def __reduce__(self) -> str:
+            return self.__name__  # pickled by name, like the built-in
 
         def __call__(self, *arguments: Any) -> Any:
             return self.function(*arguments)
@@ -70,8 +73,8 @@ def _patch_time(clock: Any) -> None:
     for name in ("monotonic", "perf_counter"):
         patched.update({name: lambda: monotonic_ns() / 1e9, f"{name}_ns": monotonic_ns})
     for name, function in patched.items():
-        setattr(time, name, Function(name, function))
-    os.times = lambda: os.times_result((*real_times()[:4], time.monotonic()))
+        setattr(time, name, Function("time", name, function))
+    os.times = Function("os", "times", lambda: os.times_result((*real_times()[:4], time.monotonic())))
 
 
 def _patch_datetime() -> None:
@@ -258,6 +261,8 @@ def _start() -> None:
         _patch_locks(clock)
         _patch_join(threading.Thread)
         __import__("swarmsim_file_times").watch(clock)
+        with suppress(ImportError):  # Python can be built without SQLite
+            __import__("swarmsim_sqlite").watch(clock)
     _run_shadowed_module()
 
 

@@ -56,9 +56,12 @@ def wait(seconds: float) -> None:
         connection.close()
 
 
-def report(problem: str) -> None:
-    """Tell the server, in a sentence, that the command has used a clock that is not simulated."""
+def report(problem: str, kind: str = "problem") -> None:
+    """Tell the server, in a sentence, that the command has used a clock that is not simulated.
+
+    With the kind `doubt`, a controller can still pass.
+    """
     try:  # noqa: SIM105
-        ask("problem", 0, " ".join(problem.split()))[0].close()
+        ask(kind, 0, " ".join(problem.split()))[0].close()
     except ConnectionError:
         pass

@@ -144,12 +144,15 @@ def _complete_for_busybox(options: dict[str, str], seconds: int) -> list[str]:
 
 def _check_file_time(path: str, as_number: bool) -> None:
     """Report the time of a new file. That of an older file counts only as a number, from which an age may follow."""
+    if _is_new(path) or (as_number and os.path.exists(path)):
+        _report_file_time(f"date -r {path}", _is_new(path))
+
+
+def _is_new(path: str) -> bool:
     try:
-        is_new = os.stat(path).st_mtime_ns >= os.stat(clock.SOCKET).st_mtime_ns
+        return os.stat(path).st_mtime_ns >= os.stat(clock.SOCKET).st_mtime_ns
     except OSError:
-        return
-    if is_new or as_number:
-        _report_file_time(f"date -r {path}")
+        return False
 
 
 def stat(original: Original, args: list[str]) -> int:
@@ -168,9 +171,10 @@ def _run_and_report(original: Original, args: list[str], time_pattern: str) -> i
 
     for arg in args:
         if match := re.search(time_pattern, arg):
-            _report_file_time(f"{original.name} {match[0]}")
+            _report_file_time(f"{original.name} {match[0]}", original.name == "find" or any(map(_is_new, args)))
     original.run(*args)
 
 
-def _report_file_time(command: str) -> None:
-    clock.report(f"`{command}` read the real time of a file. Write the output of `date +%s` into the file instead.")
+def _report_file_time(command: str, may_be_new: bool) -> None:
+    text = f"`{command}` read the real time of a file. Write the output of `date +%s` into the file instead."
+    clock.report(text, "problem" if may_be_new else "doubt")

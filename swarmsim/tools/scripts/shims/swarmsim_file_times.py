@@ -3,6 +3,10 @@
 A time counts if the file changed during the run, or if it lies in the simulated future. For installed packages only
 the first case counts, because they key their caches by the times of templates and modules. The standard library's own
 reads never count: it imports, copies and archives files, whatever their age.
+
+A controller's own code gets the times of an unchanged file on the simulated clock, so that the file has its real age
+when the controller first starts. Changing the files instead would confuse git and make, and could not be done in the
+real folder.
 """
 
 from __future__ import annotations
@@ -25,12 +29,20 @@ def watch(clock: Any) -> None:
     result_type: Any = os.stat_result
     started_at = os.stat(clock.SOCKET).st_mtime
     reported: set[str] = set()
+    real_start, simulated_start = map(int, os.environ.get("SWARMSIM_CONTROLLER_START", "0 0").split())
+    changed_at = result_type.st_ctime_ns.__get__
 
-    def check(seconds: float, reader: FrameType) -> None:
+    def time_for(reader: FrameType, result: os.stat_result, value: Any, units_per_second: int) -> Any:
         if reader.f_globals.get("__name__") == "genericpath":  # `os.path.getmtime` reads for its caller
             reader = reader.f_back or reader
         elif reader.f_code.co_filename.startswith(_STANDARD_LIBRARY) and not _is_installed(reader):
-            return
+            return value
+        if (changed_at(result) or real_start) < real_start and not _is_installed(reader):
+            return value + (simulated_start - real_start) // 10**9 * units_per_second
+        check(value if units_per_second == 1 else value / units_per_second, reader)
+        return value
+
+    def check(seconds: float, reader: FrameType) -> None:
         place = f"{os.path.basename(reader.f_code.co_filename)}:{reader.f_lineno}"
         if place in reported:
             return
@@ -44,26 +56,28 @@ def watch(clock: Any) -> None:
 
     def watched(field: Any, units_per_second: int) -> property:
         def read(result: os.stat_result) -> Any:
-            value = field.__get__(result)
-            check(value / units_per_second, sys._getframe(1))
-            return value
+            return time_for(sys._getframe(1), result, field.__get__(result), units_per_second)
 
         return property(read)
 
     def read_item(result: Any, index: Any) -> Any:
         value = tuple.__getitem__(result, index)
         if index in _TIME_INDEXES:
-            check(value, sys._getframe(1))
+            return time_for(sys._getframe(1), result, value, 1)
         return value
-
-    def audit(event: str, arguments: tuple[Any, ...]) -> None:
-        if event == "open" and str(arguments[0]) == "/proc/uptime":
-            clock.report("/proc/uptime follows the real clock. Use `time.monotonic()` instead.")
 
     for name in ("st_atime", "st_mtime", "st_ctime"):
         for field, units_per_second in ((name, 1), (f"{name}_ns", 10**9)):
             setattr(result_type, field, watched(getattr(result_type, field), units_per_second))
     result_type.__getitem__ = read_item
+    _watch_uptime(clock)
+
+
+def _watch_uptime(clock: Any) -> None:
+    def audit(event: str, arguments: tuple[Any, ...]) -> None:
+        if event == "open" and str(arguments[0]) == "/proc/uptime":
+            clock.report("/proc/uptime follows the real clock. Use `time.monotonic()` instead.")
+
     sys.addaudithook(audit)
 
 
