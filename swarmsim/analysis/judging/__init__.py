@@ -11,7 +11,7 @@ and the wording of `decisions.py`.
 For a run with a crash point, `same_end.py` compares its `end_state.py` and `effects.py` with those of the undisturbed
 run, apart from `generated_text.py`. `commits.py` names the points, and `crash_point.py` explains the differences that
 are not the user's. `program_expectations.py` chooses the expectations that judge an interrupted program.
-`catalog.py` lists the kinds of verdict and the invariants.
+`rhythm.py` compares the runs of a periodic controller. `catalog.py` lists the kinds of verdict and the invariants.
 
 `runner.result.Result.verdicts` is the finished list, and every command gets its `Result` from `tools/judged_run.py`.
 

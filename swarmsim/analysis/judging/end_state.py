@@ -92,6 +92,7 @@ class Program(NamedTuple):
     secrets: Mapping[bytes, bytes] = {}  # the contents for which the simulation has placeholders
     interrupted_after: Micros | None = None  # the time of the crash point's commit in the undisturbed run
     disturbed_read: str = ""  # for a point at a read: what the program got, and what it then did
+    stopped_at: Micros = 0  # for a controller only; the run may go on without it
 
 
 class EndState:

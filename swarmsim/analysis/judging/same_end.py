@@ -23,6 +23,7 @@ from .commits import CHANGES, OWN, TASK, Commit, commits_of
 from .decisions import describe_decision
 from .effects import REMOVED, STOPPED_TASK, SideEffect, differing_effects, effects_of
 from .end_state import PROGRAM, UPDATE, EndState, Fact, Program, Write, object_of
+from .rhythm import Rhythm
 
 #: The kind of violation. Its variant is the `Fact.kind`.
 DIFFERENT_END = "different-end"
@@ -62,6 +63,7 @@ class Undisturbed(NamedTuple):
     placement: Counter[tuple[str, str]]
     commits: dict[str, Commit]  # by name
     descriptions: dict[str, str]  # of the commits at which a program can be interrupted
+    rhythm: Rhythm | None = None  # of the unsettled facts, if a controller changes them all periodically
 
     @classmethod
     def of(cls, run: FinishedRun) -> Undisturbed:
@@ -72,6 +74,7 @@ class Undisturbed(NamedTuple):
         commits = {commit.name: commit for commit in commits_of(run)}
         described = [commit for commit in commits.values() if run.program and commit.rank != TASK]
         writes = group_pairs((write.at, write) for write in state.main_writes())
+        rhythm = Rhythm(run, unsettled) if run.program and run.program.stopped_at else None
         return cls(
             state,
             frozenset(unsettled),
@@ -82,6 +85,7 @@ class Undisturbed(NamedTuple):
             placement_of(run),
             commits,
             {c.name: _describe_commit(run, run.trace[c.seq], writes.get(c.at, [])) for c in described},
+            rhythm if rhythm and rhythm.is_periodic() else None,
         )
 
 
@@ -115,9 +119,9 @@ def same_end_verdict(run: FinishedRun) -> Verdict:
         seen = f"the write of this crash point no longer occurs: `{point.after_write}`; run `test --crash-points` again"
         return Verdict(SAME_END, UNKNOWN, seen)
     if point.away_until:
-        return Verdict(SAME_END, PASS, f"not compared, because the logic was away until `{point.away_until}`")
+        return _passed_if_in_rhythm(run, f"not compared, because the logic was away until `{point.away_until}`")
     if getattr(point, "effect", "") == "kill_task":
-        return Verdict(SAME_END, PASS, "not compared, because a container was killed")
+        return _passed_if_in_rhythm(run, "not compared, because a container was killed")
     texts = _differences(run)
     if not texts:
         return _passed(run)
@@ -166,12 +170,27 @@ def _passed(run: FinishedRun) -> Verdict:
     elif run.scenario.stamp is not None and not _follows_its_write(run):
         kind = FOLLOWS_NO_WRITE
         caveat = "the time of the crash point no longer follows a write; save it again with `test --crash-points`"
-    elif run.undisturbed.unsettled:
+    elif run.undisturbed.unsettled and not run.undisturbed.rhythm:
         nouns = join_and(sorted({fact.noun for fact in run.undisturbed.unsettled}), MAX_DIFFERENCES)
         kind, caveat = UNSETTLED, f"the comparison leaves out {nouns}, which the undisturbed run still changes late"
     else:
-        return Verdict(SAME_END, PASS, seen)
+        return _passed_if_in_rhythm(run, seen)
     return Verdict(SAME_END, PASS, f"{seen}, but {caveat}", caveat=caveat, caveat_kind=kind)
+
+
+def _passed_if_in_rhythm(run: FinishedRun, seen: str) -> Verdict:
+    """Return a PASS, which has a caveat if a periodic controller does not get its rounds done."""
+    undisturbed = run.undisturbed
+    if undisturbed.rhythm is None:
+        return Verdict(SAME_END, PASS, seen)
+    rhythm = Rhythm(run, undisturbed.unsettled)
+    if jobs := rhythm.jobs_stopped_late or undisturbed.rhythm.jobs_stopped_late:
+        caveat = f"the job {jobs[0]} is stopped before its end, even late in the run"
+    elif not rhythm.follows(undisturbed.rhythm):
+        caveat = "the program does not return to the rhythm of the undisturbed run"
+    else:
+        return Verdict(SAME_END, PASS, seen)
+    return Verdict(SAME_END, PASS, f"{seen}, but {caveat}", caveat=caveat, caveat_kind=UNSETTLED)
 
 
 def _follows_its_write(run: FinishedRun) -> bool:

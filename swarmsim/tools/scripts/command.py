@@ -12,6 +12,7 @@ import os
 import signal
 import subprocess
 import tempfile
+import time
 from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
@@ -54,6 +55,7 @@ class CommandSession:
         self._kill: Callable[[], None] | None = None  # set while the command has a process
         self.is_for_crash_point = False
         self._killed_how = ""
+        self._start_times = ""  # of the first start, in real and simulated nanoseconds, for `swarmsim_file_times.py`
         self._away_until: EntryState | None = None  # the command does not start again before this entry
         self._is_over = False  # the command must not start again
         self._in_background = False  # the clock follows a test, of which the command is only one process
@@ -118,6 +120,7 @@ class CommandSession:
         self, finished: FinishedCommand, output: IO[bytes] | None, interactive: bool, copy: WorkingCopy | None
     ) -> FinishedCommand:
         self.clock.start_epoch()
+        self._start_times = f"{time.time_ns()} {self.server.pacer.current_timestamp()}"
         self._is_over = False
         self.server.middleware.before_request, self.server.write_log = finished.before_request, finished.log
         self.server.read_log = finished.read_log if self.is_for_crash_point else None
@@ -194,7 +197,9 @@ class CommandSession:
             return
         if point.effect != "freeze":
             return self._interrupt()
-        pids = self.clock.scan_processes()
+        pids = list(self.clock.scan_processes())
+        if not pids and self.clock.root_pid:  # without /proc, the command has its own process group
+            pids = [-self.clock.root_pid]
         self.clock.is_stopped = True
         _send_signal(pids, signal.SIGSTOP)
         await self._await_entry(self.simulation.timeline.states.get(point.away_until))
@@ -227,6 +232,7 @@ class CommandSession:
         if finished.is_controller:
             host, limit = self.simulation.cluster.first_manager() or host, TEN_YEARS
             killer.variables["PYTHONUNBUFFERED"] = "1"  # or SIGKILL would discard its last output
+            killer.variables["SWARMSIM_CONTROLLER_START"] = self._start_times
         environ = self.environment.environ(await self.server.control.endpoint(host)) | killer.variables
         previous_tracking = clock.root_pid, clock.ignored_pids, clock.latency
         captured = output if output is not None and output.readable() else None

@@ -80,6 +80,7 @@ class Judge:
             return [violation("not-judged", "cannot be judged: the simulation stopped because of {why}", why=reason)]
         if done.hung_after is not None:
             text = "hangs: it was stopped after waiting {limit}; to allow more, add --set command.time_limit={more}"
+            text += "; if it is meant to keep running, use `swarmsim test` with --controller"
             limit, suggested_limit = map(format_duration, (done.hung_after, 3 * done.hung_after))
             return [violation(HANG_VIOLATION, text, limit=limit, more=suggested_limit)]
         if done.may_have_escaped:

@@ -117,7 +117,8 @@ class ProgramPoints:
             if not run.passed:  # a correct program may react to the label
                 done, run = self._run_interrupted(scenario, seed, commit, undisturbed)
         run = self._with_waiting_timeline(run, scenario, commit, self.extra_time)
-        if run.result.state != "FAIL" or not done.is_controller or has_broken_lasting_condition(run.result):
+        result = _without_doubt(run.result)
+        if result.state != "FAIL" or not done.is_controller or has_broken_lasting_condition(result):
             return run
         return self._with_more_time(run, done, scenario, commit)
 
@@ -131,7 +132,7 @@ class ProgramPoints:
             return None
         text = f"the retry removed the label that another client had added to {write.name}; read the spec again first"
         problem = violation("lost-update", "{text}", text=text, at=write.at)
-        return Verdict(COMMAND_VERDICT, FAIL, text, violations=(problem,))
+        return Verdict(COMMAND_VERDICT, UNKNOWN if run.result.is_in_doubt else FAIL, text, violations=(problem,))
 
     def _with_waiting_timeline(self, run: CommandRun, scenario: Scenario, commit: Commit, wait: Micros) -> CommandRun:
         """If the run fails, and the timeline may have overtaken the program, let the timeline wait for it.
@@ -206,9 +207,9 @@ class ProgramPoints:
             text = describe_read(point, at, undisturbed.descriptions.get(commit.name, commit.name), result.end_state)
             result = _with_program(result, disturbed_read=text)
         result = replace(result, known_undisturbed=undisturbed)
-        result = _with_verdicts(result, excused_expectations(result, undisturbed.unsettled, at))
+        result = _with_verdicts(result, excused_expectations(_without_doubt(result), undisturbed.unsettled, at))
         if point.effect == "kill_task":
-            result = _with_verdicts(result, excused_by_killed_task(result))
+            result = _with_verdicts(result, excused_by_killed_task(_without_doubt(result)))
         return done, replace(run, result=result)
 
     def _run(self, scenario: Scenario, seed: int, other_date: bool = False) -> tuple[FinishedCommand, CommandRun]:
@@ -217,7 +218,8 @@ class ProgramPoints:
         done, run = self._execute(without_record, seed, other_date)
         planned = {entry.label for entry in scenario.timeline} | {""}
         requests = frozenset(sent.seq for sent in run.result.trace.of(StepSent) if sent.event.entry not in planned)
-        program = Program(requests, self.patterns, done.server.secret_placeholders.contents)
+        stopped_at = done.ended_at if done.is_controller else 0
+        program = Program(requests, self.patterns, done.server.secret_placeholders.contents, stopped_at=stopped_at)
         result = replace(run.result, program=program, excused=(), counts_similar_runs=False)
         if not (done.is_controller or done.hung_after or done.given_up or done.server.simulation.stopped):
             result.command_verdict = _script_verdict(done)
@@ -246,7 +248,15 @@ def _time_for_next_rounds(done: FinishedCommand) -> Micros:
 
 
 def _allowing_for_cycles(undisturbed: Result) -> Result:
-    return _with_verdicts(undisturbed, excused_expectations(undisturbed, Undisturbed.of(undisturbed).unsettled, None))
+    unsettled = Undisturbed.of(undisturbed).unsettled
+    return _with_verdicts(undisturbed, excused_expectations(_without_doubt(undisturbed), unsettled, None))
+
+
+def _without_doubt(result: Result) -> Result:
+    """Show the failures that an uncertain clock has made UNKNOWN, so that they get the same excuses and extra time."""
+    if result.is_in_doubt and result.command_verdict is not None and result.command_verdict.passed:
+        return replace(result, is_in_doubt=False)
+    return result
 
 
 def _with_verdicts(result: Result, verdicts: Iterable[Verdict]) -> Result:

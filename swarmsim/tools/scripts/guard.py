@@ -92,7 +92,7 @@ class Guard:
             "#!/bin/bash -p" if keeps_functions else "#!/bin/sh",
             *(f"{variable}={shlex.quote(str(value))}" for variable, value in variables.items()),
             f'check() {{ {check} "$@"; }}',
-            (_SHIMS_FOLDER / _STAND_INS[name]).read_text(),
+            (_SHIMS_FOLDER / _STAND_INS[name]).read_text(encoding="utf-8"),
         ]
         return "\n".join(lines)
 

@@ -9,12 +9,14 @@ from dataclasses import replace
 from swarmsim.analysis.checks import Applications, Convergence
 from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import Violation
+from swarmsim.analysis.judging.rhythm import describe_stopped_jobs
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.runner.run import run
 from swarmsim.runner.unused import unused_images
 from swarmsim.text import format_length, join_commas
+from ..serve.real_clocks import WITHOUT_PROC
 from .command_verdict import Judge
-from .controller import with_controller
+from .controller import with_clock_caveat, with_controller
 from .records import CommandRun
 from .swarm_state import Fact, State, drained_nodes
 
@@ -28,8 +30,11 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
     unused = [image.warning for image in unused_images(server.images, server.simulation.cluster)]
     if done.is_controller:
         notes = unused + [f"warning: {text}" for text in _real_time_waits(judge)]
-        return CommandRun(done.command, 0, with_controller(server.simulation.result(file), done), *facts, notes)
+        result = _noting_stopped_jobs(with_controller(server.simulation.result(file), done))
+        return CommandRun(done.command, 0, result, *facts, notes)
     result, notes, verdict = server.simulation.result(file), [], _verdict(judge)
+    if WITHOUT_PROC in done.clock_problems:
+        verdict = with_clock_caveat(verdict, [WITHOUT_PROC])
     if done.is_swarm_dissolved:
         notes.append("All hosts have left the swarm. The report and the checks leave out these last commands.")
         result = _before_teardown(result)
@@ -39,6 +44,14 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
     result = replace(result, command=done.command, command_verdict=verdict, excused=excused)
     result.is_in_doubt = bool(done.clock_problems or done.given_up)
     return CommandRun(done.command, done.exit_code, result, *facts, notes + unused)
+
+
+def _noting_stopped_jobs(result: Result) -> Result:
+    verdict = result.command_verdict
+    assert verdict is not None, "a run without a command"
+    for note in describe_stopped_jobs(result):
+        verdict = replace(verdict, seen=f"{verdict.seen}; {note}", note=f"{verdict.note}; {note}".removeprefix("; "))
+    return replace(result, command_verdict=verdict)
 
 
 def _verdict(judge: Judge) -> Verdict:

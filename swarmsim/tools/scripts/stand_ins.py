@@ -44,7 +44,7 @@ def write_stand_ins(folder: Path, clock_socket: Path) -> None:
         shell = os.path.abspath(shell)
         scripts["sh"] = f"#!{shell}\n{_AS_SH.format(shell=shlex.quote(shell))}\n"
     for name, script in scripts.items():
-        (folder / name).write_text(script)
+        (folder / name).write_bytes(os.fsencode(script))
         (folder / name).chmod(0o755)
 
 

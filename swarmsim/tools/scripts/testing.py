@@ -22,6 +22,7 @@ from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.signals import TERMINATION_SIGNALS, postponing
+from swarmsim.text import shell_join
 from ..serve import processes
 from ..serve.control import scenario_text
 from ..serve.initial_scenario import Hosts, check_images, empty_swarm, prepare_for_serving
@@ -284,7 +285,7 @@ class ServedSwarm:
         if (run := self._last_run) is not None and not run.verdict.passed:
             remark = "the command below replays the requests that it sent, and does not judge it again"
             lines += [
-                f"{run.verdict.state:<8} `{shlex.join(run.command)}` {run.verdict.seen}",
+                f"{run.verdict.state:<8} `{shell_join(run.command)}` {run.verdict.seen}",
                 f"         {remark}",
             ]
         return "\n".join([*lines, *again_lines(result)])

@@ -93,6 +93,7 @@ class CrashPoints:
         self.total = 0
         self.not_judged = []
         self.untried: list[str] = []  # notes on the writes of the user's logic that are not among the points
+        self.job_notes: list[str] = []  # on the jobs that were stopped before their end
         self.runs = 0
         self.is_complete = False  # False until all points within the limit have been tried
         self._tried: set[Micros] = set()
@@ -154,7 +155,7 @@ class CrashPoints:
         if self.is_complete and self.tried < self.total:
             left_out = f"{self.total - self.tried} of {self.total} crash points were left out"
             notes.append(f"{left_out}; to try them all, set --max-points {self.total}")
-        notes += self.untried
+        notes += self.untried + self.job_notes
         if self.not_judged and self.runs:
             texts = join_and([f"`{text}`" for text in self.not_judged], 4)
             notes.append(f"not judged at crash points, because an interruption takes time and changes the run: {texts}")
@@ -173,8 +174,8 @@ class CrashPoints:
 
     def to_json(self) -> dict[str, Any]:
         counts = {"total": self.total, "tried": self.tried, "left_out": self.total - self.tried}
-        groups = [group.to_json() for group in self.groups]
-        return {"state": self.state, **counts, "not_judged": self.not_judged, "notes": self.untried, "groups": groups}
+        groups, notes = [group.to_json() for group in self.groups], self.untried + self.job_notes
+        return {"state": self.state, **counts, "not_judged": self.not_judged, "notes": notes, "groups": groups}
 
     def __str__(self) -> str:
         return "\n".join([*self.notes(), *self.lines(), *([f"PASS: {self.headline}"] if self.passed else [])])

@@ -16,8 +16,9 @@ from swarmsim.analysis.checks.explanations import explain_all
 from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.checks.verdict import SAME_END, Verdict
 from swarmsim.analysis.judging.commits import OWN, Commit
-from swarmsim.analysis.judging.end_state import PROGRAM
+from swarmsim.analysis.judging.end_state import PROGRAM, UPDATE
 from swarmsim.analysis.judging.program_expectations import lasting_conditions
+from swarmsim.analysis.judging.rhythm import describe_stopped_jobs
 from swarmsim.analysis.judging.same_end import MAX_SETTLING, Undisturbed, describe_interruption
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.bugs import describe_bug
@@ -88,6 +89,7 @@ def try_points(
     commits = list(undisturbed.commits.values())
     if reference.program:
         commits = list(_without_idle_repetitions(commits))
+        report.job_notes = [f"note: in a longer undisturbed run, {text}" for text in describe_stopped_jobs(reference)]
     points = {c.at: c for c in find_points(commits, reference, ended_at) if target.interruptions(c)}
     if not points:
         report.give_up("UNKNOWN", f"there is no crash point, because {target.why_no_point(reference)}")
@@ -97,6 +99,7 @@ def try_points(
         report.give_up("UNKNOWN", f"the undisturbed run does not pass if it lasts longer: {_main_failure(reference)}")
         return
     logic = _names_of_logic(reference)
+    commits = _without_later_rounds(commits, undisturbed, ended_at)
     report.total, report.untried = len(points), list(_untried_writes(logic, commits, ended_at))
     chosen = [points[at] for at in choose_points({at: point.rank for at, point in points.items()}, max_points)]
     cases = [(point, how, point.at) for point in chosen for how in target.interruptions(point)]
@@ -133,6 +136,20 @@ def _without_idle_repetitions(commits: list[Commit]) -> Iterator[Commit]:
             seen.add((commit.writer, commit.target))
 
 
+def _without_later_rounds(commits: list[Commit], undisturbed: Undisturbed, until: Micros) -> list[Commit]:
+    """Leave out the commits after `until` with which a periodic controller only repeats earlier changes."""
+    if undisturbed.rhythm is None:
+        return commits
+    repeated = set[Micros]()
+    new = {w.at for w in undisturbed.state.writes if w.fact not in undisturbed.unsettled and w.fact.path != UPDATE}
+    for times in undisturbed.rhythm.times.values():
+        if times[0] <= until and times[-1] > undisturbed.rhythm.end // 2:
+            repeated.update(times)
+        else:
+            new.update(times)
+    return [commit for commit in commits if commit.at <= until or commit.at in new or commit.at not in repeated]
+
+
 def _names_of_logic(reference: Result) -> list[str]:
     if reference.program:
         return [PROGRAM]
@@ -162,7 +179,7 @@ def _longer_run(report: CrashPoints, target: Target, scenario: Scenario, ended_a
     keys["duration"] = format_duration(duration - duration % 1_000_000)
     if scenario.compares:
         keys["checks"] = "invariants"
-    kept = [e for e in scenario.expect if _is_about_the_end(e)]
+    kept = [e for e in scenario.expect if is_about_the_end(e)]
     while True:
         report.keys = {**keys, "expect": [scenario.data["expect"][e.index] for e in kept]}
         report.not_judged = [e.text for e in scenario.expect if e not in kept]
@@ -174,7 +191,7 @@ def _longer_run(report: CrashPoints, target: Target, scenario: Scenario, ended_a
         kept = [e for e in kept if e.text not in failed]
 
 
-def _is_about_the_end(e: Expectation) -> bool:
+def is_about_the_end(e: Expectation) -> bool:
     """Return False for an expectation with a time, one that counts what happened, or one that names the leader."""
     if e.kind is None:
         return e.bound is None
@@ -229,6 +246,8 @@ def _effect(result: Result) -> Effect:
     if failed := [verdict for verdict in result.verdicts if not verdict.passed]:
         return _effect_of_failure(result, failed)
     caveats = [verdict for verdict in result.verdicts if verdict.caveat]
+    # The undisturbed run has already reported this one.
+    caveats = [verdict for verdict in caveats if verdict.caveat_kind != "uncertain-clock"]
     if not caveats:
         return Effect("PASS")
     verdict = next((verdict for verdict in caveats if verdict.name == SAME_END), caveats[0])

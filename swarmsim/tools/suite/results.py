@@ -46,6 +46,7 @@ class SuiteRun(RunRecord):
     assumed_cluster: str = ""  # the sentence that names the nodes, if they were assumed
     lowest_uptime: tuple[float, str] | None = None  # of a long run: the percentage, and its entry point or service
     uptime_notes: tuple[str, ...] = ()  # of a long run: its lost data, and the assumptions of its uptimes
+    rollout_note: list[str] = field(default_factory=list)  # its lines; see `rollouts.py`
     ended_at: int = 0  # in microseconds
     causes: frozenset[tuple[str, ...]] = frozenset()  # of the verdicts that did not pass; see `causes.py`
     chosen_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)  # by the label of each timeline entry
@@ -188,7 +189,8 @@ class FileReport:
     def details(self) -> list[str]:
         """Return the lines below the heading: for each cause, the findings of its first seed and how to repeat it."""
         if self.state == "PASS":
-            return [*self._not_recovered(), *self._restarts(), *self._notes_on_crash_points()]
+            rollout_note = next((run.rollout_note for run in self.runs if run.rollout_note), [])
+            return [*self._not_recovered(), *self._restarts(), *self._notes_on_crash_points(), *rollout_note]
         if self.state == "SKIPPED":
             return []
         if self.state == "ERROR":

@@ -72,6 +72,7 @@ def run_one(
 def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool, stop: Path, twice: bool) -> SuiteRun:
     """Run the scenario with the user's script. Repeat a failing run, to detect a nondeterministic script."""
     from ..scripts.runs import NOT_REPEATED, SearchEnded
+    from .rollouts import untried_rollouts
 
     if stop.exists():
         return SuiteRun(spec, seed, "UNKNOWN", [f"after an earlier run, {NOT_REPEATED}"], strict=strict)
@@ -79,9 +80,11 @@ def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool,
     try:
         script_run = runner.run(scenario, seed)
         record = _make_record(spec, judged(script_run.result, strict), use_mutants=False)
-        if record.state != "PASS" and scenario.has_controller:
+        if record.state == "PASS":
+            record.rollout_note = untried_rollouts(spec, scenario, script_run)
+        elif scenario.has_controller:
             record.reasons += [*(record.controller_lines() if script_run.verdict.passed else ()), *script_run.notes]
-        elif record.state != "PASS":
+        else:
             record.reasons += [*script_run.verdict.details, *script_run.notes, *script_run.last_lines]
         if (twice or record.state != "PASS") and not (script_run.result.is_in_doubt and record.state == "UNKNOWN"):
             rerun = judged(runner.run(scenario, seed).result, strict)

@@ -79,7 +79,7 @@ def _first_difference(spec: RunSpec, seed: int) -> list[str]:
 
 
 def _run_subprocess(program: str, spec: RunSpec, seed: int | None) -> str:
-    environment = {**os.environ, "PYTHONHASHSEED": "4711"}
+    environment = {**os.environ, "PYTHONHASHSEED": "4711", "PYTHONIOENCODING": "utf-8"}
     command, arguments = [sys.executable, "-c", program], pickle.dumps((spec, seed))
     process = subprocess.run(command, env=environment, input=arguments, capture_output=True, check=False)
     if process.returncode == 0:

@@ -251,3 +251,17 @@ scale("side", 2)
 time.sleep(999)
 """
     assert search(program, {"effect": "kill"}, expect=TWO)["state"] == "PASS"
+
+
+@pytest.mark.parametrize(("on_error", "state"), [("time.sleep(7)", "PASS"), ("pause *= 2", "FAIL")])
+def test_a_strict_run_passes_a_controller_that_keeps_its_rhythm(search: Search, on_error: str, state: str) -> None:
+    program = f"""
+pause = 18
+while True:
+    try:
+        get("side").force_update()
+    except Exception:
+        {on_error}
+    time.sleep(pause)
+"""
+    assert search(program, {"effect": "lose_answer"}, strict=True)["state"] == state

@@ -15,7 +15,7 @@ from swarmsim.analysis.judging.same_end import same_end_verdict
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.batch.interruptions import Interruption
 from swarmsim.tools.suite.crash_point_report import CrashPoints, Effect
-from swarmsim.tools.suite.crash_points import _effect, _is_about_the_end, _untried_writes, choose_points, find_points
+from swarmsim.tools.suite.crash_points import _effect, _untried_writes, choose_points, find_points, is_about_the_end
 from swarmsim.trace.events import SteadyReached
 from tests.analysis.checks.story import us
 from tests.analysis.judging.story import Commits, at
@@ -100,7 +100,7 @@ def test_only_expectations_about_the_end_state_are_kept() -> None:
         cluster={"managers": 1, "workers": 2}, services={"web": {"image": "web:1"}}, expect=[*kept, *dropped]
     )
 
-    assert [e.index for e in scenario.expect if _is_about_the_end(e)] == list(range(len(kept)))
+    assert [e.index for e in scenario.expect if is_about_the_end(e)] == list(range(len(kept)))
 
 
 def test_at_least_one_point_must_be_allowed() -> None:
