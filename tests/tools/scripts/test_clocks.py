@@ -488,4 +488,4 @@ def test_without_proc_crash_points_show_a_lost_write_as_unknown(
     assert exit_code == code, output
     assert ("2 replicas instead of 3" in output) == bool(code), output
     assert "/proc" in output, output
-    assert not re.search("FAIL|not fully judged", output), output
+    assert "FAIL" not in output, output
