@@ -218,7 +218,9 @@ def _folders_to_copy(current: Path) -> list[str]:
         else:
             continue
         with suppress(OSError):
-            git_folder = os.path.realpath(Path(git_folder, os.fsdecode(read_bytes(Path(git_folder, "commondir"))).strip()))
+            git_folder = os.path.realpath(
+                Path(git_folder, os.fsdecode(read_bytes(Path(git_folder, "commondir"))).strip())
+            )
         if top.is_relative_to(git_folder):
             return [git_folder]
         return [str(top)] if Path(git_folder).is_relative_to(top) else [str(top), git_folder]

@@ -435,6 +435,12 @@ web.scale({replicas})""")
     assert (done.result.state, done.verdict.caveat) == (state, "")
 
 
+def test_a_file_from_before_the_simulated_start_keeps_its_time(folder: Path) -> None:
+    os.utime("wait.bash", (0, 1_600_000_000))
+
+    assert controller("assert os.path.getmtime('wait.bash') == 1_600_000_000; web.scale(3)").result.passed
+
+
 @pytest.mark.parametrize(("prepare", "state"), [("true", "PASS"), ("touch wait.bash", "UNKNOWN")])
 def test_a_controller_that_calls_stat_can_pass_if_the_file_is_unchanged(folder: Path, prepare: str, state: str) -> None:
     os.utime("wait.bash", (0, time.time() - 60))

@@ -6,7 +6,7 @@ reads never count: it imports, copies and archives files, whatever their age.
 
 A controller's own code gets the times of an unchanged file on the simulated clock, so that the file has its real age
 when the controller first starts. Changing the files instead would confuse git and make, and could not be done in the
-real folder.
+real folder. A time before the simulated start stays as it is, so that a test can give a file a fixed age.
 """
 
 from __future__ import annotations
@@ -37,7 +37,8 @@ def watch(clock: Any) -> None:
             reader = reader.f_back or reader
         elif reader.f_code.co_filename.startswith(_STANDARD_LIBRARY) and not _is_installed(reader):
             return value
-        if (changed_at(result) or real_start) < real_start and not _is_installed(reader):
+        is_unchanged = (changed_at(result) or real_start) < real_start
+        if is_unchanged and value / units_per_second > simulated_start / 1e9 and not _is_installed(reader):
             return value + (simulated_start - real_start) // 10**9 * units_per_second
         check(value if units_per_second == 1 else value / units_per_second, reader)
         return value
