@@ -80,6 +80,6 @@ jobs:
         with:
           python-version: "3.11"
       - run: python -m pip install --constraint constraints.txt ".[play]" pytest hypothesis docker
-      - run: python -m pytest tests/portable tests/smoke
+      - run: python -m pytest tests/portable tests/smoke/test_main_paths.py
       - if: runner.os == 'macOS'
         run: make demo

@@ -93,6 +93,7 @@ def test_action_changes_the_run_and_appears_on_the_page(browser: Browser) -> Non
     assert "crash: [w1, w2]" in browser.send("secret/scenario.yaml")[1]
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="Python for Windows has no Unix sockets")
 def test_a_served_swarm_is_found_by_env_and_takes_a_fault_from_inject(command: Command) -> None:
     swarmsim = f"{shlex.quote(sys.executable)} -m swarmsim"
     Path("client.sh").write_text(f"{swarmsim} env w1 && {swarmsim} inject crash w1 --for 1s")

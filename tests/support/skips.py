@@ -6,6 +6,7 @@ import pytest
 
 #: The start of each reason, with why CI accepts it.
 ALLOWED = {
+    "Python for Windows has no Unix sockets": "`serve` points to WSL there",
     "root may read everything": "CI may run as root",
     "the recording is not there": "the recordings of real deploys are not part of the repository",
     "got empty parameter set for (recording)": "the same recordings",
