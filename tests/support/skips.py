@@ -8,8 +8,6 @@ import pytest
 ALLOWED = {
     "Python for Windows has no Unix sockets": "`serve` points to WSL there",
     "root may read everything": "CI may run as root",
-    "the recording is not there": "the recordings of real deploys are not part of the repository",
-    "got empty parameter set for (recording)": "the same recordings",
     "no conformance harness in": "etcd's test data is not part of the repository",
     "a manual change is only in the dump": "the other case of the same recording covers it",
     "this docker CLI cannot wait for a stack's removal": "Debian 12 has client 20.10",

@@ -18,7 +18,9 @@ from .conftest import POSTGRES, PlanFiles, on, write
 NAMESPACE = {"com.docker.stack.namespace": "site"}
 NETWORK_ID = "n" * 25
 #: The recordings of real deploys. They are not part of the repository.
-RECORDINGS = sorted(Path(__file__).parents[4].glob("shared/real/deploys/*/real.json"))
+#: Deploys on one node with Docker 29.7.2. A folder beside the clone may have more of them.
+FOLDERS = (Path(__file__).parents[4] / "shared/real/deploys", Path(__file__).parent / "testdata/deploys")
+RECORDINGS = {path.parent.name: path for folder in FOLDERS for path in sorted(folder.glob("*/real.json"))}
 
 
 def spec(name: str = "web", image: str = "web:1", container: Any = None, **fields: Any) -> dict[str, Any]:
@@ -57,7 +59,7 @@ def dump(
 
 
 @pytest.mark.parametrize("start", ["live.json", "old.yml --nodes live.json"])
-@pytest.mark.parametrize("recording", RECORDINGS, ids=[path.parent.name for path in RECORDINGS])
+@pytest.mark.parametrize("recording", RECORDINGS.values(), ids=list(RECORDINGS))
 def test_the_plan_matches_a_recorded_deploy(plan_files: PlanFiles, recording: Path, start: str) -> None:
     real, is_dump = json.loads(recording.read_text()), start == "live.json"
     if real["before"] and not is_dump:

@@ -13,7 +13,8 @@ from swarmsim.cli import app
 from .conftest import ONE_NODE, PlanChange, PlanFiles, write
 
 #: A real deploy of slow containers. It is not part of the repository.
-RECORDING = Path(__file__).parents[4] / "shared/real/times"
+#: A dump of three nodes with Docker 29.7.2, and the file that was deployed next.
+RECORDING = Path(__file__).parent / "testdata/times"
 CHECK = {"test": ["CMD", "true"], "interval": "2s", "retries": 30}
 MEASURED = {"start": "1s", "listen": "18.1s..20s", "starts": 2, "stop": "4s", "stops": 1}
 
@@ -22,7 +23,6 @@ def new_image(plan: PlanChange, keys: dict[str, Any], options: str = "", **new: 
     return plan({"api": keys}, {"api": {**keys, "image": "api:2", **new}}, f"{ONE_NODE} {options}")
 
 
-@pytest.mark.skipif(not RECORDING.exists(), reason="the recording is not there")
 def test_a_plan_from_a_dump_has_the_times_of_the_real_deploy(plan_files: PlanFiles) -> None:
     shutil.copytree(RECORDING, "real")
 
