@@ -27,6 +27,8 @@ from collections.abc import Callable, Collection, Iterator
 from operator import attrgetter
 from typing import Any, NamedTuple
 
+from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -321,14 +323,9 @@ def _has_indirect_effect(nodes: set[str], history: History, disturbance: Disturb
 
 def _with_dependencies(name: str, history: History) -> list[str]:
     """Return the service and all services whose absence made its containers fail, directly or indirectly."""
-    failures = list(history.trace.of(events.ContainerFailing))
-    names = [name]
-    for dependent in names:  # the list grows during the loop
-        for failure in failures:
-            needed = failure.event.needs
-            if failure.event.service == dependent and needed and needed not in names:
-                names.append(needed)
-    return names
+    failures = (recorded.event for recorded in history.trace.of(events.ContainerFailing))
+    needs = group_pairs((failure.service, failure.needs) for failure in failures if failure.needs)
+    return [name, *all_dependencies(needs, name)]
 
 
 def _gets_a_node(task: TaskHistory, start: Micros, end: Micros) -> bool:

@@ -9,4 +9,7 @@ baseline.py   `--baseline`: fails a file whose recovery times have grown
 mutate.py     `--mutate`: repeats a run on the deliberately broken swarms of `mutants.py`
 crash_points.py, crash_point_report.py
               `--crash-points`: repeats a run with the leader interrupted after each commit, and groups the results
+crash_point_targets.py
+              the interface of what crash points interrupt: the leader, or the user's program
+rollouts.py   the commands that try a program with a slow and a failed rollout
 """
