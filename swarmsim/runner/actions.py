@@ -19,8 +19,9 @@ from swarmsim.scenario.loader import Scenario, check_live_entries, live_entries_
 from swarmsim.scenario.steps.api_request import ApiRequest
 from swarmsim.text import describe_value
 from swarmsim.world.sim import rng
+from .progress import EntryState
 from .targets import NoMatch, resolve_nodes
-from .timeline import EntryState, TimelineRunner
+from .timeline import TimelineRunner
 
 #: The file name that error messages show for an action.
 ACTION_FILE_NAME = "<action>"

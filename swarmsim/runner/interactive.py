@@ -61,7 +61,7 @@ if TYPE_CHECKING:
     from swarmsim.world.node import SwarmNode
     from swarmsim.world.sim.container import Container
     from swarmsim.world.sim.host import Host
-    from .timeline import EntryState
+    from .progress import EntryState
 
 #: How often `run_until` evaluates its condition.
 POLL_INTERVAL: Micros = 10_000

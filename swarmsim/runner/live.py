@@ -49,10 +49,11 @@ from .endless_loops import EndlessLoopDetector
 from .gc_tuning import infrequent_gc
 from .invariant_setup import is_observed, limits_of, observer_of
 from .manager_list import ManagerListRecorder
+from .progress import ANCHOR_PRIORITY, END_PRIORITY, EntryState
 from .rates import RateRunner, end_of_recovery
 from .result import Result
 from .route_forecast import forecast_routes
-from .timeline import ANCHOR_PRIORITY, END_PRIORITY, EntryState, TimelineRunner
+from .timeline import TimelineRunner
 from .triggers import Triggers
 from .unused import find_unused
 from .watch import RunWatcher

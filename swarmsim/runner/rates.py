@@ -24,8 +24,9 @@ from swarmsim.trace.events import ContainerBoots, ContainerStarted
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim import rng
 from .invariant_setup import limits_of
+from .progress import BEGIN_PRIORITY, EntryState, ProcessBody
 from .targets import NoMatch
-from .timeline import BEGIN_PRIORITY, EntryState, ProcessBody, TimelineRunner
+from .timeline import TimelineRunner
 
 #: Exponential times are rounded to this, so that the last bits of a platform's logarithm do not matter.
 RESOLUTION: Micros = 1_000

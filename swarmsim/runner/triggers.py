@@ -29,7 +29,7 @@ from swarmsim.scenario.language.resolved import EventCondition, Expectation, Tim
 from swarmsim.trace.events import EntriesApplied
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.clock import call_later
-from .timeline import LATE_PRIORITY
+from .progress import LATE_PRIORITY
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario

@@ -41,7 +41,8 @@ if TYPE_CHECKING:
     from swarmsim.analysis.invariants.observer import InvariantObserver
     from swarmsim.scenario.loader import Scenario
     from swarmsim.world.cluster import Cluster
-    from .timeline import EntryState, TimelineRunner
+    from .progress import EntryState
+    from .timeline import TimelineRunner
 
 _NOT_STARTED, _NOT_STOPPED = "no container of the service started", "no container of the service was stopped"
 _ROLLOUTS = ("deploy", "update")

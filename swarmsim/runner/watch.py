@@ -33,9 +33,10 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.clock import call_later
 from .overtime import Overtime
 from .pending_work import PendingWork
+from .progress import LATE_PRIORITY
 from .rest import RestWatch
 from .route_forecast import MAX_WAIT
-from .timeline import LATE_PRIORITY, TimelineRunner
+from .timeline import TimelineRunner
 
 if TYPE_CHECKING:
     from swarmsim.analysis.checks import ConvergenceBound, ConvergenceWatch

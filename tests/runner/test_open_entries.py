@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 import swarmsim
 from swarmsim.runner.open_entries import OpenEntries
-from swarmsim.runner.timeline import EntryState
+from swarmsim.runner.progress import EntryState
 from swarmsim.scenario.language.time_refs import STEADY, TimeRef
 
 

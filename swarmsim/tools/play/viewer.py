@@ -31,7 +31,7 @@ from swarmsim.analysis.web.recording import Recording
 from swarmsim.analysis.web.updates import LiveUpdates
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.live import Simulation
-from swarmsim.runner.timeline import EntryState
+from swarmsim.runner.progress import EntryState
 from swarmsim.text import capitalize_first, describe_value
 from .forms import read_form, suggestions, verbs
 

@@ -20,7 +20,7 @@ from typing import IO, Any
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.runner.timeline import EntryState
+from swarmsim.runner.progress import EntryState
 from swarmsim.scenario.language.schema import TEN_YEARS, CommandConfig
 from swarmsim.scenario.survival.failure_cases import time_of_jobs
 from ..serve.command_clock import EPOCH, REQUEST_LATENCY, CommandClock

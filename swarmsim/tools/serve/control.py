@@ -11,8 +11,8 @@ from starlette.types import Receive, Scope, Send
 
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import ApiError, SwarmsimError
+from swarmsim.runner.progress import EntryState
 from swarmsim.runner.result import Result
-from swarmsim.runner.timeline import EntryState
 from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.text import format_names, suggest
