@@ -63,7 +63,7 @@ class SourceFile:
 
     def add_probes(self, probe: Probe) -> None:
         for function in self._functions:
-            function.__globals__["PROBE"] = probe
+            function.__globals__["__probe__"] = probe
         self._tree = _Prober(self.mistakes).visit(self._tree)
         self._replace({})
 
@@ -142,4 +142,4 @@ class _Prober(ast.NodeTransformer):
 
 
 def _call_probe(method: str, *arguments: ast.expr) -> ast.Call:
-    return ast.Call(ast.Attribute(ast.Name("PROBE", ast.Load()), method, ast.Load()), list(arguments), [])
+    return ast.Call(ast.Attribute(ast.Name("__probe__", ast.Load()), method, ast.Load()), list(arguments), [])
