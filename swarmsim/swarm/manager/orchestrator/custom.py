@@ -92,7 +92,6 @@ class Orchestrator(EventLoop):
         created: list[Task] = []  # the replacement, if the transaction creates one
 
         def change(tx: Transaction) -> None:
-            created.clear()
             old: Task | None = tx.get(Task, task.id)
             service: Service | None = tx.get(Service, task.service_id)
             if old is None or service is None or old.desired_state is not TaskState.RUNNING:

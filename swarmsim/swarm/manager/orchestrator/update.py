@@ -68,10 +68,10 @@ class UpdateError(ApiError):
 class UpdateSupervisor:
     """The updaters of one orchestrator, at most one for each service."""
 
-    def __init__(self, store: MemoryStore, restarts: RestartSupervisor, updater: type[Updater] | None = None) -> None:
+    def __init__(self, store: MemoryStore, restarts: RestartSupervisor, updater: type[Updater]) -> None:
         self.store = store
         self.restarts = restarts
-        self.updater = updater or Updater
+        self.updater = updater
         self.updates: dict[str, Updater] = {}
         self._serial = 0
         self._race_streams: dict[str, Random] = {}
