@@ -362,3 +362,13 @@ def test_failed_snapshot_is_tried_again_after_a_heartbeat() -> None:
 
     assert (waiting, still) == (SNAPSHOT, SNAPSHOT)
     assert (net[1].progress[3].state, net[3].commit_index) == (REPLICATE, 6)
+
+
+def test_snapshot_at_the_commit_index_is_ignored_whatever_its_term() -> None:
+    """etcd's `restore` compares the index before it looks at the term."""
+    raft = server(log=[1, 1, 2], hard=HardState(2, 0, 2))
+
+    raft.step(InstallSnapshot(2, 1, 2, Snapshot(2, 2, THREE)))
+
+    assert terms(raft) == [1, 1, 2]
+    assert pump(raft) == [AppendEntriesResponse(1, 2, 2, 2)]

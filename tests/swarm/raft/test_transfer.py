@@ -64,6 +64,16 @@ def test_follower_forwards_a_transfer_request() -> None:
     assert net.roles() == [F, L, F]
 
 
+def test_transfer_request_without_a_successor_names_the_follower_that_forwards_it() -> None:
+    """etcd's `send` fills in a missing sender, and the sender of this message is the successor."""
+    raft = server(hard=HardState(1, 0, 0))
+    raft.leader_id = 3
+
+    raft.transfer_leader(0)
+
+    assert pump(raft) == [TransferLeader(1, 3, 1)]
+
+
 def test_forwarded_transfer_request_is_forwarded_again() -> None:
     """A request that another follower has forwarded already is forwarded again, where etcd would panic."""
     raft = server(hard=HardState(1, 0, 0))
@@ -324,3 +334,15 @@ def test_old_acknowledgment_does_not_complete_the_transfer() -> None:
     raft.step(AppendEntriesResponse(2, 1, 1, 1))
 
     assert only(pump(raft), TimeoutNow) == []
+
+
+def test_successor_that_has_only_partly_caught_up_is_not_told_to_campaign() -> None:
+    raft = leader(peers_match=True)
+    raft.propose(b"x")
+    raft.propose(b"y")
+    raft.transfer_leader(2)
+
+    ack(raft, 2, 2)
+    assert not only(pump(raft), TimeoutNow)
+    ack(raft, 2, 3)
+    assert only(pump(raft), TimeoutNow) == [TimeoutNow(1, 2, 1)]

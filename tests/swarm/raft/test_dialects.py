@@ -22,6 +22,7 @@ from swarmsim.swarm.raft.messages import (
 )
 from swarmsim.swarm.raft.raft import RawNode
 from swarmsim.swarm.raft.state import CANDIDATE, FOLLOWER, LEADER, PRE_CANDIDATE, Role
+from tests.swarm.raft import network
 
 ETCD, PAPER, REFLOATED = "swarmkit", "paper", "refloated"
 
@@ -137,6 +138,25 @@ def test_deposed_candidate_grants_its_vote_except_in_refloated(name: str, grante
 
     assert drain_ready(raft) == [RequestVoteResponse(1, 2, term, granted)]
     assert raft.voted_for == (2 if granted else 0)
+
+
+@pytest.mark.parametrize("name", DIALECTS)
+def test_follower_grants_its_vote_in_a_higher_term(name: str) -> None:
+    raft = server(name)
+
+    raft.step(RequestVote(2, 1, 5, 9, 1))
+
+    assert drain_ready(raft) == [RequestVoteResponse(1, 2, 5, True)]
+
+
+@pytest.mark.parametrize("name", DIALECTS)
+def test_leader_in_its_lease_does_not_answer_a_vote_request(name: str) -> None:
+    """Raft section 6: the request is disregarded."""
+    raft = network.leader(cls=dialect(name), check_quorum=True)
+
+    raft.step(RequestVote(2, 1, 5, 9, 1))
+
+    assert (raft.role, drain_ready(raft)) == (LEADER, [])
 
 
 def test_server_that_refused_a_vote_can_vote_for_another_in_that_term() -> None:
@@ -319,6 +339,16 @@ def test_backoff_doubles_with_each_election_that_a_majority_refused() -> None:
 
     assert timeouts == [10, 20, 40, 80]
     assert raft.randomized_election_timeout == 10
+
+
+def test_refusal_by_a_bare_majority_causes_backoff() -> None:
+    raft = candidate(REFLOATED, dialect(REFLOATED, (10, 10), backoff=True))
+    for voter in (2, 3, 4):
+        raft.step(RequestVoteResponse(voter, 1, raft.current_term, False))
+
+    raft.campaign()
+
+    assert raft.randomized_election_timeout == 20
 
 
 def test_backoff_without_a_candidate_range_doubles_the_follower_timeout() -> None:
