@@ -41,14 +41,14 @@ class EntryChoices:
         self._draws.append((key, format_duration(value)))
         return value
 
-    def aim_fault(self, fault: Fault, injection: Injection) -> None:
+    def resolve_fault(self, fault: Fault, injection: Injection) -> None:
         """Fill in the injection's targets and duration. Raise `NoMatch` if there are too few targets."""
         entry = self.entry
         selector = entry.targets[entry.verb]
         if fault.selector_fields[entry.verb] == "tasks":
-            self._aim_at_tasks(selector, injection)
+            self._resolve_tasks(selector, injection)
         elif fault.has_groups:
-            self._aim_between_groups(selector, injection)
+            self._resolve_groups(selector, injection)
         else:
             injection.nodes = self.targets[entry.label] = self._pick_nodes(selector)
         injection.names_peers = "peers" in entry.targets or bool(injection.groups)
@@ -57,7 +57,7 @@ class EntryChoices:
         if fault.duration_range is not None:
             injection.duration = self.pick_time("for", *fault.duration_range)
 
-    def aim_step(self, sent_specs: SentSpecs) -> StepContext:
+    def resolve_step(self, sent_specs: SentSpecs) -> StepContext:
         """Return the context in which a command runs. Raise `NoMatch` if there are too few targets."""
         entry = self.entry
         if entry.via is not None:
@@ -81,13 +81,13 @@ class EntryChoices:
             self._draws.append(("target", ", ".join(names)))
         return names
 
-    def _aim_at_tasks(self, selector: Any, injection: Injection) -> None:
+    def _resolve_tasks(self, selector: Any, injection: Injection) -> None:
         injection.tasks, is_random = resolve_tasks(selector, self.cluster, self._random_source)
         if is_random:
             self._draws.append(("target", ", ".join(name for _, _, name in injection.tasks)))
         self.targets[self.entry.label] = tuple(dict.fromkeys(node for node, _, _ in injection.tasks))
 
-    def _aim_between_groups(self, selector: Any, injection: Injection) -> None:
+    def _resolve_groups(self, selector: Any, injection: Injection) -> None:
         groups = injection.groups = tuple(self._pick_nodes(group) for group in selector.parts)
         if reason := why_groups_overlap(groups):
             raise NoMatch(reason)

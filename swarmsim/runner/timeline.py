@@ -114,7 +114,7 @@ class TimelineRunner(TimelineProgress):
             if reason := entry.action.why_not_applicable(self.cluster, injection):
                 raise NoMatch(reason)
             return partial(self._run_fault, injection)
-        return partial(self._run_step, choices.aim_step(self.sent_specs))
+        return partial(self._run_step, choices.resolve_step(self.sent_specs))
 
     # -- faults and repairs --
     def _run_fault(self, injection: Injection, state: EntryState) -> ProcessBody:
@@ -144,7 +144,7 @@ class TimelineRunner(TimelineProgress):
     def _new_injection(self, entry: TimelineEntry, fault: Fault, choices: EntryChoices) -> Injection:
         """Return the fault's targets and duration in this run."""
         injection = Injection(entry.label, self.seed, hold_counts=self._hold_counts)
-        choices.aim_fault(fault, injection)
+        choices.resolve_fault(fault, injection)
         is_instant_without_for = fault.duration_range is None and fault.is_instant and hasattr(fault, "for_")
         if is_instant_without_for and entry.rate is None:
             injection.awaits_repair = self._has_planned_repair(fault)
