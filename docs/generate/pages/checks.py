@@ -12,6 +12,24 @@ from swarmsim.analysis.invariants.unsatisfiable import REASONS
 from swarmsim.analysis.judging.catalog import invariant_groups, verdict_descriptions
 from ..markdown import details, linked, table
 
+UPTIME_RULES = """\
+## Expectations on uptime
+
+A [limit on `uptime`](../uptime.md#set-a-target) that is met passes with a caveat in these cases:
+
+- A service would miss it if a guessed dependency, a proxy, a lost quorum or a missing route counted. Missing routes get
+  no caveat if the stack has no entry point and the only faults are node crashes at a rate.
+- A service would miss it if being removed or scaled to 0 counted as down.
+- An entry point would miss it if it needed a store that no service names.
+- A store starts without its data, splits it, or can have two writers.
+
+A caveat fails a strict run. If the caveat might disappear in a longer run, the strict run is UNKNOWN instead.
+
+An entry point that misses the limit only through a guessed dependency is UNKNOWN, until you add `needs`.
+
+Without `duration` or `until`, a service that stays down fails. If it recovers but misses the limit, or its containers
+keep exiting, the verdict is UNKNOWN, until you add `duration`."""
+
 
 def page() -> Iterator[str]:
     yield "# Verdicts and invariants"
@@ -25,6 +43,8 @@ def page() -> Iterator[str]:
     yield "## The bound of convergence"
     yield "The time allowed for converging is the sum of the parts that apply. A verdict other than PASS lists them."
     yield table(("part", "when it applies", "duration"), ((f"`{name}`", *part) for name, part in PARTS.items()))
+
+    yield UPTIME_RULES
 
     yield "## Invariants during a run"
     yield "With [`checks: invariants`](../checks.md#invariants), and in `explore`, any of these violations ends a run."

@@ -18,18 +18,19 @@ These are faults of swarmsim itself, and not of Docker.
   A writable bind mount of configuration files is taken for data.
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
 - **Explanations** can name a fault that only began during the outage, and describe a long wait by one of its moments.
+  If `recover` brings back only some nodes of a fault, a cause still gives the length of the whole fault.
+- **Repeated entries.** An expectation is judged for every repetition, but its PASS shows the time of the last one
+  instead of the worst.
 - **Runbooks.** `shrink` does not remove a runbook's nodes.
 - **Failure rates.** A failure just before `duration` can make a deadline UNKNOWN. Baselines and `diff` ignore uptime.
   A repair that is open at `duration` ends there, so its later effects, such as an expired certificate, are not judged.
   An entry point has the dependencies of the last stack file that defines it, and a port in host mode counts as up
   after its task has moved to another node. If two faults would each keep a service down, only one gets the time.
-  The quorum of a clustered service follows the replicas in its file, even after `scale`.
   With `stop_at`, a script or a controller, an uptime is judged up to the end of the run, even without `duration`.
 - **`--failure`.** `serve`, `play` and `Simulation` do not apply the check `survives`.
 - **Crash points.** Some points of the example `scale-down-keeps-removed-task` leave the service down, and are reported
   as a violation although only SwarmKit acts. A job that runs twice counts as a difference.
-- **A program's clock.** An alarm without a handler, and a socket's timeout on a request to the simulator, do not expire
-  in simulated time. No warning says so.
+- **A program's clock.** Some clocks are real, and [no warning says so](clocks.md#real-clocks-without-a-warning).
 - **Saved tests.** A failure of a test that 0.6.0 saved quotes the line as it is now read, and not as it is written.
   A saved test passes if you add a global service that matches no node.
 - **Labs.** In the browser, a short range of seeds has no directed cases. Use `swarmsim lab check` before you submit."""

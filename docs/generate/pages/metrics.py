@@ -14,6 +14,53 @@ from swarmsim.runner import comparison
 from swarmsim.tools.suite.baseline import MIN_INCREASE
 from ..markdown import table
 
+DOWNTIME_RULES = """\
+## Unreachable services
+
+A service is unreachable only if one and the same node reaches none of its replicas. A node reaches the replicas that it
+runs itself, and does not count while it waits for its first routes after a start. `serving`, `reachable_within` and
+the time partly unreachable are stricter: they judge each replica from another node.
+
+## Entry points
+
+These rules apply to the [uptime](../uptime.md#uptime) of an entry point if services change during the run:
+
+- It is down once its service's spec no longer has that port number, or a route with exactly that host and path, unless
+  another service takes over the address. This counts from the change of the spec, even while old tasks still run.
+- A service that is removed or scaled to 0 counts as down. A dependency is ignored until it first has a replica.
+- A quorum among the replicas of one service follows their current number."""
+
+DESIGN_RULES = """\
+## Starts without data
+
+The count of [starts without data](../uptime.md#lost-data) leaves out:
+
+- a cache that is not set up to keep its data;
+- files that can be rebuilt, or that seem to be shared;
+- a service with `x-sim: {accept: empty-volume}`;
+- the members of a clustered store, if only a minority of them move within one hour.
+
+## Safety of data
+
+A variant of [`sweep --target`](../sweeps.md#meet-a-target) misses if a service starts without its data in any run,
+including the dense runs. It also misses if a file shows a harm to data by the rules of `survive`. The timeline's
+deploys count too, and so does each `scale` or `update`, applied by itself to each file.
+
+This check of the files has limits:
+
+- It misses harm that needs two updates together, or that comes from an `api` or `label` step.
+- It rejects some losses of data about which `survive` only warns.
+
+## Ranking of changes
+
+In [`survive --mtbf`](../survive.md#what-to-change-first), each change gets eight seeds, or those of `--seeds`. If the
+downtime changes by less than 2% with the first three seeds, or falls by more than 98% with the first two, the rest are
+skipped. A run lasts a year, or five times `--mtbf` if that is longer.
+
+A saving counts as measurable if the whole [interval](#mean-uptime) of the saved time, or of the prevented outages, is
+above zero. A change can help one entry point and hurt another, so it is ranked by its largest saving minus its largest
+loss."""
+
 
 def _circumstances(module: ModuleType) -> str:
     """Return the table in the module's docstring."""
@@ -49,6 +96,8 @@ def page() -> Iterator[str]:
         "`noticing that w1 was off` or `noticing that a node was cut off`."
     )
 
+    yield DOWNTIME_RULES
+
     yield "## Causes of downtime"
     yield (
         "In JSON, a cause has the verb of a timeline entry and a circumstance, as in `crash: no leader`. Each moment "
@@ -83,6 +132,8 @@ def page() -> Iterator[str]:
         "More seeds are needed if unseen outages could more than double the measured downtime. If a run ended "
         "early or was not measured, the uptime has no lower bound. Time in which a service is turned off is left out."
     )
+
+    yield DESIGN_RULES
 
     yield "## Baselines and comparisons"
     yield "These compare the figures of each service with earlier ones, or with those of unmodified SwarmKit."

@@ -20,6 +20,38 @@ from swarmsim.world.cluster import FSYNC_TIME
 from ..keys import as_yaml, key_table, keys_of, rows_table, schema_values
 from ..markdown import linked, table
 
+RUNBOOK_RULES = """\
+### Rules for runbooks
+
+- If a `when` in a [runbook](../scenarios.md#runbooks) never comes true, the steps that wait for it do not fire. A
+  `when` has no timeout, and a step cannot be optional.
+- If the swarm refuses a step, and you did not expect that with `refused`, no further step of that round begins, and the
+  run fails. The report says in which state each node was left.
+- `repeat` starts a new round even if the previous one was stopped or is unfinished. The run goes on until its last
+  round is over.
+- `each` can also be the value of a constraint, as in `node.hostname != each`. As part of a name, such as `new-each`,
+  it is taken literally, with a warning.
+
+### Rules for retries
+
+`retry` applies if a command finds no manager or no leader, or gets the error `update out of sequence`, which a
+returning node can cause. Other errors are final. The step begins with its first attempt, and ends with its last. As on
+real Docker, an attempt that timed out may have taken effect."""
+
+CONDITION_RULES = """\
+### Rules for conditions
+
+These apply in both `expect` and `when`.
+
+- A manager's `reachability` is also `unreachable` while delay or loss makes the leader's round trip to it longer than
+  2 s. A scenario that reads `reachability` is slower to simulate, because the run must watch for every change.
+- A node's `role`, `gossip` and `caught_up` can change after the swarm is [at rest](../checks.md#when-a-run-ends). A run
+  without `duration` therefore gives a `when` or an open-ended expectation on them five more minutes.
+- No condition on `image`, `labels` or `availability` holds for a service or node that does not exist.
+- The `image` `nginx` equals `docker.io/library/nginx:latest`, and a pinned digest counts only if you give one.
+- If a run has [hidden values](../stacks.md#hidden-values), an unexpected value of a service's label is shown as
+  `(hidden)`. To repeat a run that expects a hidden variable's value, give that variable again."""
+
 
 def page() -> Iterator[str]:
     yield "# Scenario keys"
@@ -120,6 +152,7 @@ def _timeline_rules() -> Iterator[str]:
         "repetitions hit."
     )
     yield "A repetition that falls after `duration` makes the run UNKNOWN."
+    yield RUNBOOK_RULES
     yield "### Rules for rates"
     yield (
         "The failures of an entry with [`mtbf`](../uptime.md#faults-at-a-rate) are its repetitions. `after: "
@@ -150,6 +183,7 @@ def _expectations() -> Iterator[str]:
         yield key_table(model, without=keys_of(TimingKeys))
     yield "### Without a subject"
     yield key_table(AllServices, without=keys_of(TimingKeys))
+    yield CONDITION_RULES
 
 
 def _x_sim_default(key: str) -> Any:

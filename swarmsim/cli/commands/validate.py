@@ -1,7 +1,12 @@
 """`swarmsim validate`: check files without running them.
 
 The report of `--json` lists the `files`. Each has its name (`file`), its `state` (PASS or ERROR), its `errors` and its
-`warnings`. For editors, it also has `fixes`: each replaces the lines from `line` to `end_line` with `text`.
+`warnings`. For editors, it also has `fixes`, with the corrections that are certain.
+
+A fix replaces the lines from `line` to `end_line` (both from 1, inclusive) with `text`, which keeps their comments and
+ends with a newline. Fixes do not overlap. Apply them all, from the last to the first, because one can rename a verb
+that another refers to. There are none if they would remove a YAML anchor that is in use, or if an option such as
+`--set` has changed the same section.
 """
 
 from __future__ import annotations
