@@ -1,6 +1,6 @@
 """Finds the periods in which a global service lacks only the replicas of nodes that are off, cut off or frozen.
 
-Swarm can do nothing about those, so an expectation on all services does not count them (see `restored.py`).
+Swarm can do nothing about those, so an expectation on all services does not count them (see `recoveries.py`).
 """
 
 from __future__ import annotations

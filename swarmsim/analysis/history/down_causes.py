@@ -37,7 +37,7 @@ from .leaderless import faults_behind
 from .missing import down_statuses, outage_statuses
 from .node_faults import NodeFaults
 from .outage_causes import entry_of_loss
-from .paths import overlaps, path_down, service_down
+from .paths import intersection, path_down, service_down
 from .reasons import Reason, Status, View
 from .step_function import Period, StepFunction, clip_periods, merge_periods, period_at, subtract_periods
 from .uptime import LEADER, Subject, down_periods
@@ -183,8 +183,9 @@ def _path_causes(history: History, path: RequestPath) -> Causes:
     for step in reversed(path.steps):
         step_down = path_down([step], lambda name: merge_periods(down[name] + turned_off(history, name)))
         for name in step.services:
-            own = overlaps([*unexplained, *step_down, *down[name]], 3)
-            parts += _service_parts(history, name, own) if own else []
+            own = intersection(unexplained, step_down, down[name])
+            if own:
+                parts.extend(_service_parts(history, name, own))
             unexplained = list(subtract_periods(unexplained, own))
     for closed in closed_periods(history, path):
         cause = _cause_of_closing(history, path, closed.since)
@@ -208,7 +209,7 @@ def _cause_of_closing(history: History, path: RequestPath, at: Micros) -> DownCa
 def _service_parts(history: History, name: str, periods: list[Period]) -> Iterator[Part]:
     """Divide periods in which the service gave no answer, although it may have had replicas."""
     down = history.downtime[name].down_periods
-    yield from causes_in(history, name, overlaps([*periods, *down], 2))
+    yield from causes_in(history, name, intersection(periods, down))
     for period in subtract_periods(periods, down):
         has_route = period_at(history.unreachable[name].down_periods, period.since) is None
         if has_route:

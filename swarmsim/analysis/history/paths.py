@@ -50,6 +50,11 @@ def replicas_without_quorum(history: History, name: str, largest_quorum: int) ->
                 yield Period(since, until)
 
 
+def intersection(*lists: Iterable[Period]) -> list[Period]:
+    """Return the intervals that all the lists cover. The periods within one list must not overlap."""
+    return overlaps([period for periods in lists for period in periods], len(lists))
+
+
 def overlaps(periods: Iterable[Period], count: int) -> list[Period]:
     """Return the intervals in which at least `count` of the periods overlap."""
     edges = sorted(edge for since, until in periods for edge in ((since, False), (until, True)))

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.analysis.checks.expectations.caveats import loses_requests
+from swarmsim.analysis.checks.expectations.recoveries import loses_requests
 from swarmsim.trace.events import HostCrashed, HostStarted, NodeLeft, PortBlocked
 from .recovery_story import EXITS_ALONE, RecoveryStory, outage, reachable, restored
 from .story import S, us

@@ -6,9 +6,11 @@
     quantity                          the value over time that `levels` judges
     recoveries                        the outages that `restored` judges, and their deadlines
     later_entries                     the effects that an expectation with `after` ignores
+    hidden_effects                    the check that those later entries hide no failure
     placement                         the judge of `running` and `serving` with `nodes` or `per`
     node_views                        the judge of a node's `role`, `gossip` and `caught_up`
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
+    restored_texts                    the sentences of a PASS or an UNKNOWN of `restored`
     level_texts, recovery_texts,
     counter_texts                     the explanation of a FAIL, for each family
     state_texts                       the sentences on the state at one time

@@ -16,6 +16,7 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import outage_periods
 from swarmsim.analysis.history.step_function import Period, period_at
 from swarmsim.analysis.history.tasks import TaskHistory
+from swarmsim.analysis.history.uptime import LEADER
 from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import FaultStarted
@@ -64,15 +65,15 @@ def entries_hiding_outages(
 ) -> tuple[related.Disturbance, ...]:
     """For each service, return the later entry behind the first outage that the expectation leaves out.
 
-    The leader, whose name is "", always counts too, because its outage stalls the work that would take a replica.
+    The leader always counts too, because its outage stalls the work that would take a replica.
     """
     if e.after is None:
         return ()
     later, entries = LaterEntries(e, history), []
-    for name in [""] if e.subject == "leader" else ["", *services_of(e, history)]:
-        view = view_of(e) if name else View.AVAILABLE
-        outages = outage_periods(history, name, view) if name else history.without_leader
-        since = max([later.since, *(recovery.until for recovery in covered if name in ("", recovery.service))])
+    for name in [LEADER] if e.subject == "leader" else [LEADER, *services_of(e, history)]:
+        view = view_of(e) if name != LEADER else View.AVAILABLE
+        outages = outage_periods(history, name, view) if name != LEADER else history.without_leader
+        since = max([later.since, *(recovery.until for recovery in covered if name in (LEADER, recovery.service))])
         first = next((outage for outage in outages if outage.since >= since), None)
         if first and (entry := later.behind_outage(name, first.since, view)) and entry.action.at >= since:
             entries.append(related.Disturbance(entry.action.at, entry.action))

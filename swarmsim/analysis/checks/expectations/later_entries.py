@@ -18,6 +18,7 @@ from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.outage_causes import event_behind
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, merge_periods, running_total
 from swarmsim.analysis.history.tasks import TaskHistory
+from swarmsim.analysis.history.uptime import LEADER
 from swarmsim.api.grouping import group_by
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
@@ -86,7 +87,7 @@ class LaterEntries:
         return cause is not None and cause.action.at >= self.since
 
     def behind_outage(self, service: str, since: Micros, view: View = View.AVAILABLE) -> related.Disturbance | None:
-        """Return the later entry, or the later end of a fault, that explains an outage. `service` is "" for the leader.
+        """Return the later entry, or the later end of a fault, that explains an outage. `service` may be `LEADER`.
 
         That needs a related entry (see `related`), and the recorded causes of the outage must not lead to an earlier
         entry. If they lead to no entry, no earlier network fault or `slow` may still be active.
@@ -98,9 +99,9 @@ class LaterEntries:
         last = history.derived(last_related_entry, service, since)
         if last is None or not self.includes(last) or not self.includes(cause or last):
             return None
-        if not service and last.at == since:
+        if service == LEADER and last.at == since:
             return last  # it took the leader at once
-        absences = history.derived(_absences, service, view).get(since, ()) if service else ()
+        absences = history.derived(_absences, service, view).get(since, ()) if service != LEADER else ()
         if not all(self.includes(absence.cause) for absence in absences):
             return None
         if cause is None and self._has_earlier_fault_on_messages(since):
@@ -129,14 +130,14 @@ def periods_lost_to_entries(history: History, service: str, view: View, earliest
 
 
 def last_related_entry(history: History, service: str, at: Micros) -> related.Disturbance | None:
-    """Return the last entry that can explain an outage at this time. `service` is "" for the leader."""
-    relation = partial(related.to_service, service) if service else related.to_leader
+    """Return the last entry that can explain an outage at this time. `service` may be `LEADER`."""
+    relation = partial(related.to_service, service) if service != LEADER else related.to_leader
     return related.last_related(history, relation, -1, at)
 
 
 def recorded_cause(history: History, service: str, at: Micros, view: View) -> related.Disturbance | None:
     """Return the earliest entry to which the causes of the missing replicas or leader lead, if they lead to any."""
-    if not service:
+    if service == LEADER:
         steps_down = (r for r in history.trace.of(events.SteppedDown) if r.at == at)
         return next((related.root_of(history, r.seq) for r in steps_down), None)
     if related.reaches_run_time(service, history, at):

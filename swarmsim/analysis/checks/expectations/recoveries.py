@@ -33,6 +33,7 @@ from swarmsim.analysis.history.step_function import (
     period_at,
     subtract_periods,
 )
+from swarmsim.analysis.history.uptime import LEADER
 from swarmsim.api.values import Micros
 from ..verdict import BoundExpectation
 from .later_entries import LaterEntries, periods_lost_to_entries
@@ -46,7 +47,7 @@ class RecoveryPeriod(NamedTuple):
     This file calls it a *recovery*, even if it has not ended.
     """
 
-    service: str  # "" for a period without a leader
+    service: str  # `LEADER` for a period without a leader
     since: Micros
     until: Micros  # `FOREVER` if the subject is not restored when the run ends
     is_crash_loop: bool = False
@@ -65,7 +66,7 @@ def recoveries(e: BoundExpectation, history: History, in_full: bool = False) -> 
     """
     result = []
     if e.subject == "leader":
-        leaderless = [RecoveryPeriod("", since, until) for since, until in history.without_leader]
+        leaderless = [RecoveryPeriod(LEADER, since, until) for since, until in history.without_leader]
         result += _in_period(leaderless, e, history)
     else:
         for name in services_of(e, history):
@@ -89,7 +90,7 @@ def _without_later_entries(recovery: RecoveryPeriod, later: LaterEntries, view: 
         return [recovery]
     service, periods = recovery.service, [Period(recovery.since, recovery.until)]
     is_new = recovery.is_resumed or later.behind_outage(service, recovery.since, view) is not None
-    if service and (is_new or not recovery.is_crash_loop):
+    if service != LEADER and (is_new or not recovery.is_crash_loop):
         # Even a new outage can hide a replica that an earlier entry takes with a delay.
         earliest = later.since if is_new else max(later.since, later.own_end)
         holes = later.history.derived(periods_lost_to_entries, service, view, earliest)
@@ -181,6 +182,10 @@ def lost_requests(name: str, history: History) -> list[Period]:
             if since < min(until, history.end):
                 periods.append(Period(since, until))
     return periods
+
+
+def loses_requests(name: str, at: Micros, history: History) -> bool:
+    return any(period.since <= at < period.until for period in lost_requests(name, history))
 
 
 def is_late_only_for_absent_nodes(e: BoundExpectation, name: str, history: History) -> bool:
