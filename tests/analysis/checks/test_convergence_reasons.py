@@ -14,6 +14,7 @@ from swarmsim.trace.events import (
     SteppedDown,
     TaskNotAllocated,
     TaskNotPlaced,
+    TaskPlaced,
 )
 from tests.analysis.checks.story import SECOND, S, Story
 from tests.analysis.checks.watching import ended, global_web, on_workers, reasons, watched, web
@@ -45,6 +46,11 @@ def test_the_reason_for_waiting_lasts_until_the_task_moves_on() -> None:
     story = task_in(S.NEW).add(TaskNotAllocated("t2", "web.1", "no address"))
     assert reasons(story.task("t2", S.NEW)) == ["web.1: its task is NEW: no address"]
     assert reasons(story.task("t2", S.PENDING)) == ["web.1: its task is PENDING"]
+
+
+def test_the_schedulers_refusal_ends_with_its_decision_even_before_that_is_stored() -> None:
+    story = task_in(S.PENDING).add(NOT_PLACED, TaskPlaced("t2", "web.1", "w1", 1, 0, "", ""))
+    assert reasons(story) == ["web.1: its task is PENDING"]
 
 
 def test_a_node_without_an_address_explains_a_task_that_is_preparing_there() -> None:
