@@ -44,8 +44,9 @@ from ..history import History
 from ..history.step_function import Period
 from .applications import Applications, FailingContainers
 from .convergence.bound import ConvergenceBound
-from .convergence.check import Convergence, ConvergenceWatch
+from .convergence.check import Convergence
 from .convergence.limits import SWARMKIT_LIMITS, TimeLimits
+from .convergence.watch import ConvergenceWatch
 from .expectations.binding import ScenarioBinding, ScenarioLike
 from .expectations.cause_texts import describe_stalled_leader
 from .expectations.caveats import NO_COMMIT

@@ -20,6 +20,7 @@ from swarmsim.analysis.checks import (
     TaskTransitions,
     TimelineCheck,
 )
+from swarmsim.analysis.checks.convergence.slot_rules import SlotRules
 from swarmsim.analysis.checks.verdict import merge_handlers
 from swarmsim.api.states import NodeState
 from swarmsim.trace.events import (
@@ -145,15 +146,16 @@ def test_an_event_costs_the_same_however_many_tasks_there_are(make: Callable[[],
     assert costs[1] <= 1.05 * costs[0]
 
 
-def test_querying_convergence_after_each_event_judges_only_changed_slots() -> None:
+def test_querying_convergence_after_each_event_judges_only_changed_slots(monkeypatch: pytest.MonkeyPatch) -> None:
     judged: list[str] = []
+    judge = SlotRules.judge
 
-    class Counting(ConvergenceWatch):
-        def _judge(self, slot: Any) -> tuple[int, str, int]:
-            judged.append(slot.service.name)
-            return super()._judge(slot)
+    def counting(self: SlotRules, slot: Any) -> tuple[int, str, int]:
+        judged.append(slot.service.name)
+        return judge(self, slot)
 
-    watch, trace = Counting(), list(swarm(100, 20))
+    monkeypatch.setattr(SlotRules, "judge", counting)
+    watch, trace = ConvergenceWatch(), list(swarm(100, 20))
     before = next(i for i, r in enumerate(trace) if r.at)
     for recorded in trace[:before]:
         watch.on_event(recorded)

@@ -25,6 +25,7 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.checks import ConvergenceWatch
+from swarmsim.analysis.checks.convergence.slot_rules import SlotRules
 from swarmsim.analysis.checks.safety.raft_safety import RaftSafety
 from swarmsim.analysis.history import downtime
 from swarmsim.analysis.history.nodes import NodeHistories
@@ -108,9 +109,7 @@ REINTRODUCED: dict[str, tuple[Slip, ...]] = {
             ReadyLoop, "_flush", "except DiskFull as error:", "except DiskFull:\n        pass\n    except () as error:"
         ),
     ),
-    "update-demanded-on-a-paused-node": (
-        Slip(ConvergenceWatch, "_task_problem", "self._is_paused(slot.key)", "False"),
-    ),
+    "update-demanded-on-a-paused-node": (Slip(SlotRules, "_task_problem", "self._is_paused(slot.key)", "False"),),
     "assignments-lost-in-a-short-cut": (Slip(NetworkLink, "stall", "if pushed else", "if False else"),),
     "write-lost-when-the-disk-fills": (Slip(HostDisk, "_settle", "self._apply(", "self.store("),),
     "vxlan-id-given-twice": (Slip(VxlanIds, "take", "if requested in self._owners:", "if False:"),),

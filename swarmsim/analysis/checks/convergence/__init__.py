@@ -1,8 +1,10 @@
 """The check *convergence*, and the time that it allows (docs/checks.md#convergence). Read `check.py` first.
 
-    check                      the check itself, and `ConvergenceWatch`, with which the runner follows a live run
-    slots, roles, leadership   the state that the check tracks
-    problems                   turns that state into violations
+    check                      the verdict: whether the swarm converged in time, and stayed so
+    watch                      follows the events, and knows whether the swarm has converged now
+    slot_rules                 decides whether one slot or one service matches its spec
+    slots, roles, leadership   the state that the watch tracks
+    problems, verdict_texts    the wording of what is wrong with that state, and of the verdict
     bound, limits              the time allowed for convergence
 
 The other modules each compute one part of the bound.

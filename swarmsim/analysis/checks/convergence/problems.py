@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from swarmsim.api import task_state
 from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeState
+from swarmsim.api.values import Micros
 from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..violation import Violation, violation
@@ -56,6 +57,22 @@ class ProblemDescriber:
         if tolerated and not service.counts[FAILING] and (awaited := self.describe_update_wait(service)):
             values = {"service": service.name, "awaited": awaited, **_latest_change(service.changed)}
             yield violation(kinds.UPDATE_BLOCKED, "{service}: its update {awaited}", **values)
+
+    def notes(self, services: Iterable[TrackedService]) -> list[str]:
+        """Describe what the check tolerates in these services."""
+        notes = []
+        for service in services:
+            if service.is_exempt:
+                notes.append(f"{service.name} is not required to keep running: its containers exit by themselves")
+            elif service.counts[EXCUSED]:
+                empty = [s for s in service.slots.values() if s.state == EXCUSED]
+                names = ", ".join(f"{service.name}.{s.key}" for s in empty[:MAX_REASONS])
+                if len(empty) > MAX_REASONS:
+                    names += ", ..."
+                notes.append(f"{names} left empty: {self.refusal(empty[0])}")
+            if service.is_converged and (awaited := self.describe_update_wait(service)):
+                notes.append(f"{service.name}: its update {awaited}")
+        return notes
 
     @staticmethod
     def refusal(slot: TrackedSlot) -> str:
@@ -141,6 +158,12 @@ class ProblemDescriber:
         if stored.availability is Availability.ACTIVE:
             return "excluded by the constraints"
         return {Availability.DRAIN: "drained", Availability.PAUSE: "paused"}[stored.availability]
+
+
+def no_leader(gone: str, at: Micros, cause: int) -> Violation:
+    """Report that no manager leads. `gone` describes the members that are gone, if any."""
+    template = "no manager leads; {gone}" if gone else "no manager leads"
+    return violation(kinds.NO_LEADER, template, gone=gone, at=at, cause=cause)
 
 
 def _only_start_first(slots: Sequence[TrackedSlot], nodes: Mapping[str, NodeChanged]) -> bool:

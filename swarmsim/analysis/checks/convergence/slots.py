@@ -70,6 +70,10 @@ class TrackedSlot:
         self.changed: Recorded | None = None  # the last event about its tasks or containers
 
 
+#: A slot and a version of its service's spec. SwarmKit counts restarts for each such pair.
+SlotVersion = tuple[TrackedSlot, int | None]
+
+
 class TrackedService:
     """One service, with its latest spec and its slots."""
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from swarmsim.analysis.checks.convergence.check import describe_loop
+from swarmsim.analysis.checks.convergence.verdict_texts import describe_loop
 from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.entries import format_groups, format_step, format_targets
