@@ -15,6 +15,7 @@ from swarmsim.analysis.history.downtime import outage_periods
 from swarmsim.analysis.history.manager_status import reachability_at, reachability_of
 from swarmsim.analysis.history.nodes import NodeHistory
 from swarmsim.analysis.history.step_function import Period, period_at
+from swarmsim.analysis.history.uptime import LEADER
 from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
@@ -147,7 +148,11 @@ class LeaderProperty(LevelProperty):
             since = min(end, e.after + e.within[1])
             until = since + 1
             stall = period_at(history.without_leader, since)
-            if stall is not None and not e.is_moment and LaterEntries(e, history).has_caused_outage("", stall.since):
+            if (
+                stall is not None
+                and not e.is_moment
+                and LaterEntries(e, history).has_caused_outage(LEADER, stall.since)
+            ):
                 return answer
         else:
             since, until = (end if e.at_end else e.from_), e.until or end + 1

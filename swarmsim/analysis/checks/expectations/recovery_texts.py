@@ -13,10 +13,9 @@ from swarmsim.text import count_of, format_length, format_run_time, format_secon
 from ..verdict import BoundExpectation, Explanation
 from .answer import Answer
 from .cause_texts import describe_fault_end
-from .caveats import loses_requests
 from .leader_texts import explain_leaderless
 from .outage_texts import describe_worst, explain_outage, lowest_share
-from .recoveries import RecoveryPeriod, deadline_of, is_late_only_for_absent_nodes, view_of
+from .recoveries import RecoveryPeriod, deadline_of, is_late_only_for_absent_nodes, loses_requests, view_of
 from .state_texts import (
     last_entries,
 )
