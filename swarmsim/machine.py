@@ -24,8 +24,11 @@ Machines can rely on two rules:
 
 - Effects happen in program order. The code after `yield out.persist(...)` runs only when the write is durable, so a
   crash during the write also prevents the reply.
-- A handler is never interrupted until it waits, and the machine gets no new stimuli while its main handler waits. To
-  wait concurrently with other handlers, start a handler with `out.start(...)`.
+- A handler is never interrupted until it waits, and the machine gets no new stimuli while one of the handlers above
+  waits. To wait concurrently with other handlers, start a handler with `out.start(...)`.
+
+When a host crashes, its machines stop and its containers die. After the reboot, new machines start from what is on the
+disk, and the agent registers again.
 
 Errors are raised at the `yield`: `ApiError` (including `LeadershipLost`) by `update` and `call`, and `DiskFull` by
 `persist`. To test a machine without a simulation, call its handlers with a `RecordingOutbox`.
@@ -251,7 +254,8 @@ class Outbox:
         """Return whether this host and `nodes` are up with no network faults between them, so that no message can fail.
 
         While this is true, machines skip heartbeats and probes. The network sends them `Disturbed` when it may have
-        become false. Always False in a run with `probes: exact`.
+        become false, and their timeouts then count from the last skipped message.
+        Always False in a run with `probes: exact`.
         """
         raise NotImplementedError
 

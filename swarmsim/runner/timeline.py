@@ -8,7 +8,7 @@ that cannot fire as `EntryNotFired`.
 A fault changes only the simulated hosts and links. The managers are not told, and must notice it themselves.
 
 Within a microsecond, entries end first, then entries start, both in file order, and then everything else happens
-(docs/scenarios.md#time). SimPy orders simultaneous events by priority, so entries get priorities below SimPy's own.
+(docs/scenarios.md#time). SimPy orders simultaneous events by priority, so entries get earlier ones than SimPy's own.
 
 The services that are created at 0s come before all entries. Other events keep the order in which they were scheduled.
 """
@@ -65,7 +65,7 @@ class TimelineRunner(TimelineProgress):
         self.repairs_due: Micros = 0  # when the last drawn failure would end, if `duration` did not end it
         self.no_entries_from: Micros = FOREVER  # set in a run that shows what the earlier entries do alone
         self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
-        self._pause: Pause | None = None  # only in the run of a crash point
+        self._pause: Pause | None = None  # only for `test --crash-points`, not for an ordinary crash
         if scenario.crash_point_settings is not None:
             from .pause import Pause
 
@@ -371,7 +371,7 @@ class TimelineRunner(TimelineProgress):
     def drawn(self) -> list[TimelineEntry]:
         return [state.entry for state in self.states.values() if state.entry.is_drawn]
 
-    # -- crash points, during which the timeline stands still (pause.py) --
+    # -- the interruptions of `test --crash-points`, during which the timeline stands still (pause.py) --
     def _begin_pause(self, pause: Pause, entry: TimelineEntry, duration: Micros) -> None:
         ImmediateProcess(self.env, pause.run(self.targets[entry.label], duration), "pause").start()
         if label := self.scenario.crash_point_settings.away_until:

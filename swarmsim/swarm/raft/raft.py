@@ -1,6 +1,10 @@
 """Implements `RawNode`, a Raft server without a clock, network or disk, and dispatches messages to its handlers.
 
-Follows etcd's rawnode.go, and `Step` in raft.go. The *driver* is the code that does the I/O, in this loop:
+Every write to the managers' store, such as marking a node DOWN, is proposed as an entry of the log. It takes effect
+once a majority of the managers have stored it. Without that majority, containers keep running, but none is replaced.
+
+Follows etcd's rawnode.go, and `Step` in raft.go. A `RawNode` is not itself a machine. Its *driver*, which is the
+machine `RaftNode` in `manager/raft_node`, arranges the I/O in this loop:
 
     raft.tick(); raft.step(message); raft.propose(data, size)       # inputs, in any order
     while raft.has_ready():

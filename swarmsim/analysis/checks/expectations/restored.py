@@ -7,16 +7,17 @@ Suppose that w1 crashes at 10 s, and that the scenario expects `web` to be `rest
 2. From those events, `History` counts the replicas that really answer (`history/replicas.py`). An *outage* lasts from
    the loss of a replica until the service has all desired replicas again (`history/downtime.py`). So it begins with the
    crash, although the managers notice that only later. An ordinary start is no outage.
-3. `recoveries.py` lists the outages in the expectation's period as `RecoveryPeriod`s, or *recoveries*. A whole crash
-   loop is one recovery, and so is a period without a leader. The deadline of each is its beginning plus the limit, here
-   35 s. With `after`, the limit counts from that time instead, and the outages that later entries cause are left out.
+3. `recoveries.py` lists the outages in the expectation's period as `RecoveryPeriod`s, or *recoveries*, whether they end
+   or not. A whole crash loop is one recovery, and so is a period without a leader. The deadline of each is its
+   beginning plus the limit, here 35 s. With `after`, the limit counts from that time instead, and the outages that
+   later entries cause are left out.
 4. `_judge` gives FAIL if a recovery missed its deadline, UNKNOWN if the run proves nothing, and otherwise PASS.
 
 For `reachable_within`, a replica counts only while a client on another node can reach it.
 
-A PASS may have a *caveat*, which says what it leaves out and fails a strict run (`caveats.py`). It is `undisturbed`,
-which causes a warning, if there was no outage to recover from. `restored_texts.py` words a PASS, and
-`recovery_texts.py` explains a FAIL. Throughout, `e` is the expectation, and `end` is the time at which the run ended.
+A PASS may have a *caveat*, which says what it leaves out and fails a strict run (`caveats.py`). A PASS without an
+outage is `undisturbed`, which causes a warning. `restored_texts.py` words a PASS, and `recovery_texts.py` explains a
+FAIL. Throughout, `e` is the expectation, and `end` is the time at which the run ended.
 """
 
 from __future__ import annotations
@@ -80,7 +81,7 @@ def _failure(late: list[RecoveryPeriod], e: BoundExpectation, end: Micros) -> An
     if first.until == FOREVER:  # it is not over when the run ends
         is_only_shortfall = first.service != LEADER and not first.is_crash_loop and len(late) == 1
         return answer._replace(variant="not-met", lacks_replicas=is_only_shortfall)
-    return answer._replace(variant="met-at-end")
+    return answer._replace(variant="met-at-end")  # it recovered, but too late
 
 
 # ---- PASS ----
@@ -146,7 +147,7 @@ def _period_not_reached(e: BoundExpectation, end: Micros) -> Answer | None:
 
 
 def _why_undecided(overlapping: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> str:
-    """Return the reason why the run does not prove the expectation although no recovery was late, or else ""."""
+    """Return why the run does not prove the expectation although no covered recovery was late, or else ""."""
     has_outage = bool(overlapping) or _lacked_replicas_of_absent_nodes(e, history)
     if reason := _why_recovery_is_unproven(overlapping, e, history, end):
         return reason

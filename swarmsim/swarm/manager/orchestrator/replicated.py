@@ -3,6 +3,16 @@
 Follows SwarmKit's manager/orchestrator/replicated/{replicated,services,tasks,slot}.go. A slot is the position of one
 replica, and is live unless all its tasks were shut down. Each commit adds to two work sets: tasks to restart and
 services to reconcile. Both are processed at the end of the commit, restarts first.
+
+`_reconcile` adds and removes slots, while `_restart_tasks` replaces a task within its slot. A crash takes the second
+path:
+
+1. The dispatcher gets no heartbeat from the node for three periods of about 5 s, and marks it DOWN in the store.
+2. `_note_node` sees that the node is *invalid*, which means DOWN, drained or deleted, and queues its tasks.
+3. `_restart_tasks` has the restart supervisor (`restart.py`) shut each one down and create its replacement.
+4. The scheduler chooses a node for the new task. That node's agent starts it after the restart delay, 5 s by default.
+
+A task's states are ordered, and those after RUNNING mean that it has ended.
 """
 
 from __future__ import annotations
