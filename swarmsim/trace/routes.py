@@ -23,7 +23,10 @@ from typing import NamedTuple
 
 from . import events
 from .partitions import ESP, GOSSIP, VXLAN, FaultyLinks, Partitions
-from .recorder import Recorded
+from .recorder import Recorded, Trace
+
+#: A node that gets its routes later than this after its start was not merely starting, but lacked them.
+MAX_SYNC_TIME = 5_000_000
 
 #: The events with which gossip changes the addresses that a node knows.
 ROUTE_EVENTS = (events.GossipStarted, events.AddressesLearned, events.AddressesDropped)
@@ -135,10 +138,22 @@ class Routes:
             return NoRoute(client, node, Obstacle.DROPPED, dropped)
         return NoRoute(client, node, Obstacle.NOT_SYNCED, restarted)
 
-    def is_client_starting(self, route: NoRoute, task: str) -> bool:
-        """Return whether the route is missing only because its client started after the task, and has not synced."""
-        started = self._containers[task]
-        return route.obstacle is Obstacle.NOT_SYNCED and self._restarted.get(route.client) == route.seq > started.seq
+    def is_client_starting(self, route: NoRoute, task: str, trace: Trace) -> bool:
+        """Return whether the route is missing only because its client started after the task, and is about to sync."""
+        started_later = self._restarted.get(route.client) == route.seq > self._containers[task].seq
+        if route.obstacle is not Obstacle.NOT_SYNCED or not started_later:
+            return False
+        unsynced = {(route.client, route.node), (route.node, route.client)}
+        deadline = trace[route.seq].at + MAX_SYNC_TIME
+        for seq in range(route.seq, len(trace) + 1):
+            later = trace[seq]
+            if later.at > deadline:
+                return False
+            if isinstance(later.event, events.AddressesLearned):
+                unsynced.discard((later.event.node, later.event.peer))
+                if not unsynced:
+                    break
+        return True
 
     def on_announced(self, task: str, seq: int) -> None:
         """Note that a task has started or become healthy. Only `may_be_unannounced` needs this call."""

@@ -18,8 +18,8 @@ DOWNTIME_RULES = """\
 ## Unreachable services
 
 A service is unreachable only if one and the same node reaches none of its replicas. A node reaches the replicas that it
-runs itself, and does not count while it waits for its first routes after a start. `serving`, `reachable_within` and
-the time partly unreachable are stricter: they judge each replica from another node.
+runs itself, and does not count while it waits for its first routes after a start, if they come within 5 s. `serving`,
+`reachable_within` and the time partly unreachable are stricter: they judge each replica from another node.
 
 ## Entry points
 

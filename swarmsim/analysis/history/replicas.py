@@ -279,7 +279,8 @@ class Replicas:
         for name, tasks in list(self._unrouted.items()):
             service = self._services[name]
             seems_down = bool(tasks) and not service.counts[View.SERVING].now
-            service.answers_anyway.put(self._at, seems_down and self._clients.each_client_reaches_one(tasks.values()))
+            answers = seems_down and self._clients.each_client_reaches_one(tasks.values(), self._history.trace)
+            service.answers_anyway.put(self._at, answers)
             if not tasks:
                 del self._unrouted[name]
 

@@ -16,7 +16,7 @@ earlier order, which starts with the cluster's last node.
 
 These rules judge each task from another client, so their failures do not add up. A service whose tasks all lack a route
 is unreachable only if one working node reaches none of them. A node reaches its own tasks. It does not count while it
-is *starting*: it started after a task, and their nodes have not exchanged routes yet, although gossip is open.
+is *starting*: it started after a task, and their nodes have not exchanged routes yet, but will within 5 s of its start.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from typing import NamedTuple
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.partitions import VXLAN, Partitions
-from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.trace.routes import NoRoute, Routes, blocked_route
 
 #: The port of a direct task. No fault that names a port covers it.
@@ -140,19 +140,20 @@ class ClientRoutes:
             return MissingRoute(access.first_block, is_partial=True)
         return None
 
-    def each_client_reaches_one(self, tasks: Collection[Destination]) -> bool:
+    def each_client_reaches_one(self, tasks: Collection[Destination], trace: Trace) -> bool:
         """Return whether every client that is not starting reaches at least one of these running tasks."""
         hosts, clients = {task.node for task in tasks}, self._working
         if len(clients) < 2 and hosts.issuperset(clients):
             clients = [name for name in self._nodes if name not in self.routes.partitions.now.cut_off]
-        return not any(all(self._misses(client, task) for task in tasks) for client in clients if client not in hosts)
+        others = (client for client in clients if client not in hosts)
+        return not any(all(self._misses(client, task, trace) for task in tasks) for client in others)
 
-    def _misses(self, client: str, to: Destination) -> bool:
+    def _misses(self, client: str, to: Destination, trace: Trace) -> bool:
         network = self.routes.partitions.now
         if all(network.block_between(client, to.node, port) for port in self._ports(to.task, to.is_direct)):
             return True
         route = None if to.is_direct else self._gossip_obstacle(client, to.task)
-        return route is not None and not self.routes.is_client_starting(route, to.task)
+        return route is not None and not self.routes.is_client_starting(route, to.task, trace)
 
     def _ports(self, task: str, is_direct: bool) -> list[str]:
         networks = self.routes.networks.get(task, {})

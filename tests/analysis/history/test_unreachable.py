@@ -116,6 +116,20 @@ def test_a_starting_node_is_no_client_unless_it_is_blocked(blocked_port: int | N
     assert bool(result.history.unreachable["db"].total_down) == bool(blocked_port)
 
 
+def test_a_node_that_never_gets_its_routes_is_not_excused_as_starting() -> None:
+    """The workers look for each other's gossip at the manager's old address."""
+    timeline = [
+        {"at": "15s", "change_address": "m1"},
+        {"at": "45s", "leave": "workers"},
+        {"at": "50s", "join": "workers"},
+        {"at": "70s", "crash": "w2", "for": "2s"},
+    ]
+
+    result = swarmsim.run(pinned("w1", SHORT_PARTITION, workers=2).but(timeline=timeline, duration="2m"))
+
+    assert result.history.unreachable["db"].ends_down
+
+
 def test_a_route_that_never_returns_is_open_ended() -> None:
     history = swarmsim.run(pinned("w1", {"partition": "w1", "port": 7946}).but(duration="1m")).history
 
