@@ -41,7 +41,8 @@ def add_routes(seen: Observed) -> None:
         for node in seen.nodes:
             if gossip[node].engine_runs and node not in clients:
                 started_at[node] = time
-                starting = {pair for pair in starting if node not in pair} | {(node, other) for other in seen.nodes}
+                starting = {pair for pair in starting if node not in pair}
+                starting |= {(node, other) for other in seen.nodes if _sync_soon(seen, node, other, time)}
         starting = {pair for pair in starting if _lack_addresses(*pair, gossip)}
         clients = [node for node in dict.fromkeys([*clients, *reversed(seen.nodes)]) if gossip[node].engine_runs]
         # The sort is stable, so a node that begins or ceases to work ends up where the working nodes meet the others.
@@ -102,6 +103,13 @@ def _reach(
     if _lacks_route(unblocked[0], container, gossip, last_losing):
         return Reach.NO_ROUTE
     return Reach.ALL if unblocked == others else Reach.SOME
+
+
+def _sync_soon(seen: Observed, client: str, node: str, started_at: int) -> bool:
+    """Return whether the two have each other's addresses within 5 s, or the run ends before then."""
+    deadline = started_at + 5_000_000
+    states = [gossip for time, gossip in seen.gossip.items() if started_at <= time <= deadline]
+    return seen.end <= deadline or any(not _lack_addresses(client, node, gossip) for gossip in states)
 
 
 def _lack_addresses(client: str, node: str, gossip: dict[str, Gossip]) -> bool:
