@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from swarmsim.trace.application import PathStep, RequestPath
 from . import History
-from .paths import overlaps, path_down, service_down
+from .paths import intersection, path_down, service_down
 from .reasons import View
 from .step_function import Period, StepFunction, merge_periods, subtract_periods
 
@@ -41,7 +41,7 @@ def _step_closed(history: History, path: RequestPath, step: PathStep) -> list[Pe
         for name in step.services:
             off[name] += _without_addresses(history, name, path.ports)
     lost = path_down([step], lambda name: merge_periods(off[name] + service_down(history, name, path.needs_routes)))
-    return overlaps([*lost, *merge_periods(period for periods in off.values() for period in periods)], 2)
+    return intersection(lost, merge_periods(period for periods in off.values() for period in periods))
 
 
 def turned_off(history: History, name: str) -> list[Period]:
