@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import fcntl
 import re
 import threading
 from collections.abc import Callable, Iterator
@@ -71,10 +72,23 @@ class Quiet(SimpleHTTPRequestHandler):
 
 
 @pytest.fixture(scope="module")
-def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    """A real build, served from a subfolder."""
-    root = tmp_path_factory.mktemp("host")
-    assert app.main(["site", str(root / "course")]) == 0
+def root(tmp_path_factory: pytest.TempPathFactory, worker_id: str) -> Path:
+    """A folder with a real build in `course`. Building is slow, so all processes of a test run share one."""
+    own = tmp_path_factory.getbasetemp()
+    shared = own if worker_id == "master" else own.parent
+    folder = shared / "site-host"
+    with (shared / "site.lock").open("wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not folder.exists():
+            unfinished = tmp_path_factory.mktemp("host")
+            assert app.main(["site", str(unfinished / "course")]) == 0
+            unfinished.rename(folder)
+    return folder
+
+
+@pytest.fixture(scope="module")
+def address(root: Path) -> Iterator[str]:
+    """The address of the site, which is served from a subfolder."""
     with ThreadingHTTPServer(("127.0.0.1", 0), partial(Quiet, directory=root)) as server:
         threading.Thread(target=server.serve_forever).start()
         yield f"http://127.0.0.1:{server.server_port}/course/"
