@@ -163,7 +163,7 @@ def test_ctrl_c_reports_the_price_of_keeping_data_so_far(monkeypatch: pytest.Mon
 
     monkeypatch.setattr(SweepGrid, "add_seed", add_seed)
 
-    ranking = main(f"{SURVIVE} gone --workers 2 --mtbf 70d --mttr 1h --markdown r.md", 130)["ranking"]
+    ranking = main(f"{SURVIVE} gone --workers 2 --mtbf 70d --mttr 1h --seeds 1..2 --markdown r.md", 130)["ranking"]
 
     assert ranking["seeds"] == [1]
     assert sum("3 managers" in change["change"] for change in ranking["changes"]) == 1
