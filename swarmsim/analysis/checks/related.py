@@ -153,7 +153,23 @@ def is_lost_to_earlier_entry(history: History, name: str, after: Micros, change:
 def root_of(history: History, seq: int) -> Disturbance | None:
     """Return the entry, or the end of a fault, to which the recorded causes of an event lead."""
     root, action = history.entry_event(seq), history.entry_behind(seq)
-    return None if action is None else Disturbance(root.at, action, isinstance(root.event, events.FaultEnded))
+    if action is None:
+        return None
+    if isinstance(root.event, events.FaultEnded):
+        return Disturbance(root.at, action, is_end=True)
+    return Disturbance(root.at, _part_behind(history, action, seq))
+
+
+def _part_behind(history: History, fault: TimelineAction, seq: int) -> TimelineAction:
+    """Of a fault that ended node by node, return the part for the node on which the event's causes began."""
+    parts = {node: part for part in history.entries.parts.values() if part.seq == fault.seq for node in part.nodes}
+    first_node = ""
+    while parts and seq > fault.seq:
+        recorded = history.trace[seq]
+        if getattr(recorded.event, "node", "") in fault.nodes:
+            first_node = recorded.event.node
+        seq = recorded.cause
+    return parts.get(first_node, fault)
 
 
 def _had_effect(history: History, disturbance: Disturbance) -> bool:

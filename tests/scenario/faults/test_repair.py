@@ -36,6 +36,28 @@ def test_recover_releases_only_the_named_nodes(verb: str) -> None:
     assert run(*timeline, checks="invariants", duration="3m").passed
 
 
+@pytest.mark.parametrize(
+    ("verb", "seconds", "node", "state"),
+    [
+        pytest.param("freeze", 60, "m1", "UNKNOWN", id="the released node stops its replaced container"),
+        pytest.param("stop_engine", 2, "w1", "FAIL", id="the container of the other node stops later"),
+    ],
+)
+def test_a_release_explains_a_loss_only_on_its_own_node(verb: str, seconds: int, node: str, state: str) -> None:
+    deploy = {"placement": {"constraints": [f"node.hostname == {node}"]}, "restart_policy": {"delay": "2m"}}
+    keys = {
+        "cluster": {"managers": 3, "workers": 1},
+        "services": {"web": {"image": "web:1", "deploy": deploy, "x-sim": {"stop": "8s"}}},
+        "expect": [{"service": "web", "running": 1, "within": "1s", "after": "fault"}],
+    }
+    fault = {"at": "10s", "name": "fault"}
+
+    released = run(fault | {verb: ["m1", "w1"]}, {"at": f"{10 + seconds}s", "recover": "m1"}, **keys)
+    separate = run({"at": "10s", verb: "m1", "for": f"{seconds}s"}, fault | {verb: "w1"}, **keys)
+
+    assert released.verdicts[0].state == separate.verdicts[0].state == state
+
+
 def test_a_fault_ends_when_its_last_node_is_released() -> None:
     result = run(
         {"at": "10s", "freeze": ["w1", "w2"]},
