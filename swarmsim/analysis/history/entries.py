@@ -80,6 +80,14 @@ class EntryHistory:
             events.HostStarted: self._on_host_started,
         }
 
+    def disturbed_since(self, label: str) -> Micros | None:
+        """Return when the entry began. A `recover` or `heal` stands for the faults that ended at its time."""
+        began = self.began.get(label)
+        if label not in self.repairs:
+            return began
+        faults = (action for action in self.actions if isinstance(action.event, events.FaultStarted))
+        return min((fault.at for fault in faults if fault.ended_at == began), default=began)
+
     def _on_steady(self, recorded: Recorded) -> None:
         if self.steady_at is None:
             self.steady_at = recorded.at

@@ -58,6 +58,23 @@ def test_a_release_explains_a_loss_only_on_its_own_node(verb: str, seconds: int,
     assert released.verdicts[0].state == separate.verdicts[0].state == state
 
 
+@pytest.mark.parametrize("after", ["recover", "crash.end"])
+@pytest.mark.parametrize(("node", "passes"), [("w1", True), ("w3", False)], ids=["with a replica", "without"])
+def test_a_strict_run_counts_the_outage_of_the_fault_that_recover_ends(after: str, node: str, passes: bool) -> None:
+    deploy = {"replicas": 3, "placement": {"constraints": ["node.hostname != w3"]}}
+
+    result = run(
+        {"at": "10s", "kill": "web"},  # its outage is over before the crash, and does not count
+        {"at": "1m", "crash": node},
+        {"at": "2m", "recover": node},
+        services={"web": {"image": "web:1", "deploy": deploy}},
+        expect=[{"service": "web", "restored_within": "10s", "after": after}],
+        strict=True,
+    )
+
+    assert result.passed is passes
+
+
 def test_a_fault_ends_when_its_last_node_is_released() -> None:
     result = run(
         {"at": "10s", "freeze": ["w1", "w2"]},

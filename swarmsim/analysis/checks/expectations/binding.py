@@ -105,7 +105,7 @@ class ScenarioBinding:
             until = self.scenario.anchors.duration or self.scenario.duration
         if source.restored_within is not None and anchor is not None and anchor.entry:
             # Outages count from the beginning of the entry, even if the deadline counts from its end.
-            from_ = self.entry_history.began.get(self._label(anchor.entry))
+            from_ = self.entry_history.disturbed_since(self._label(anchor.entry))
         return BoundExpectation(
             subject=source.subject,
             names=names,
