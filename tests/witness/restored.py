@@ -8,6 +8,7 @@ from typing import Any
 from . import leaderless
 from .crash_loops import crash_loops, exit_code_is_unknown
 from .outages import Span, outages, without_absent_nodes
+from .routes import stays_without_route
 from .samples import Observed
 from .states import FAIL, PASS, UNKNOWN, worst
 from .witness import censuses
@@ -51,6 +52,10 @@ def verdict_after(
         )
         timed = spans(subject, seen, in_full=not is_one_of_all)
         for start, end in dict.fromkeys([*timed, *spans(subject, seen)]):
+            is_late = (start, end) in timed and start not in returns and start <= after + limit < min(end, seen.end)
+            may_be_revealed = "reachable_within" in expect and start in later
+            if is_late and may_be_revealed and stays_without_route(subject["service"], seen, after, after + limit):
+                return FAIL
             # A container that reaches its `run` time can prolong the outage of a later entry with one of its own.
             has_exit = any(each.service == subject.get("service") and start < each.time < end for each in seen.exits)
             has_new_cause = is_explained(subject, start) and not (is_suspicious and has_exit)

@@ -70,6 +70,23 @@ def add_routes(seen: Observed) -> None:
     seen.times, seen.samples = times, samples
 
 
+def stays_without_route(service: str, seen: Observed, first: int, last: int) -> bool:
+    """Return whether a container is unreachable at `last`, and gossip has hidden it from its clients since `first`.
+
+    A later entry can reveal such a loss by taking away the only client that has a route, but it is not the cause.
+    """
+    earliest = max(time for time in seen.gossip if time <= first)
+    states = [seen.gossip[time] for time in sorted(seen.gossip) if earliest <= time <= last]
+    clients = {node for node in seen.nodes if states[-1][node].engine_runs} - links.cut_off(seen, last)
+    for container in seen.at(last).containers:
+        if container.service != service or container.started_at > first or container.reach is not Reach.NO_ROUTE:
+            continue
+        others = clients - {container.node}
+        if all(_lack_addresses(client, container.node, gossip) for client in others for gossip in states):
+            return True
+    return False
+
+
 def _faults(seen: Observed, time: int) -> Faults:
     on_links = links.active(seen, time, *links.LINK_VERBS)
     on_gossip = [entry for entry in on_links if links.port(entry) in ("", "7946")]

@@ -31,3 +31,11 @@ def repaired_scenario(seed: int) -> Keys:
 @pytest.mark.parametrize("seed", nightly.first(4, range(1, 101)))
 def test_both_judges_agree_on_groups_and_repairs(seed: int) -> None:
     assert [answer for answer in answers(seed, repaired_scenario) if answer.product != answer.naive] == []
+
+
+def test_a_later_partition_does_not_excuse_a_route_that_an_earlier_freeze_deleted() -> None:
+    question = "caveat of web restored within 5s after e5"
+
+    [caveat] = [answer for answer in answers(68, repaired_scenario) if answer.question == question]
+
+    assert (caveat.product, caveat.naive) == (True, True)
