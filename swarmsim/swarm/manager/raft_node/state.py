@@ -79,6 +79,7 @@ class RaftNodeState(Machine):
         self._last_tick: Micros = 0
         self._skipping_since: Micros | None = None  # while heartbeats are skipped, the time of the last real tick
         self._disturbed_at: Micros = -1  # when the last `Disturbed` message arrived, or -1
+        self._woke_at: Micros = -1  # when it last stopped skipping heartbeats
         self._sleeping_followers: tuple[str, ...] = ()  # the hosts that this leader told to skip heartbeats
         self._absent: dict[int, str] = {}  # Raft ID -> host, for the members that were off when skipping began
         self._deferred_proposal: Proposal | None = None  # proposed if the leadership transfer fails

@@ -87,6 +87,7 @@ class TickingLayer(RaftNodeState):
         """Resume ticking, and advance the core as if every skipped tick and heartbeat had happened."""
         assert self._skipping_since is not None, "awake already"
         since, self._skipping_since = self._skipping_since, None
+        self._woke_at = out.now
         for host in self._sleeping_followers:
             out.send(Address(host, "raft"), ResumeHeartbeats(), OUT_OF_BAND)
         self._sleeping_followers = ()
@@ -128,6 +129,17 @@ class TickingLayer(RaftNodeState):
             host = self.group.host(leader)
             if host:  # a leader that was removed has no host, and no fault is to blame
                 out.blame(host, self._last_contact.get(leader, 0))
+        elif leader == self.id and not self.is_raft_leader:
+            self._blame_lost_majority(out)
+
+    def _blame_lost_majority(self, out: Outbox) -> None:
+        """Make the cause of a step-down the event that silenced the last follower that a majority needed."""
+        contacts = {id: self._last_contact.get(id, 0) for id in self.raw.progress if id != self.id}
+        latest_first = sorted(contacts, key=lambda id: -contacts[id])
+        needed = latest_first[: len(self.raw.progress) // 2]
+        # If the follower has not answered since this leader woke, the ticks already have that event as their cause.
+        if needed and contacts[needed[-1]] > self._woke_at and (host := self.group.host(needed[-1])):
+            out.blame(host, contacts[needed[-1]])
 
 
 def skip_healthy_ticks(raw: RawNode, ticks: int, since_heartbeat: int, absent: Collection[int] = ()) -> None:
