@@ -42,6 +42,24 @@ def test_a_replica_that_is_back_in_time_passes_without_a_caveat() -> None:
     assert result.passed
 
 
+@pytest.mark.parametrize("limit", ["100ms", "30s"])
+def test_the_time_between_two_later_outages_neither_fails_nor_tests_an_earlier_entry(limit: str) -> None:
+    later = [{"at": "20s", "partition": "w1", "for": "3s"}, {"at": "23.5s", "crash": "w1"}]
+
+    verdict = run([{"at": "10s", "pause": "w2"}, *later], {"restored_within": limit, "after": "pause"}).verdicts[0]
+
+    assert (verdict.state, verdict.undisturbed) == ("PASS", True)
+
+
+@pytest.mark.parametrize(("limit", "state"), [("1s", "FAIL"), ("30s", "PASS")])
+def test_a_later_crash_of_another_node_does_not_excuse_the_replica_of_a_node_that_is_back(
+    limit: str, state: str
+) -> None:
+    timeline = [CRASH | {"name": "first", "for": "60s"}, {"at": "40s", "crash": "w2"}]
+
+    assert run(timeline, {"restored_within": limit, "after": "first"}).verdicts[0].state == state
+
+
 def test_the_measures_do_not_end_when_the_node_is_marked_down() -> None:
     result = run([{"at": "10s", "crash": "workers"}])
     [outage] = result.history.downtime["web"].outages

@@ -99,11 +99,18 @@ def _without_later_entries(recovery: RecoveryPeriod, later: LaterEntries, view: 
     for since, until in periods:
         part = recovery._replace(since=since, until=until)
         cause = later.behind_outage(service, since, view)
-        if cause is None or recovery.is_resumed:
+        # A node that is back must get its replica, even if `cause` is a later fault of another node.
+        if cause is None or (recovery.is_resumed and _lacks_replicas(part, later.history, view)):
             parts.append(part)
         elif cause.action.at < later.since:  # the end of an earlier fault, such as an engine that starts again
             parts.append(part._replace(is_resumed=True))
     return parts
+
+
+def _lacks_replicas(part: RecoveryPeriod, history: History, view: View) -> bool:
+    """Return False if the part is only the time between two outages that are less than a second apart."""
+    available, desired = history.replicas.of(part.service).counts[view], history.services.by_name[part.service].desired
+    return any(has < needs for _, _, (has, needs) in joint_spans(part.since, part.until, available, desired))
 
 
 def is_covered(recovery: RecoveryPeriod, e: BoundExpectation) -> bool:

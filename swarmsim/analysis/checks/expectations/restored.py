@@ -34,7 +34,6 @@ from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation
 from . import caveats, restored_texts
 from .answer import Answer, Property, empty_period
 from .hidden_effects import entries_hiding_outages
-from .later_entries import LaterEntries
 from .recoveries import REACHABLE_WITHIN, RecoveryPeriod, deadline_of, is_covered, is_late, recoveries, services_of
 
 
@@ -149,8 +148,7 @@ def _period_not_reached(e: BoundExpectation, end: Micros) -> Answer | None:
 
 def _why_undecided(overlapping: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> str:
     """Return why the run does not prove the expectation although no covered recovery was late, or else ""."""
-    own = [recovery for recovery in overlapping if not _follows_later_fault(recovery, e, history)]
-    has_outage = bool(own) or _lacked_replicas_of_absent_nodes(e, history)
+    has_outage = bool(overlapping) or _lacked_replicas_of_absent_nodes(e, history)
     if reason := _why_recovery_is_unproven(overlapping, e, history, end):
         return reason
     if reason := _why_run_is_too_short(e, history, end, has_outage):
@@ -160,13 +158,6 @@ def _why_undecided(overlapping: list[RecoveryPeriod], e: BoundExpectation, histo
     if e.subject == "leader":
         return ""
     return _why_nothing_could_be_lost(e, history)
-
-
-def _follows_later_fault(recovery: RecoveryPeriod, e: BoundExpectation, history: History) -> bool:
-    """Return whether a node came back from a later entry's fault. That is timed, but says nothing about `after`."""
-    if e.after is None or not recovery.is_resumed:
-        return False
-    return LaterEntries(e, history).has_caused_outage(recovery.service, recovery.since)
 
 
 def _why_recovery_is_unproven(periods: list[RecoveryPeriod], e: BoundExpectation, history: History, end: Micros) -> str:
