@@ -161,15 +161,16 @@ def root_of(history: History, seq: int) -> Disturbance | None:
 
 
 def _part_behind(history: History, fault: TimelineAction, seq: int) -> TimelineAction:
-    """Of a fault that ended node by node, return the part for the node on which the event's causes began."""
+    """Of a fault that ended node by node, return the part for the node on which the event's causes began.
+
+    `History.entry_behind` returns the whole fault, because a report gives one cause for all the replicas that it took.
+    """
     parts = {node: part for part in history.entries.parts.values() if part.seq == fault.seq for node in part.nodes}
-    first_node = ""
-    while parts and seq > fault.seq:
-        recorded = history.trace[seq]
-        if getattr(recorded.event, "node", "") in fault.nodes:
-            first_node = recorded.event.node
-        seq = recorded.cause
-    return parts.get(first_node, fault)
+    if not parts:
+        return fault
+    effects = [recorded.event for recorded in history.trace.chain(seq) if recorded.seq > fault.seq]
+    nodes = [event.node for event in effects if getattr(event, "node", "") in fault.nodes]
+    return parts.get(nodes[-1], fault) if nodes else fault
 
 
 def _had_effect(history: History, disturbance: Disturbance) -> bool:
