@@ -162,22 +162,24 @@ class TimelineRunner(TimelineProgress):
 
         repair = state.entry.action
         assert isinstance(repair, Repair)
-        self.trace.record(RepairMade(own.entry, state.entry.verb, own.nodes), self.env.now, 0)
         active = []
         for other in self.states.values():
             if other.is_active and other.injection:
                 active.append((cast(Fault, other.entry.action), other.injection))
-        state.injection = own
-        own.state = why_nothing_ended(own.nodes, active)  # the warning to give, unless a fault ends below
-        self._mark_fired(state)
+        releases = {}
         for fault, injection in active:
-            other, nodes = self.states[injection.entry], repair.nodes_to_release(injection, own.nodes)
-            if nodes and other.is_open_ended and repair.can_end(fault):
-                own.state = ""
-                fault.release(self.cluster, injection, nodes)
-                if not injection.held:
-                    self.record_duration(other, self.env.now)
-                    self._mark_ended(other)
+            nodes = repair.nodes_to_release(injection, own.nodes)
+            if nodes and self.states[injection.entry].is_open_ended and repair.can_end(fault):
+                releases[injection.entry] = fault, injection, nodes
+        self.trace.record(RepairMade(own.entry, state.entry.verb, own.nodes, tuple(releases)), self.env.now, 0)
+        state.injection = own
+        own.state = "" if releases else why_nothing_ended(own.nodes, active)  # the warning to give
+        self._mark_fired(state)
+        for label, (fault, injection, nodes) in releases.items():
+            fault.release(self.cluster, injection, nodes)
+            if not injection.held:
+                self.record_duration(self.states[label], self.env.now)
+                self._mark_ended(self.states[label])
         self._mark_ended(state)
         yield from ()  # a repair takes no time
 

@@ -353,6 +353,7 @@ class RepairMade(NamedTuple):
     entry: str
     kind: str
     nodes: tuple[str, ...]
+    faults: tuple[str, ...] = ()  # the entries that it ends, for all their nodes or for some
 
 
 # ---- hosts, network, disk --------------------------------------------------------------------------------
@@ -1235,6 +1236,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     ManagerStopped: ("disk_problem",),
     FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable", "groups"),
     FaultEnded: ("remaining",),
+    RepairMade: ("faults",),
     ObjectChanged: ("encrypted",),
     ServiceChanged: ("has_host_port", "rollback_pace", "labels"),
     TaskNotPlaced: ("lacks", "declined_by", "declined", "never_suitable"),

@@ -119,9 +119,8 @@ def _restored_within(expect: Keys, seen: Observed, times: Keys) -> str:
         return UNKNOWN
     anchor = expect["after"].partition(" + ")[0].removesuffix(".end")
     began = 0 if anchor == "steady" else time_of(anchor, seen)  # `steady` is no entry, so all outages count
-    if anchor in seen.entries and seen.entries[anchor].is_repair:  # it stands for the end of a fault (law 3)
-        faults = (entry for entry in seen.entries.values() if _is(entry, *FAULTS))
-        began = min((fault.began for fault in faults if began in (fault.ended, *dict(fault.releases))), default=began)
+    # A repair stands for the end of a fault (law 3).
+    began = min((fault.began for fault in seen.entries.values() if anchor in fault.repaired_by), default=began)
     last, later = _later_entries(expect, seen, after)
     return restored.verdict_after(
         expect, seen, began, after, limit, lambda subject, start: _has_new_cause(subject, seen, last, start), later

@@ -10,17 +10,18 @@ HOST_VERBS = ("crash", "stop_engine", "freeze")
 
 def apply_repairs(seen: Observed) -> None:
     """Set the end and the releases of each fault of hosts or links that has no `for`."""
-    repairs = [entry for entry in seen.entries.values() if entry.is_repair and entry.began is not None]
+    repairs = {name: entry for name, entry in seen.entries.items() if entry.is_repair and entry.began is not None}
     for name, fault in seen.entries.items():
         if not repairs or fault.began is None or "for" in fault.data or not fault.data.keys() & HOST_VERBS + LINK_VERBS:
             continue
-        held, releases = set(fault.nodes), []
-        for repair in sorted(repairs, key=lambda entry: entry.began):
-            if fault.began < repair.began:
-                released = held & _released(fault, repair)
+        held, releases, repaired_by = set(fault.nodes), [], []
+        for label, repair in sorted(repairs.items(), key=lambda item: item[1].began):
+            if fault.began < repair.began and (released := held & _released(fault, repair)):
                 releases += [(repair.began, node) for node in sorted(released)]
+                repaired_by.append(label)
                 held -= released
-        seen.entries[name] = fault._replace(ended=None if held else releases[-1][0], releases=tuple(releases))
+        ended = None if held else releases[-1][0]
+        seen.entries[name] = fault._replace(ended=ended, releases=tuple(releases), repaired_by=tuple(repaired_by))
 
 
 def _released(fault: Entry, repair: Entry) -> set[str]:

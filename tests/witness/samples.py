@@ -94,6 +94,7 @@ class Entry(NamedTuple):
     refused: bool
     met_at: int | None  # when the runner found its `when` condition true
     releases: tuple[tuple[int, str], ...] = ()  # when a `recover` released each node; see `repairs`
+    repaired_by: tuple[str, ...] = ()  # the entries that released those nodes
 
     @property
     def is_repair(self) -> bool:

@@ -55,7 +55,7 @@ class EntryHistory:
         self.ended: dict[str, Micros] = {}  # when a fault ended or a step was answered
         self.affected_nodes: dict[str, tuple[str, ...]] = {}
         self.not_fired: dict[str, str] = {}  # the reason why an entry could not start
-        self.repairs: set[str] = set()  # the `recover` and `heal` entries, whose only effect is the end of a fault
+        self.repairs: dict[str, tuple[str, ...]] = {}  # the faults that each `recover` or `heal` entry ended
         #: In order. A fault that ends at different times for its nodes is split into an action for each of those.
         self.actions: list[TimelineAction] = []
         self.by_seq: dict[int, TimelineAction] = {}  # a fault stays whole here
@@ -81,12 +81,8 @@ class EntryHistory:
         }
 
     def disturbed_since(self, label: str) -> Micros | None:
-        """Return when the entry began. A `recover` or `heal` stands for the faults that ended at its time."""
-        began = self.began.get(label)
-        if label not in self.repairs:
-            return began
-        faults = (action for action in self.actions if isinstance(action.event, events.FaultStarted))
-        return min((fault.at for fault in faults if fault.ended_at == began), default=began)
+        """Return when the entry began. A `recover` or `heal` stands for the faults that it ended."""
+        return min((self.began[fault] for fault in self.repairs.get(label, ())), default=self.began.get(label))
 
     def _on_steady(self, recorded: Recorded) -> None:
         if self.steady_at is None:
@@ -125,7 +121,7 @@ class EntryHistory:
         e: events.RepairMade = recorded.event
         self.began[e.entry] = self.ended[e.entry] = recorded.at
         self.affected_nodes[e.entry] = e.nodes
-        self.repairs.add(e.entry)
+        self.repairs[e.entry] = e.faults
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
         e: events.FaultEnded = recorded.event

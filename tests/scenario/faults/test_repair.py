@@ -75,6 +75,27 @@ def test_a_strict_run_counts_the_outage_of_the_fault_that_recover_ends(after: st
     assert result.passed is passes
 
 
+@pytest.mark.parametrize(
+    "other",
+    [
+        pytest.param([{"at": "10s", "crash": "w1", "for": "110s"}], id="by itself"),
+        pytest.param([{"at": "10s", "crash": "w1"}, {"at": "2m", "recover": "w1"}], id="by another repair"),
+    ],
+)
+def test_a_repair_does_not_stand_for_another_fault_that_ends_at_the_same_time(other: list[Keys]) -> None:
+    deploy = {"replicas": 3, "placement": {"constraints": ["node.hostname != w3"]}}
+
+    result = run(
+        *other,
+        {"at": "1m", "crash": "w3"},
+        {"at": "2m", "name": "back", "recover": "w3"},
+        services={"web": {"image": "web:1", "deploy": deploy}},
+        expect=[{"service": "web", "restored_within": "10s", "after": "back"}],
+    )
+
+    assert result.verdicts[0].undisturbed
+
+
 def test_a_fault_ends_when_its_last_node_is_released() -> None:
     result = run(
         {"at": "10s", "freeze": ["w1", "w2"]},
