@@ -9,13 +9,15 @@ from math import isfinite
 from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, Unused, unread
+from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, MEMORY, SCENARIO, Unused, unread
+from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
 from swarmsim.errors import SwarmsimError, import_pandas
 from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import repeat_command, script_suffix
+from swarmsim.text import count_of
 from swarmsim.trace.recorder import Trace, to_json_value
 from swarmsim.world.cluster import Cluster
 from .by_service import ByService
@@ -99,13 +101,17 @@ class Result:
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
-        """Warnings about what had no effect or was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
+        """All warnings, such as about what was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
 
         `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `command`, `set`, `expectation`, `component`,
-        `method`, `file`, `repeated` or `no-wait`. JSON reports have these under the key `unused`.
+        `method`, `file`, `repeated`, `no-wait`, `memory`, `program`, or `scenario` for a warning about the file itself.
+        JSON reports have these under the key `unused`.
         """
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
-        warnings = [*unused_settings(self.scenario, self.cluster), *self.unused_in_run]
+        harmless = set(self.scenario.harmless_remarks)
+        warnings = [Unused(SCENARIO, text, "") for text in self.scenario.warnings if text not in harmless]
+        warnings += [Unused(MEMORY, text, "") for text in overcommitted(self.scenario, self.trace)]
+        warnings += [*unused_settings(self.scenario, self.cluster), *self.unused_in_run]
         warnings += [*unused_names(self.scenario, self.history), *unread(self.scenario.unread_files)]
         if {e.nothing_happens for e in self.scenario.expect} == {True} or self.has_crash_point:
             warnings = [w for w in warnings if w.kind != COMPONENT]  # the scenario may show that it stays idle
@@ -446,6 +452,8 @@ class Result:
     def __repr__(self) -> str:
         """Name the first verdict that did not pass and the command, because pytest shows this for `assert result`."""
         text = f"Result({self.scenario.name!r}, seed {self.seed}, {self.state}, digest {self.digest[:12]}"
+        if self.unused:
+            text += f", {count_of(len(self.unused), 'warning')} in .unused"
         if not self.passed:
             from swarmsim.analysis.checks.explanations import explain_all
 

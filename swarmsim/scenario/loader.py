@@ -21,6 +21,7 @@ from swarmsim.api.specs import Global, GlobalJob, ServiceSpec
 from swarmsim.api.values import Micros, format_duration, parse_duration, plain_value
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.world.sim.links import LinkOverride
+from .compose.convert import external_warning
 from .compose.reader import line_in, parse_yaml, read_text
 from .compose.source import LineLookup
 from .deployment.deploys import DeployEntry, images_used, read_deploys, stack_names, stacks
@@ -298,6 +299,13 @@ class Scenario:
             services = [spec for spec in self.services.values() if isinstance(spec.mode, Global | GlobalJob)]
             warnings += unmet_constraint_warnings(services, self.hosts, options=False)
         return warnings
+
+    @property
+    def harmless_remarks(self) -> list[str]:
+        """The `warnings` that a run does not count: that an external object is assumed to exist."""
+        external = [pair for stack in self._all_stacks for pair in stack.external.items()]
+        usual = {external_warning(kind, name) for kind, names in external for name in names}
+        return [text for text in self.warnings if text in usual]
 
     # -- parts of `origin`, under the names that earlier releases gave them --
     @property

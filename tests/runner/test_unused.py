@@ -157,7 +157,8 @@ def test_a_setting_is_reported_only_if_it_had_no_effect(
 
     result = swarmsim.run(swarmsim.load(file, set=[setting]))
 
-    assert [warning.subject for warning in result.unused] == [setting.partition("=")[0]] * is_unused
+    subjects = [warning.subject for warning in result.unused if warning.kind != "scenario"]
+    assert subjects == [setting.partition("=")[0]] * is_unused
 
 
 def test_a_conditional_setting_is_used_when_its_situation_arises(tmp_path: Path) -> None:

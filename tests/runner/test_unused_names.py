@@ -57,7 +57,7 @@ IN_ZONE_A = placed(constraints=["node.labels.zone == a"])
     ],
 )
 def test_a_name_that_matches_nothing_gets_a_warning(make: Any, right: str, wrong: str) -> None:
-    [warning] = swarmsim.run(make(wrong), gossip=False).unused
+    [warning] = [each for each in swarmsim.run(make(wrong), gossip=False).unused if each.kind != "scenario"]
 
     assert wrong in warning.text
     assert swarmsim.run(make(right), gossip=False).unused == ()

@@ -14,9 +14,10 @@ _ROLLED_BACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED)
 
 
 def find_reservations(result: RunResult) -> dict[str, str]:
-    """Return a text for each kind of reservation that applies to a run that passed. Each completes "PASS with"."""
+    """Return a text for each kind of reservation, which completes "PASS with". Other runs have only their warnings."""
+    warnings = {WARNING: count_of(len(result.unused), "warning")} if result.unused else {}
     if result.state != "PASS":
-        return {}
+        return warnings
     texts = {}
     if caveats := sum(bool(verdict.caveat) for verdict in result.verdicts):
         texts[CAVEAT] = count_of(caveats, "caveat")
@@ -27,9 +28,7 @@ def find_reservations(result: RunResult) -> dict[str, str]:
         texts[PAUSE] = f"the update of {join_and(names)} paused"
     if is_long(result.history) and (starts := result.history.application.starts_without_data):
         texts[NO_DATA] = f"{count_of(sum(map(len, starts.values())), 'start')} without data"
-    if result.unused:
-        texts[WARNING] = count_of(len(result.unused), "warning")
-    return texts
+    return texts | warnings
 
 
 def qualifiers(result: RunResult) -> list[str]:

@@ -1,6 +1,7 @@
-"""Defines warnings about input that had no effect on a run, and so was not tested (docs/checks.md#warnings).
+"""Defines the warnings of a run (docs/checks.md#warnings). `Result.unused` lists them all, for every output.
 
-`unused*.py` and `missed.py` in `runner` find it. The warnings change a verdict only with `--strict`.
+Most are about input that had no effect, and so was not tested; `unused*.py` and `missed.py` in `runner` find it. The
+warnings change a verdict only with `--strict`.
 """
 
 from __future__ import annotations
@@ -11,6 +12,10 @@ from typing import NamedTuple
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
 CONDITION, TARGET, COMPONENT, LOOP, NAME, COMMAND = "when", "target", "component", "loop", "name", "command"
 FILE, REPEATED, NO_WAIT, ROLLOUT = "file", "repeated", "no-wait", "rollout"
+#: The subject of these is the whole warning: about the file, the nodes' memory, and the run of the user's program.
+SCENARIO, MEMORY, PROGRAM = "scenario", "memory", "program"
+#: The kinds that matter even if only one seed has them.
+_WITH_ANY_SEED = (MEMORY, PROGRAM)
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
 MISSED = (FAULT, EXPECTATION, CONDITION, TARGET, COMPONENT)
 #: The kinds that `--strict` allows with `checks: invariants`, because they are normal in a generated scenario.
@@ -35,7 +40,7 @@ _MESSAGE_BY_KIND = {
 
 
 class Unused(NamedTuple):
-    """A fault, setting, component, method or expectation that had no effect."""
+    """A warning, usually about a fault, setting, component, method or expectation that had no effect."""
 
     kind: str
     #: An entry's label, the path of a key, `Class`, `Class.method` or an expectation. It is the same in every run.
@@ -45,6 +50,8 @@ class Unused(NamedTuple):
 
     @property
     def text(self) -> str:
+        if self.kind in (SCENARIO, MEMORY, PROGRAM):
+            return self.subject
         where = f"line {self.line}: " if self.line else ""
         reason = f": {self.reason}" if self.reason else ""
         option = "--set " if self.kind == SETTING else ""
@@ -65,10 +72,18 @@ def unread(files: Sequence[str]) -> list[Unused]:
 
 
 def unused_in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]:
-    """Return the input that no run used, with the first run's reason. Unfinished runs are None, and are ignored."""
+    """Return the warnings that all runs have, with the first run's reason. Unfinished runs are None, and are ignored.
+
+    For each kind in `_WITH_ANY_SEED`, return the warnings of the first run that has any.
+    """
     common: Sequence[Unused] | None = None
     for run in runs:
-        if run is not None:
-            subjects = {item.subject for item in run}
-            common = run if common is None else [item for item in common if item.subject in subjects]
+        if run is None:
+            continue
+        if common is None:
+            common = run
+            continue
+        subjects, kinds = {item.subject for item in run}, {item.kind for item in common}
+        kept = [item for item in common if item.subject in subjects or item.kind in _WITH_ANY_SEED]
+        common = [*kept, *(item for item in run if item.kind in _WITH_ANY_SEED and item.kind not in kinds)]
     return tuple(common or ())

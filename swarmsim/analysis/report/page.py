@@ -98,7 +98,10 @@ def report_lines(
 
 
 def _status_lines(result: RunResult, footer: list[Line]) -> list[Line]:
-    """Return the report of a long run. If it is too long, it lists fewer services, and then leaves out lines."""
+    """Return the report of a long run. If it is too long, it lists fewer services, and then leaves out lines.
+
+    The warnings come on top of that limit, and are never left out.
+    """
     from .uptimes import uptime_lines
 
     scenario = result.scenario
@@ -106,17 +109,19 @@ def _status_lines(result: RunResult, footer: list[Line]) -> list[Line]:
         [describe_assumed_cluster(scenario), scenario.describe_now(), capitalize_first(scenario.question)]
     )
     header += _wrapped([" · ".join(facts(result)), *node_assumptions(scenario), *describe_modifications(result)])
-    problems = [*filter(lambda line: line.text, _ending(result, [])), *_remark_lines(result)]
+    warnings = _unused_warnings(result)
+    problems = [line for line in [*_ending(result, []), *_remark_lines(result)] if line.text and line not in warnings]
     more = ["the timeline", "exact times"]
-    if scenario.warnings:
-        more.append(f"{count_of(len(scenario.warnings), 'warning')} about the file")
+    if scenario.harmless_remarks:
+        more.append(f"{count_of(len(scenario.harmless_remarks), 'note')} about the file")
     room = MAX_STATUS_LINES - len(header) - len(footer) - 4  # three empty lines, and the line on --all
     uptimes = uptime_lines(result.history, room - len(problems))
     shown_problems = problems[: max(MIN_SECTION_LINES, room - len(uptimes))]
     shown_uptimes = list(map(Line, uptimes[: max(MIN_SECTION_LINES, room - len(shown_problems))]))
     if hidden := len(problems) + len(uptimes) - len(shown_problems) - len(shown_uptimes):
         more.insert(0, f"{count_of(hidden, 'line')} that did not fit")
-    return _join_sections([header, shown_uptimes, shown_problems, [Line(f"--all adds {join_and(more, 4)}"), *footer]])
+    ending = [Line(f"--all adds {join_and(more, 4)}"), *footer]
+    return _join_sections([header, shown_uptimes, [*shown_problems, *warnings], ending])
 
 
 def full_lines(result: RunResult, figure: str | None = None, written: Sequence[str] = ()) -> list[Line]:
@@ -144,10 +149,11 @@ def quiet_lines(result: RunResult, figure: str | None = None, written: Sequence[
 
 
 def story(result: RunResult) -> str:
-    """Return the header and the timeline of a run, without verdicts and tables. Meant for notebooks."""
+    """Return the header, the timeline and the warnings of a run, without verdicts and tables. Meant for notebooks."""
     from .lost_data import find_missing_data
 
-    return "\n".join(line.text for line in [*header_lines(result), *_timeline(result, find_missing_data(result))])
+    lines = [*header_lines(result), *_timeline(result, find_missing_data(result)), *_unused_warnings(result)]
+    return "\n".join(line.text for line in lines)
 
 
 def _opening(result: RunResult) -> list[Line]:
@@ -166,19 +172,17 @@ def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int 
 
 
 def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief: bool = False) -> list[Line]:
-    from .memory_limits import overcommitted
     from .summary import service_lines
     from .time_spent import explain_probe_wait
 
     history = result.history
-    warnings = _wrapped(f"warning: {text}" for text in overcommitted(result.scenario, history.trace))
     services = service_lines(history, result.scenario.services, missing_data, is_brief)
     if history.without_leader and not history.worst_outage:
         total = sum(min(until, history.end) - since for since, until in history.without_leader)
         services += _wrapped([f"the cluster had no working leader for {format_run_time(total)} in total"])
     if result.state == "PASS" and history.worst_outage:  # otherwise the failure's block says it
         services += _wrapped(explain_probe_wait(history, history.worst_outage[0], result.container_specs))
-    return _join_sections([[*services, *warnings], request_lines(history)])
+    return _join_sections([services, request_lines(history)])
 
 
 def _remark_lines(result: RunResult, quiet: bool = False) -> list[Line]:
@@ -296,9 +300,10 @@ def header_lines(result: RunResult) -> list[Line]:
     texts += wrap_each([describe_assumed_cluster(scenario)])
     texts += node_assumptions(scenario) + _image_assumptions(scenario) + _measured_times(scenario)
     texts += wrap_each(describe_modifications(result))
-    texts += wrap_each(f"warning: {text}" for text in scenario.warnings[:MAX_WARNINGS])
-    if len(scenario.warnings) > MAX_WARNINGS:
-        texts.append(f"warning: {len(scenario.warnings) - MAX_WARNINGS} more; `swarmsim validate` lists them all")
+    notes = scenario.harmless_remarks
+    texts += wrap_each(f"note: {text}" for text in notes[:MAX_WARNINGS])
+    if len(notes) > MAX_WARNINGS:
+        texts.append(f"note: {len(notes) - MAX_WARNINGS} more; `swarmsim validate` lists them all")
     return [Line(text) for text in texts]
 
 
@@ -354,7 +359,7 @@ def _run_length(result: RunResult) -> str:
 
 
 def remarks(result: RunResult) -> list[str]:
-    """Return the remarks for an HTML report: how the swarm was modified, why it did not recover, and hidden outages."""
+    """Return an HTML report's remarks: modifications, why the swarm did not recover, hidden outages and warnings."""
     from .failing_nodes import describe_failing_nodes
     from .hidden_outages import describe_hidden_outages
     from .old_addresses import explain_old_addresses
@@ -367,7 +372,8 @@ def remarks(result: RunResult) -> list[str]:
     causes = [*_lasting_causes(result.history), *unreachable, *describe_hidden_outages(result.history)]
     causes += describe_failing_nodes(result.history) + explain_old_addresses(result.history, result.history.end)
     now = filter(None, [result.scenario.describe_now()])
-    return [*now, *describe_modifications(result), *reasons, *causes, *replay_notes(result)]
+    warnings = [unused.warning for unused in result.unused]
+    return [*now, *describe_modifications(result), *reasons, *causes, *warnings, *replay_notes(result)]
 
 
 def describe_modifications(result: RunResult) -> list[str]:

@@ -153,10 +153,10 @@ class Outputs:
     def write_json(self, kind: str, data: object) -> None:
         self.write(kind, [json.dumps(data, indent=2, ensure_ascii=False), "\n"])
 
-    def write_junit(self, records: Sequence[RunRecord]) -> None:
+    def write_junit(self, records: Sequence[RunRecord], notes: Mapping[str, Sequence[str]] | None = None) -> None:
         from swarmsim.runner.batch.junit import junit
 
-        self.write("junit", [junit(records)])
+        self.write("junit", [junit(records, notes)])
 
     def _check(self, kind: str) -> None:
         path = self.paths[kind]

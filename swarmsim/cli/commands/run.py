@@ -95,8 +95,7 @@ def run(
 
         script_run = run_command(scenario, seed, script, capture=quiet)
         result = judged_run.judged(script_run.result, strict)
-        for note in script_run.notes:
-            echo(note, sys.stderr)
+        _print_notes(script_run.notes, result)
     else:
         with run_progress(scenario.duration) as on_event:
             result = judged_run.run(scenario, seed, on_event=on_event, strict=strict)
@@ -119,7 +118,8 @@ def run(
     if junit is not None:
         from swarmsim.runner.batch.record import RunRecord
 
-        outputs.write_junit([RunRecord.of(spec, result, with_digest=False, with_blocks=True)])
+        warnings = {spec.file: [unused.warning for unused in result.unused]}
+        outputs.write_junit([RunRecord.of(spec, result, with_digest=False, with_blocks=True)], warnings)
     if why:
         _print_explanations(result, why)
     if pipeline:
@@ -135,6 +135,14 @@ def run(
         if figure is not None:
             outputs.write("figure", [draw(result, figure_format(figure))])
     return result.exit_code
+
+
+def _print_notes(notes: list[str], result: Result) -> None:
+    """Print the notes about a user's program, except for the warnings, which are in the report."""
+    in_report = {unused.warning for unused in result.unused}
+    for note in notes:
+        if note not in in_report:
+            echo(note, sys.stderr)
 
 
 def _print_explanations(result: Result, subjects: list[str]) -> None:

@@ -154,7 +154,7 @@ def test(
             runs = with_crash_points(runs, max_points, out, jobs, progress)
         for file, report in zip(files, runs, strict=True):
             baseline_check.judge(report, partial(run_seeds, file))
-            if not quiet or report.state not in ("PASS", "SKIPPED"):
+            if not quiet or report.unused or report.state not in ("PASS", "SKIPPED"):
                 if overrides.mtbf:  # each file has its own shape, which decides its uptime
                     _print_notes(report.runs, deployed=[])
                 _print_report(report, width)
@@ -171,7 +171,7 @@ def test(
     _print_failures(reports)
     echo(summary(reports, time.perf_counter() - started, code))
     if junit is not None:
-        outputs.write_junit(records)
+        outputs.write_junit(records, {report.file: [item.warning for item in report.unused] for report in reports})
     if json_ is not None:
         outputs.write("test json", [as_json(records)])
     return code

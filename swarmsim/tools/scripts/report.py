@@ -9,6 +9,7 @@ from dataclasses import replace
 from swarmsim.analysis.checks import Applications, Convergence
 from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import Violation
+from swarmsim.analysis.checks.warnings import PROGRAM, Unused
 from swarmsim.analysis.judging.rhythm import describe_stopped_jobs
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.runner.run import run
@@ -27,11 +28,10 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
     if server.bugs:
         raise server.bugs[0]
     facts = done.started_at, done.ended_at, done.requests, done.log.writes, done.may_have_escaped
-    unused = [image.warning for image in unused_images(server.images, server.simulation.cluster)]
+    unused = [image.text for image in unused_images(server.images, server.simulation.cluster)]
     if done.is_controller:
-        notes = unused + [f"warning: {text}" for text in _real_time_waits(judge)]
         result = _noting_stopped_jobs(with_controller(server.simulation.result(file), done))
-        return CommandRun(done.command, 0, result, *facts, notes)
+        return _with_warnings(CommandRun(done.command, 0, result, *facts, []), [*unused, *_real_time_waits(judge)])
     result, notes, verdict = server.simulation.result(file), [], _verdict(judge)
     if WITHOUT_PROC in done.clock_problems:
         verdict = with_clock_caveat(verdict, [WITHOUT_PROC])
@@ -39,11 +39,16 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
         notes.append("All hosts have left the swarm. The report and the checks leave out these last commands.")
         result = _before_teardown(result)
     warnings = [*done.clock_problems, *_real_time_waits(judge), *(_not_judged(judge) if verdict.passed else ())]
-    notes += [f"warning: {text}" for text in warnings]
     excused = (Convergence.name, Applications.name) if done.exit_code and not judge.as_test else ()
     result = replace(result, command=done.command, command_verdict=verdict, excused=excused)
     result.is_in_doubt = bool(done.clock_problems or done.given_up)
-    return CommandRun(done.command, done.exit_code, result, *facts, notes + unused)
+    return _with_warnings(CommandRun(done.command, done.exit_code, result, *facts, notes), warnings + unused)
+
+
+def _with_warnings(run: CommandRun, texts: list[str]) -> CommandRun:
+    warnings = [Unused(PROGRAM, text, "") for text in texts]
+    result = replace(run.result, unused_in_run=(*run.result.unused_in_run, *warnings))
+    return replace(run, result=result, notes=[*run.notes, *(item.warning for item in warnings)])
 
 
 def _noting_stopped_jobs(result: Result) -> Result:

@@ -16,6 +16,8 @@ With `--crash-points`, a run that passed by itself has `crash_points`, and takes
 A run with a controller has `controller`: a `summary`, the number of `restarts`, and the lines of its `last_output`.
 If some of its writes changed nothing, a `note` counts them.
 
+`unused` lists the warnings of each run, and at the top those that `test` prints for each `file`.
+
 A run has `caveats` if a verdict passed but leaves something out, such as a service that clients could not reach.
 
 `downtime` is `null` if nothing was measured. Otherwise it has these keys for each service, with times in seconds:
@@ -66,6 +68,7 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 
 from swarmsim.analysis.checks.outcome import OutcomeTally
+from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import worst_state
 from swarmsim.text import count_of, last_line, verdict_word
 from .results import FileReport, SuiteRun
@@ -90,10 +93,12 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
         "BUG": "stopped by a bug",
         "SKIPPED": "skipped",
     }
-    states = [r.state for r in reports]
-    parts = [f"{states.count(s)} {label}" for s, label in labels.items() if s in states]
-    if reservations := Counter(kind for report in reports for kind in report.reservations):
-        parts[0] += f" ({', '.join(f'{count} with {kind}' for kind, count in reservations.items())})"
+    by_state = group_pairs((report.state, report) for report in reports)
+    parts = []
+    for state in filter(by_state.__contains__, labels):
+        reservations = Counter(kind for report in by_state[state] for kind in report.reservations)
+        counts = ", ".join(f"{count} with {kind}" for kind, count in reservations.items())
+        parts.append(f"{len(by_state[state])} {labels[state]}" + (f" ({counts})" if counts else ""))
     runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
     runs += sum(record.crash_points.runs for r in reports for record in r.runs if record.crash_points is not None)
     is_unknown = worst_state(record for report in reports for record in report.runs) == "UNKNOWN"

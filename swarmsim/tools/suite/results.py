@@ -132,7 +132,7 @@ class FileReport:
     def reservations(self) -> list[str]:
         """What a PASS leaves out with any seed. A warning counts only if it applies to all seeds."""
         if self.state != "PASS":
-            return []
+            return [WARNING] if self.unused else []
         kinds = dict.fromkeys(kind for run in self.runs for kind in run.reservations if kind != WARNING)
         return [*kinds, WARNING] if self.unused or self.has_baseline_warning else list(kinds)
 

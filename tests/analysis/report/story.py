@@ -41,6 +41,7 @@ class FakeScenario:
     question: str = "what is printed?"
     services: dict[str, ServiceSpec] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
+    harmless_remarks: list[str] = field(default_factory=list)
     without: tuple[str, ...] = ()
     components: tuple[type, ...] = ()
     by_invariants: bool = False

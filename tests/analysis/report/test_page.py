@@ -98,7 +98,7 @@ def many_services() -> Result:
     """A stack of many services on nodes with long names; a container is killed; a fault hits before `steady`."""
     workers = [f"ip-10-0-1-{i}.ec2.internal" for i in range(30, 50)]
     s = Story(managers=["ip-10-0-1-10.ec2.internal"], workers=workers)
-    s.scenario.warnings = ["unset variable TAG is empty"]
+    s.scenario.harmless_remarks = ["secret key is external and is assumed to exist"]
     creates = [s.created(f"shop_s{i}", 2, answered=0.004 + i / 1000) for i in range(6)]
 
     def start(i: int) -> None:
