@@ -26,7 +26,7 @@ ReportError = Callable[[KeyPath, str], None]
 #: The default run time of a job's container.
 DEFAULT_JOB_RUN_TIME: Micros = 10_000_000
 
-#: The value of `stop: never`. It is longer than any grace period.
+#: The value of `stop: never` and `health: never`. It is longer than any run.
 NEVER: DurationRange = (10**15, 10**15)
 
 _MAX_EXIT_CODE = 255
@@ -164,7 +164,7 @@ def _exit_code(value: Any) -> int:
     return value
 
 
-def _stop_time(value: Any) -> DurationRange:
+def _time_or_never(value: Any) -> DurationRange:
     return NEVER if value == "never" else parse_duration_range(value)
 
 
@@ -280,6 +280,7 @@ class Setting(NamedTuple):
 
 
 DURATIONS_SCHEMA = {"title": "duration or range", "type": "string", "examples": ["5s", "1s..3s"]}
+_DURATIONS_OR_NEVER = {**DURATIONS_SCHEMA, "title": "duration, range or `never`"}
 _EXIT_CODE = {"type": "integer", "minimum": 0, "maximum": _MAX_EXIT_CODE}
 _STRINGS = {"type": ["string", "array"], "items": {"type": "string"}}
 _PATHS_BY_NODE = {"type": "object", "additionalProperties": _STRINGS}
@@ -292,15 +293,16 @@ SETTINGS = {
     ),
     "start": Setting(parse_duration_range, DURATIONS_SCHEMA, "The time to start a container."),
     "stop": Setting(
-        _stop_time,
-        {**DURATIONS_SCHEMA, "title": "duration, range or `never`"},
+        _time_or_never,
+        _DURATIONS_OR_NEVER,
         "The time to stop a container. With `never`, it is killed at the end of its grace period.",
     ),
     "health": Setting(
-        parse_duration_range,
-        DURATIONS_SCHEMA,
-        "The time from a container's start until its health check can succeed, which is otherwise at once. Setting "
-        "it declares that the image has a built-in check, which a `healthcheck` without a `test` only adjusts.",
+        _time_or_never,
+        _DURATIONS_OR_NEVER,
+        "The time from a container's start until its health check can succeed, which is otherwise at once. With "
+        "`never`, it never gets healthy. Setting it declares that the image has a built-in check, which a "
+        "`healthcheck` without a `test` only adjusts.",
     ),
     "listen": Setting(
         parse_duration_range,
