@@ -12,6 +12,7 @@ import os
 import re
 import shutil
 import sys
+import zlib
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
@@ -25,6 +26,7 @@ Chunks = Iterable[str | bytes]
 MAX_SOURCE_BYTES, MAX_REPORT_BYTES = 1 << 20, 64 << 20
 #: The limit of a line in a trace or a log. These files grow with the job, so they can have any number of lines.
 MAX_LINE_LENGTH = 16 << 20
+_GZIP_FORMAT = 16 + zlib.MAX_WBITS
 
 #: The paths read so far, for each open `tracking_inputs` block.
 _trackers: ContextVar[tuple[dict[str, None], ...]] = ContextVar("trackers", default=())
@@ -201,6 +203,20 @@ def _open_stream(path: str | os.PathLike[str]) -> BinaryIO:
             if os.stat(path).st_ino and os.path.samestat(os.stat(path), os.fstat(descriptor)):
                 return open(descriptor, "wb", closefd=False)
     return open(path, "ab")
+
+
+def gzipped(lines: Iterable[str]) -> Iterator[bytes]:
+    """Compress text. Unlike the module `gzip`, zlib puts no time or name into the header, so the bytes repeat."""
+    compressor = zlib.compressobj(wbits=_GZIP_FORMAT)
+    yield from (compressor.compress(line.encode("utf-8", "backslashreplace")) for line in lines)
+    yield compressor.flush()
+
+
+def decompressed_start(data: bytes, size: int) -> bytes:
+    """Return up to `size` bytes of the content of gzip data. Other data is returned unchanged."""
+    with suppress(zlib.error):
+        return zlib.decompressobj(_GZIP_FORMAT).decompress(data, size) or data
+    return data
 
 
 def write_chunks(out: BinaryIO, chunks: Chunks) -> None:

@@ -14,7 +14,15 @@ import re
 from collections.abc import Collection
 from contextlib import suppress
 
-from swarmsim.files import OUTPUT_KINDS, encoding_of, is_yaml, limited_lines, output_kind, read_start
+from swarmsim.files import (
+    OUTPUT_KINDS,
+    decompressed_start,
+    encoding_of,
+    is_yaml,
+    limited_lines,
+    output_kind,
+    read_start,
+)
 from swarmsim.text import describe_value
 
 #: The name of each kind of output in messages. Scenarios are never recognized as outputs, because people edit them.
@@ -110,6 +118,8 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     """
     kind = "survive json" if kind == "survive baseline" else kind
     data = read_start(path, _MAX_BYTES)
+    if kind == "trace":
+        data = decompressed_start(data, _MAX_BYTES)
     encoding = encoding_of(data)
     text = data.decode(encoding, "replace").lstrip()
     is_complete = len(data) < _MAX_BYTES

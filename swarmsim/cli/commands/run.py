@@ -101,8 +101,10 @@ def run(
             result = judged_run.run(scenario, seed, on_event=on_event, strict=strict)
     if trace is not None:
         from swarmsim.analysis.report.saved import trace_lines
+        from swarmsim.files import gzipped
 
-        outputs.write("trace", trace_lines(result))
+        lines = trace_lines(result)
+        outputs.write("trace", gzipped(lines) if outputs.paths["trace"].lower().endswith(".gz") else lines)
     if record is not None:
         from swarmsim.analysis.report import recording
 

@@ -20,7 +20,6 @@ import math
 import os
 import re
 import sys
-import zlib
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import lru_cache, partial
@@ -43,7 +42,15 @@ from ruamel.yaml.events import (
 from ruamel.yaml.scanner import Scanner
 
 from swarmsim.errors import Problem, ScenarioError
-from swarmsim.files import MAX_SOURCE_BYTES, OUTPUT_KINDS, encoding_of, note_input, output_kind, read_start
+from swarmsim.files import (
+    MAX_SOURCE_BYTES,
+    OUTPUT_KINDS,
+    decompressed_start,
+    encoding_of,
+    note_input,
+    output_kind,
+    read_start,
+)
 from swarmsim.text import key_without_value
 from .yaml_hints import with_yaml_hint
 
@@ -597,6 +604,5 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
 
 def _beginning(data: bytes) -> str:
     """Return the start of a file as text, decompressing it if it is gzipped, as traces often are."""
-    with suppress(zlib.error):
-        data = zlib.decompressobj(16 + zlib.MAX_WBITS).decompress(data, 8192) or data  # adding 16 selects gzip
+    data = decompressed_start(data, 8192)
     return data[:8192].decode(encoding_of(data), "ignore")
