@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.text import closest_match, describe_value, quoted_number_error, suggest
 from .image_names import split_tag
-from .specs import DurationRange
+from .specs import DEFAULT_BEHAVIOUR, DurationRange
 from .values import Micros, format_duration, parse_duration, parse_duration_range, parse_size
 
 KeyPath = tuple[Any, ...]
@@ -35,6 +35,8 @@ _STOP_STATES = ("shutdown", "complete")
 _FAILING_STEPS = ("pull", "start", "none")
 _REACTIONS = ("exit", "unhealthy", "fail")
 _UPGRADES = ("same-major", "next-series", "no-downgrade", "unknown")
+#: The settings that accept `default`, because no other value restores their default.
+_RESETTABLE = ("health", "memory", "proxy_refresh", "like", "upgrade")
 
 
 class CommandResult(NamedTuple):
@@ -65,7 +67,8 @@ def parse_settings(
             report_error((*path, key), _unknown_key_message(key, list(readers)))
             continue
         try:
-            result[key] = reader(value)
+            is_reset = value == "default" and key in _RESETTABLE
+            result[key] = getattr(DEFAULT_BEHAVIOUR, key) if is_reset else reader(value)
         except ValueError as error:
             report_error((*path, key), f"`x-sim`: `{key}`: {error}")
     return result
@@ -166,6 +169,10 @@ def _exit_code(value: Any) -> int:
 
 def _time_or_never(value: Any) -> DurationRange:
     return NEVER if value == "never" else parse_duration_range(value)
+
+
+def _run_time(value: Any) -> DurationRange | None:
+    return None if value == "never" else parse_duration_range(value)
 
 
 def _one_of(choices: tuple[str, ...], value: Any) -> str:
@@ -311,9 +318,9 @@ SETTINGS = {
         "health checks fail unless `health` is set.",
     ),
     "run": Setting(
-        parse_duration_range,
-        DURATIONS_SCHEMA,
-        "The time after which a container exits by itself. By default it runs forever, or for "
+        _run_time,
+        _DURATIONS_OR_NEVER,
+        "The time after which a container exits by itself. By default it runs forever, as with `never`, or for "
         f"`{format_duration(DEFAULT_JOB_RUN_TIME)}` if it belongs to a job in a stack file.",
     ),
     "exit": Setting(_exit_code, _EXIT_CODE, "The exit code of a container that exits by itself."),
@@ -389,7 +396,7 @@ SETTINGS = {
     "data": Setting(_folders, _STRINGS, "The folders in which the program keeps its data, instead of the known ones."),
     "upgrade": Setting(
         partial(_one_of, _UPGRADES),
-        {"enum": _UPGRADES},
+        {"enum": (*_UPGRADES, "default")},
         "Which versions can open the program's data. See docs/reference/findings.md#upgrade-policies.",
     ),
 }

@@ -22,7 +22,18 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING, Any
 
-from swarmsim.analysis.checks.warnings import COMPONENT, CONDITION, FAULT, LOOP, METHOD, NO_WAIT, ROLLOUT, X_SIM, Unused
+from swarmsim.analysis.checks.warnings import (
+    COMPONENT,
+    CONDITION,
+    FAULT,
+    LOOP,
+    METHOD,
+    NO_WAIT,
+    ROLLOUT,
+    SCENARIO,
+    X_SIM,
+    Unused,
+)
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
@@ -89,6 +100,7 @@ def find_unused(
         *unused_repetitions(scenario, timeline.targets),
         *_conditions_without_wait(timeline),
         *_repeated_rollouts(timeline),
+        *(Unused(SCENARIO, text, "") for text in dict.fromkeys(timeline.sent_specs.warnings)),
         *faults,
         *_early_conditions(timeline),
         *values,

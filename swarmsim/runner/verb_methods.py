@@ -88,7 +88,12 @@ class VerbMethods:
 
         A constraint is added to those in the service's file, but removes any that it contradicts for good. So
         `node.hostname == w2` moves a service that had `node.hostname == w1`. A list, such as `constraints` or `ports`,
-        replaces the same list of an earlier update, so repeat the items that should stay.
+        replaces the same list of an earlier update, so repeat the items that should stay. A secret or config replaces
+        one with the same target. The report names the items that were added, replaced, removed and kept.
+
+        A new image keeps the settings of `x-sim`, and gets a warning if it so inherits the failure of an earlier
+        update. To take a setting back, give it its default value, such as `run: never`, `fail: none` or `needs: []`.
+        For `health`, `memory`, `proxy_refresh`, `like` and `upgrade`, write `default`.
 
         Like Docker's client, every update sorts the mounts by source. If that changes their order, it replaces the
         tasks.
@@ -792,7 +797,8 @@ class VerbMethods:
             to: The nodes that the client connects to in turn. The default is all nodes.
             port: The published port. The default is the first one.
             takes: How long a response takes. Default: `50ms`.
-            for_: How long the client sends. The default is until the end of the run.
+            for_: How long the client sends. The default is until the end of the run. Unlike a fault, the step lasts
+                that long, so in Python the call returns only when the load is over.
             reuse: Keep the connection open. See docs/requests.md#idle-connections. Default: `false`.
             keepalive: With `reuse`: the idle time after which the client sends a keepalive probe.
             name: A name for this action in reports.
@@ -858,6 +864,8 @@ class VerbMethods:
         name: str | None = None,
     ) -> Any:
         """Unlock locked managers, with the correct key or with the key shown by an `unlock_key` entry.
+
+        Several managers are unlocked at the same time, because each of them waits for a quorum.
 
         In a scenario file: {unlock_swarm: m2}
 

@@ -190,6 +190,8 @@ class Scenario:
             *literal_each_warnings(self.timeline),
             *cross_checks.spared_raft_warnings(self.timeline, self.known),
             *cross_checks.nested_list_warnings(self.timeline),
+            *dict.fromkeys(cross_checks.join_role_warnings(self.timeline, self.known)),
+            *cross_checks.literal_token_warnings(self.timeline),
             *self._stack_warnings(from_options=preloaded_stack is not None),
         ]
 

@@ -121,6 +121,8 @@ class StepAnswered(NamedTuple):
     verb: str
     target: str
     error: str
+    changes: tuple[str, ...] = ()  # for `update`: a line about the items of each list or mapping that it changed
+    not_tried: tuple[str, ...] = ()  # the nodes that the command did not get to, because of the error
 
 
 class ComponentCommand(NamedTuple):
@@ -1232,6 +1234,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     ClientStarted: ("reuses_connections", "is_route_assumed"),
     ProxyListsTasks: ("virtual_ip_label",),
     StepSent: ("declared", "variant", "replicas"),
+    StepAnswered: ("changes", "not_tried"),
     ClientSaid: ("action",),
     ManagerStopped: ("disk_problem",),
     FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable", "groups"),

@@ -54,7 +54,7 @@ def behaviour_of(spec: ServiceSpec, settings: Settings) -> ContainerBehaviour:
     """Return the behaviour that the settings give to containers of this spec. A job gets the default run time."""
     given = {key: value for key, value in settings.items() if key in SETTINGS}
     behaviour = ContainerBehaviour(**given)
-    if isinstance(spec.mode, ReplicatedJob | GlobalJob) and behaviour.run is None:
+    if isinstance(spec.mode, ReplicatedJob | GlobalJob) and "run" not in given:
         behaviour = replace(behaviour, run=(DEFAULT_JOB_RUN_TIME, DEFAULT_JOB_RUN_TIME))
     check = health_check(replace(spec.task.container, behaviour=behaviour))
     return replace(behaviour, **measured_in_use(settings, check))

@@ -174,10 +174,11 @@ def _with_simulator_fields(spec: ServiceSpec, current: ServiceSpec | None, image
         if current is not None:
             base, credentials = current.task.container.behaviour, current.task.container.credentials_sent_at
             base = replace(base, **{key: getattr(DEFAULT_BEHAVIOUR, key) for key in _x_sim_settings(current, images)})
-        new_behaviour = replace(base, **_x_sim_settings(spec, images))
+        settings = _x_sim_settings(spec, images)
+        new_behaviour = replace(base, **settings)
     except ValueError as error:
         raise InvalidJson(str(error)) from None
-    if new_behaviour.run is None and isinstance(spec.mode, ReplicatedJob | GlobalJob):
+    if new_behaviour.run is None and "run" not in settings and isinstance(spec.mode, ReplicatedJob | GlobalJob):
         new_behaviour = replace(new_behaviour, run=(behaviour.DEFAULT_JOB_RUN_TIME, behaviour.DEFAULT_JOB_RUN_TIME))
     return spec.with_container(behaviour=new_behaviour, credentials_sent_at=credentials)
 

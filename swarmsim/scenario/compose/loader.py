@@ -28,7 +28,7 @@ from .decode import Body, ComposeConfig, Decoder
 from .edits import edit_sources
 from .interpolation import how_to_set, interpolate, shell_hint
 from .measured import MEASURED, TIMES_SECTION, is_times_file, updated
-from .merge import merge, without_contradicted_constraints
+from .merge import merge, without_contradicted_constraints, without_replaced_files
 from .reader import KeyPath, base_folder
 from .source import LineLookup, Source, raise_problems
 
@@ -198,6 +198,7 @@ class Stack:
         loaded = _load([patch_source], original.env, original.stand_in)
         base = reduce(apply_empty_values, earlier, original.config.services[short_name])
         base = reduce(without_contradicted_constraints, earlier, base)
+        base = reduce(without_replaced_files, earlier, base)
         config = replace(original.config, services={**original.config.services, short_name: base})
         loaded.config = _merge_update(config, loaded.config, patch_source.data)
         loaded.sources = [*original.sources, patch_source]
@@ -377,7 +378,7 @@ def _merge_update(base: ComposeConfig, override: ComposeConfig, data: Mapping[st
             # have come from an empty `env_file`.
             decoded = {key: value for key, value in body.items() if value or key != "environment"}
             services[name] = apply_empty_values(apply_empty_values(services[name], data["services"][name]), decoded)
-            services[name] = without_contradicted_constraints(services[name], body)
+            services[name] = without_replaced_files(without_contradicted_constraints(services[name], body), body)
     return merge(replace(base, services=services), override)
 
 

@@ -11,6 +11,7 @@ ports. For example, `443/tcp` and `443/udp` become one port.
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -54,6 +55,20 @@ def without_contradicted_constraints(base: Body, update: Mapping[str, Any]) -> B
     if kept == old:
         return base
     return {**base, "deploy": {**base["deploy"], "placement": {**base["deploy"]["placement"], "constraints": kept}}}
+
+
+def without_replaced_files(base: Body, update: Mapping[str, Any]) -> Body:
+    """Drop the secrets and configs of `base` whose targets an `update` step uses, as `--secret-rm` would."""
+    result = dict(base)
+    for key, folder in (("secrets", "/run/secrets"), ("configs", "/")):
+        if base.get(key) and update.get(key):
+            taken = {_file_path(folder, item) for item in update[key]}
+            result[key] = [item for item in base[key] if _file_path(folder, item) not in taken]
+    return result
+
+
+def _file_path(folder: str, item: str | Body) -> str:
+    return posixpath.join(folder, item if isinstance(item, str) else item.get("target") or item.get("source", ""))
 
 
 def _constraints(service: Mapping[str, Any]) -> list[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, cast
 
@@ -18,6 +19,8 @@ from ..steps import RaftStep
 if TYPE_CHECKING:  # pydantic is slow to define these classes, and few scenarios use them
     from ..steps.push import Push
     from ..steps.volumes import CreateVolume
+
+_MANAGER_NAME = re.compile(r"m-?\d+|(.*[-_])?(manager|mgr|master)([-_\d].*)?", re.IGNORECASE)
 
 
 def check_verbs(cluster: ClusterConfig, timeline: list[TimelineEntry], problems: ProblemCollector) -> None:
@@ -89,6 +92,43 @@ def spared_raft_warnings(timeline: list[TimelineEntry], known: KnownNames) -> It
             continue
         if getattr(entry.action, entry.verb) == "managers" and len(known.managers) > 1 and known.workers:
             yield f"`{entry.label}` affects only links to workers; for those between managers, add peers: managers"
+
+
+def join_role_warnings(timeline: list[TimelineEntry], known: KnownNames) -> Iterator[str]:
+    """Warn about a host with a manager's name that joins as a worker only because no role is given."""
+    promotions = (entry.targets["promote"] for entry in timeline if entry.verb == "promote")
+    promoted = {name for selector in promotions for name in selectors.candidates(selector)}
+    for entry in timeline:
+        if entry.verb != "join" or entry.action.model_fields_set & {"role", "token"}:
+            continue
+        for name in selectors.candidates(entry.targets["join"]):
+            if name not in promoted and (name in known.managers or _MANAGER_NAME.fullmatch(name)):
+                yield f"{name} joins as a worker, whatever its name; write `as: manager`, or `as: worker` to keep that"
+
+
+#: For each step that takes a token or a key: its field, the prefix of a real value, and the step that prints one.
+_CREDENTIALS = {
+    "join": ("token", "SWMTKN-", "join_token: worker"),
+    "unlock_swarm": ("key", "SWMKEY-", "unlock_key: show"),
+}
+
+
+def literal_token_warnings(timeline: list[TimelineEntry]) -> Iterator[str]:
+    """Warn about a `token` or `key` that neither looks like one, nor names an earlier entry that prints one."""
+    for entry in timeline:
+        if entry.verb not in _CREDENTIALS or entry.repeats:
+            continue
+        key, prefix, step = _CREDENTIALS[entry.verb]
+        word = getattr(entry.action, key)
+        if word is None or word.startswith(prefix):
+            continue
+        sources = (other for other in timeline if other.label == word and other.verb == step.partition(":")[0])
+        is_timed = entry.when is None
+        if all(is_timed and other.at.anchor == entry.at.anchor and other.at.low > entry.at.high for other in sources):
+            yield (
+                f"`{key}: {word}` is sent as it is written, and is not a valid {key}; for an earlier {key}, "
+                f"add an entry such as {{at: 5s, {step}, name: {word}}} before it is rotated"
+            )
 
 
 def _joined(selector: Any) -> str:

@@ -8,7 +8,7 @@ not an error in the scenario.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Generator, Iterator, Mapping
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple, Self
 
@@ -124,6 +124,7 @@ class SentSpecs:
     stack: Any = None  # the scenario's compose.Stack, over which updates are merged
     deploys: dict[str, Any] = field(default_factory=dict)  # entry -> the compose.Stack that it deploys
     printed: dict[str, str] = field(default_factory=dict)  # entry -> the token or key that it printed
+    warnings: list[str] = field(default_factory=list)  # about the specs that were sent
     keeps_file_order: bool = False  # deploy a stack's services in file order instead of a random one
     _sent: dict[str, list[SpecSource]] = field(default_factory=dict)
     _earlier: dict[str, list[SpecSource]] = field(default_factory=dict)  # the specs from before the run
@@ -141,8 +142,11 @@ class SentSpecs:
             raise ClientError(
                 f"{current.name} was created through the API and has no Compose keys; use `api` to update it"
             )
-        matching = (source for source in reversed(sent) if _compose_fields(source.spec) == _compose_fields(current))
-        return next(matching, sent[-1])
+        matching = [source for source in reversed(sent) if _compose_fields(source.spec) == _compose_fields(current)]
+        # Specs that differ only in `x-sim` are equal, but a rollback also undoes that.
+        behaviour = current.task.container.behaviour
+        exact = (source for source in matching if source.spec.task.container.behaviour == behaviour)
+        return next(exact, matching[0] if matching else sent[-1])
 
     def specs(self, service: str) -> list[ServiceSpec]:
         """Return a service's specs from all files: the scenario's own first, then those of its deploys."""
@@ -189,14 +193,22 @@ class StepContext:
     other_targets: dict[str, tuple[str, ...]] = field(default_factory=dict)  # field -> the targets of its selector
     answer: Any = None  # the result of `send`, or the `ApiError` that it raised
     send: Callable[..., ApiCalls] | None = None  # replaces `Cluster.send` in a run with a crash point
-    joining: set[str] = field(default_factory=set)  # the hosts on which an attempt of this step has started a join
+    joining: set[str] = field(default_factory=set)  # the hosts on which this step has started a join or an unlock
+    changes: tuple[str, ...] = ()  # see `StepAnswered.changes`
+    tried: set[str] = field(default_factory=set)  # the targets that `each_target` has yielded
+
+    def each_target(self) -> Iterator[str]:
+        """Yield the targets of a step that stops at its first error, so that its answer can name the others."""
+        for name in self.targets:
+            self.tried.add(name)
+            yield name
 
 
 class Step(action.Action):
     """Base class of all steps.
 
     A step is an operator's command, which the swarm may refuse. Like Docker's engine, it waits 20 s for an answer. It
-    stops at its first error, unless its description says otherwise.
+    stops at its first error, unless its description says otherwise, and the report names the nodes that it did not try.
 
     Errors read as they do in Docker. `Error response from daemon: rpc error: …` comes from SwarmKit, any other
     `Error response from daemon: …` from the engine, and the rest from the client.
@@ -276,7 +288,8 @@ class Step(action.Action):
                 print_line(cluster, context, f"retrying after: {context.error}")
             previous = context.error
             yield env.timeout(RETRY_INTERVAL)
-        answered = StepAnswered(context.entry, sent.verb, sent.target, context.error)
+        not_tried = tuple(name for name in context.targets if name not in context.tried) if context.tried else ()
+        answered = StepAnswered(context.entry, sent.verb, sent.target, context.error, context.changes, not_tried)
         trace.record(answered, int(env.now), context.cause)
 
 
@@ -314,7 +327,7 @@ class RaftStep(DirectStep):
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         request = self.request(cluster, context)
-        for name in context.targets:
+        for name in context.each_target():
             answer = yield from cluster.send(name, request, CLIENT_TIMEOUT, context.cause, machine="raft")
             text = self.format_answer(answer)
             if text:
@@ -362,7 +375,7 @@ def check_files_exist(
 
 def update_nodes(cluster: Cluster, context: StepContext, change: Callable[[NodeSpec], NodeSpec]) -> ApiCalls:
     """Update the target nodes one at a time, as a shell loop would, because Docker's command takes only one."""
-    for name in context.targets:
+    for name in context.each_target():
         node = yield from call(cluster, context, m.GetNode(name))
         yield from call(cluster, context, m.UpdateNode(node.id, node.version, change(node.spec)))
 

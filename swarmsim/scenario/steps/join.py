@@ -70,7 +70,7 @@ class Join(Step):
         availability = Availability[self.availability.upper()] if "availability" in self.model_fields_set else None
         # `token` is the name of an entry that printed a token, or the token itself.
         token = context.sent_specs.printed.get(self.token, self.token) if self.token else ""
-        for name in context.targets:
+        for name in context.each_target():
             if name in context.joining and cluster.nodes[name].in_swarm:
                 continue  # an earlier attempt has succeeded, or has gone on in the background
             if name in cluster.hosts:

@@ -45,5 +45,5 @@ class Leave(DirectStep):
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         from .daemon.rules import Daemon
 
-        for name in context.targets:
+        for name in context.each_target():
             yield from Daemon(cluster, name, context.cause).leave(self.force)

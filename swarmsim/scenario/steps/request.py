@@ -88,7 +88,10 @@ class Request(Step):
     )
     takes: Duration = Field(50_000, description="How long a response takes.")
     for_: Duration | None = Field(
-        None, alias="for", description="How long the client sends. The default is until the end of the run."
+        None,
+        alias="for",
+        description="How long the client sends. The default is until the end of the run. Unlike a fault, the step "
+        "lasts that long, so in Python the call returns only when the load is over.",
     )
     reuse: StrictBool = Field(False, description="Keep the connection open. See docs/requests.md#idle-connections.")
     keepalive: Duration | None = Field(

@@ -15,7 +15,10 @@ if TYPE_CHECKING:
 
 
 class UnlockSwarm(DirectStep):
-    """Unlock locked managers, with the correct key or with the key shown by an `unlock_key` entry."""
+    """Unlock locked managers, with the correct key or with the key shown by an `unlock_key` entry.
+
+    Several managers are unlocked at the same time, because each of them waits for a quorum.
+    """
 
     verb: ClassVar[str] = "unlock_swarm"
     title: ClassVar[str] = "Unlock managers"
@@ -35,10 +38,14 @@ class UnlockSwarm(DirectStep):
         return "another key" if self.key else ""
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
-        from .daemon.rules import Daemon
+        from .daemon.rules import Daemon, await_nodes
 
-        for name in context.targets:
+        for name in context.each_target():
+            if name in context.joining and not cluster.nodes[name].is_locked:
+                continue  # an earlier attempt has unlocked it
             correct_key = messages.UnlockKey(cluster.nodes[name].manager.storage.unlock_key.key, 0).human_readable
             # `key` is the name of an entry that printed a key, or the key itself.
             key = context.sent_specs.printed.get(self.key, self.key) if self.key is not None else correct_key
-            yield from Daemon(cluster, name, context.cause).unlock(key)
+            yield from Daemon(cluster, name, context.cause).start_unlock(key)
+            context.joining.add(name)
+        yield from await_nodes(cluster, context.targets, context.cause, reset_on_error=False)

@@ -34,6 +34,7 @@ from .base import (
     find_service,
 )
 from .resolve import keep_credentials, resolve, warn, with_credentials
+from .update_effects import describe_changes, inherited_failure_warning
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -48,7 +49,12 @@ class Update(Step):
 
     A constraint is added to those in the service's file, but removes any that it contradicts for good. So
     `node.hostname == w2` moves a service that had `node.hostname == w1`. A list, such as `constraints` or `ports`,
-    replaces the same list of an earlier update, so repeat the items that should stay.
+    replaces the same list of an earlier update, so repeat the items that should stay. A secret or config replaces
+    one with the same target. The report names the items that were added, replaced, removed and kept.
+
+    A new image keeps the settings of `x-sim`, and gets a warning if it so inherits the failure of an earlier update. To
+    take a setting back, give it its default value, such as `run: never`, `fail: none` or `needs: []`. For `health`,
+    `memory`, `proxy_refresh`, `like` and `upgrade`, write `default`.
 
     Like Docker's client, every update sorts the mounts by source. If that changes their order, it replaces the tasks.
     """
@@ -85,7 +91,9 @@ class Update(Step):
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         service = yield from find_service(cluster, context)
-        spec = with_credentials(cluster, self._updated_spec(context, service.spec), self.with_registry_auth)
+        inherited = self._inherited_settings(context, service.spec)
+        updated = self._updated_spec(context, service.spec)
+        spec = with_credentials(cluster, updated, self.with_registry_auth)
         yield from check_files_exist(cluster, context, spec, service.spec)
         image = spec.task.container.image
         warning = ""
@@ -94,6 +102,16 @@ class Update(Step):
         spec = keep_credentials(spec, service.spec)
         yield from call(cluster, context, UpdateService(service.id, service.version, spec))
         warn(cluster, context, warning, image)
+        context.changes = tuple(describe_changes(service.spec, updated))
+        if inherited and (failure := inherited_failure_warning(updated, inherited)):
+            context.sent_specs.warnings.append(failure)
+
+    def _inherited_settings(self, context: StepContext, current: ServiceSpec) -> set[str]:
+        """Return the keys of `x-sim` that a new image takes over from earlier updates."""
+        if self.patch.get("image") in (None, current.task.container.image.partition("@")[0]):
+            return set()
+        earlier = context.sent_specs.source_of(current).patch
+        return set(earlier.get("x-sim") or ()) - set(self.patch.get("x-sim") or ())
 
     def _updated_spec(self, context: StepContext, current: ServiceSpec) -> ServiceSpec:
         spec = current

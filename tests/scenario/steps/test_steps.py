@@ -61,7 +61,7 @@ def refusal(cluster: FakeCluster) -> str:
 def test_every_file_of_the_folder_is_registered() -> None:
     folder = Path(swarmsim.scenario.steps.__file__).parent
 
-    shared = {"__init__", "base", "resolve", "proxy", "traefik", "api_references"}
+    shared = {"__init__", "base", "resolve", "update_effects", "proxy", "traefik", "api_references"}
     files = {p.stem for p in folder.glob("*.py")} - shared
 
     assert files == {step.__module__.rsplit(".", 1)[1] for step in STEPS}

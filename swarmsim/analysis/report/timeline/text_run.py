@@ -115,6 +115,7 @@ def format_command(group: NoteGroup[StepNote], history: History) -> list[str]:
     gone_members_text = gone_members(history.trace, answer.seq) if answer is not None and is_forced_leave else ""
     return [
         f"runs {command}",
+        *(answer.event.changes if answer is not None else ()),
         *_answer_lines(e, at, answer),
         *_update_pace(e, at, history),
         *_draw_lines(draws),
@@ -199,7 +200,10 @@ def format_answer(group: NoteGroup[AnswerNote], history: History) -> list[str]:
     if group.at - sent.at > SLOW_ANSWER_TIME:
         command += f" after {format_seconds(group.at - sent.at)}"
     node = sent.event.via or "the client"
-    return [f"{node} refuses {command}: {strip_error(answer.error)}" if answer.error else f"{node} completes {command}"]
+    if not answer.error:
+        return [f"{node} completes {command}"]
+    not_tried = [f"not tried: {join_commas(answer.not_tried, 12)}"] if answer.not_tried else []
+    return [f"{node} refuses {command}: {strip_error(answer.error)}", *not_tried]
 
 
 def _lost_replicas(history: History) -> dict[tuple[Micros, int], list[str]]:

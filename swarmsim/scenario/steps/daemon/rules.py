@@ -237,10 +237,13 @@ class Daemon:
             return LEAVING_MANAGER + NO_QUORUM.format(reachable - 1, len(managers)) + RESTORE_HINT
         return LEAVING_MANAGER + RESTORE_HINT
 
-    def unlock(self, key: str) -> ApiCalls:
+    def start_unlock(self, key: str) -> ApiCalls:
         yield from self.cluster.await_start(self.name)
         self.check_up()
         self.node.unlock(key, self.cause)
+
+    def unlock(self, key: str) -> ApiCalls:
+        yield from self.start_unlock(key)
         yield from await_nodes(self.cluster, (self.name,), self.cause, reset_on_error=False)
 
 
