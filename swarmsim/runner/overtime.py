@@ -19,6 +19,7 @@ from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, ConvergenceBo
 from swarmsim.analysis.checks.expectations.evaluation import evaluate
 from swarmsim.analysis.checks.expectations.recoveries import REACHABLE_WITHIN, deadline_of, recoveries
 from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.crash_loops import TimedContainer
 from swarmsim.analysis.history.manager_status import DELAYED_EVENTS, delayed_change
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.step_function import FOREVER
@@ -26,7 +27,7 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Trace
-from .pending_work import GRACE_TIME
+from .pending_work import GRACE_TIME, PendingWork
 from .route_forecast import MAX_WAIT
 
 if TYPE_CHECKING:
@@ -50,10 +51,11 @@ class _Need(NamedTuple):
 class Overtime:
     """The extension of a run. `until` is the earliest time at which the run may end."""
 
-    def __init__(self, trace: Trace, bound: ConvergenceBound) -> None:
+    def __init__(self, trace: Trace, bound: ConvergenceBound, pending_work: PendingWork) -> None:
         self.until: Micros = 0
         self._trace = trace
         self._bound = bound
+        self._pending_work = pending_work
         self._extensions = 0
 
     def extend(self, scenario: Scenario, now: Micros, converged: bool) -> bool:
@@ -131,8 +133,8 @@ class Overtime:
                 yield deadline_of(recovery, e) + 1
         if e.subject == "leader" or e.until is not None:
             return
-        for container in history.crash_loops.timed_containers():
-            if container.service in names and not container.has_precedent:
+        for container in self._awaited_containers(names, history):
+            if not container.has_precedent:
                 yield container.exits_by + GRACE_TIME
         if overlapping and not converged and state is PASS:
             yield deadline_of(overlapping[-1], e) + self._bound.total  # its containers may be between two crashes
@@ -144,12 +146,22 @@ class Overtime:
         assert e.within is not None
         anchors = [batch.after for _, batch in e.batches] or [e.after]
         deadline = max(after or 0 for after in anchors) + e.within[1]
-        for container in history.crash_loops.timed_containers():
-            if container.service in names and container.started <= deadline:
+        for container in self._awaited_containers(names, history):
+            if container.started <= deadline:
                 yield container.exits_by + GRACE_TIME
         services = [history.services.by_name[name] for name in names]
         if not converged and any(service.serving.now < service.running.now for service in services):
             yield deadline + self._bound.total
+
+    def _awaited_containers(self, names: list[str], history: History) -> list[TimedContainer]:
+        """Return the containers that have yet to exit, except for far exits in a service whose release crashes."""
+        loops, awaits_exit = history.crash_loops, self._pending_work.awaits_exit
+        return [
+            c
+            for c in loops.timed_containers()
+            if c.service in names
+            if awaits_exit(c.service, c.exits_by - c.started) or not loops.final_version_crashes(c.service)
+        ]
 
 
 def _services(e: BoundExpectation, scenario: Scenario, history: History) -> list[str]:

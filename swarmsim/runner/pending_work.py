@@ -1,7 +1,8 @@
 """Tracks the events that a run without `duration` waits for, although `rest.py` sees no work under way.
 
 These are programs that have yet to listen, and connections between managers that are backing off. A service whose
-containers keep exiting never comes to rest, so the run waits only for its start, and for a new version's first exit.
+containers keep exiting never comes to rest, so the run waits only for its start, and for a new version's first exit
+(`awaits_exit`).
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from swarmsim.analysis.history.crash_loops import MAX_LOOP_GAP
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
@@ -21,6 +23,7 @@ from swarmsim.trace.events import (
     ServiceChanged,
 )
 from swarmsim.trace.recorder import Recorded
+from .rest import MAX_WORK_TIME
 
 if TYPE_CHECKING:
     from swarmsim.analysis.checks import ConvergenceBound
@@ -42,7 +45,8 @@ class PendingWork:
         self._cluster = cluster
         self._bound = bound
         self._long_running: set[str] = set()  # services that have had a version that never exits on its own
-        self._watched: set[tuple[str, str]] = set()  # slots and images whose first exit is awaited
+        self._watched: set[tuple[str, str, Micros]] = set()  # the slot, image and `run` time of each awaited exit
+        self._exits: dict[tuple[str, Micros], Micros] = {}  # by service and `run` time: when the last of them is due
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._on_service_changed,
             ContainerBoots: self._on_container_boots,
@@ -55,7 +59,22 @@ class PendingWork:
     @property
     def until(self) -> Micros:
         latest = max(self.listening_at, self._others_done_at)
+        for (service, run_time), at in self._exits.items():
+            if self.awaits_exit(service, run_time):
+                latest = max(latest, at)
         return latest + GRACE_TIME if latest else 0
+
+    def awaits_exit(self, service: str, run_time: Micros) -> bool:
+        """Return whether to wait for the exit of a container with this `run` time.
+
+        A long wait is pointless once another version has been deployed. One of over a week would take too long to
+        simulate while a release is in a crash loop.
+        """
+        specs = self._bound.services
+        if run_time > MAX_LOOP_GAP and specs[service].run_time != run_time:
+            return False
+        releases = (specs[name] for name, _ in self._exits)
+        return run_time <= MAX_WORK_TIME or not any(map(_keeps_crashing, releases))
 
     def _wait_until(self, at: Micros) -> None:
         self._others_done_at = max(self._others_done_at, at)
@@ -99,6 +118,10 @@ class PendingWork:
         container = self._cluster.engines[e.node].containers[e.task].spec.spec.container
         run = container.behaviour.run
         is_harmful = bool(container.behaviour.exit) or spec.condition != "any"
-        if run is not None and is_harmful and (e.name, container.image) not in self._watched:
-            self._watched.add((e.name, container.image))
-            self._wait_until(recorded.at + run[1])  # the longest time that it may run
+        if run is not None and is_harmful and (e.name, container.image, run[1]) not in self._watched:
+            self._watched.add((e.name, container.image, run[1]))
+            self._exits[e.service, run[1]] = recorded.at + run[1]  # the longest time that it may run
+
+
+def _keeps_crashing(spec: ServiceChanged) -> bool:
+    return spec.ends_alone and spec.run_time <= MAX_LOOP_GAP and spec.condition != "none" and not spec.max_attempts

@@ -70,7 +70,7 @@ class RunWatcher:
         self._pending_work = PendingWork(cluster, bound)
         self._event_types = {NodeChanged, ServiceChanged, *convergence.event_types}
         self._event_types.update(self._failing.handlers, bound.handlers, self._pending_work.handlers)
-        self._overtime = Overtime(cluster.trace, bound)
+        self._overtime = Overtime(cluster.trace, bound, self._pending_work)
         self._awaits_node_view = any(getattr(e.when, "aspect", "") in NODE_VIEW_KEYS for e in scenario.timeline)
         self._rest = RestWatch(cluster, bound)
         self._check_scheduled = False

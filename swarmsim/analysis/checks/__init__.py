@@ -46,6 +46,7 @@ from .applications import Applications, FailingContainers
 from .convergence.bound import ConvergenceBound
 from .convergence.check import Convergence
 from .convergence.limits import SWARMKIT_LIMITS, TimeLimits
+from .convergence.releases import broken_releases
 from .convergence.watch import ConvergenceWatch
 from .expectations.binding import ScenarioBinding, ScenarioLike
 from .expectations.cause_texts import describe_stalled_leader
@@ -147,6 +148,7 @@ def _verdicts(
     convergence.expectation = next((e for e in expectations if e.subject == "convergence"), None)
     unfinished = [check for check in checks.values() if check not in finished]
     end = dispatch_events(history.trace, unfinished)
+    convergence.broken_releases = list(broken_releases(history, convergence.watch, expectations))
     if convergence.own_bound is not None:
         convergence.time_each_service(history)
     check_verdicts = {name: check.verdict(end) for name, check in checks.items()}

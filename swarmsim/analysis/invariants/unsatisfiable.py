@@ -188,7 +188,8 @@ def _cannot_be_killed(problem: Violation, run: RunSnapshot) -> bool:
 def _keeps_exiting(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the containers keep exiting due to `x-sim: run`, lack of memory or an unavailable dependency."""
     failed = {r.event.task for r in run.events(events.OutOfMemory, events.ContainerFailing)}
-    return _is_retried(problem, run, lambda task: task.id in failed or _exits(task))
+    is_retried = _is_retried(problem, run, lambda task: task.id in failed or _exits(task))
+    return is_retried or problem.kind == slots.BROKEN_RELEASE
 
 
 def _exits(task: Task) -> bool:

@@ -3,6 +3,7 @@
     check                      the verdict: whether the swarm converged in time, and stayed so
     watch                      follows the events, and knows whether the swarm has converged now
     slot_rules                 decides whether one slot or one service matches its spec
+    releases                   finds paused updates whose new containers crash
     slots, roles, leadership   the state that the watch tracks
     problems, verdict_texts    the wording of what is wrong with that state, and of the verdict
     bound, limits              the time allowed for convergence

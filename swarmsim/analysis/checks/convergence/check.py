@@ -3,9 +3,9 @@
 A disturbance is the start or end of a timeline entry, or a component's command. `Convergence` replays the finished
 trace. `watch` tells it whether the swarm has converged at each moment, and `bound` how long that may take.
 
-Ordinarily, the verdict compares the two at the end of the run. Four failures stand however the run ends: an endless
-loop, a component that never rests, a long outage that a component caused, and a service that missed the scenario's own
-bound.
+Ordinarily, the verdict compares the two at the end of the run. Five failures stand however the run ends: an endless
+loop, a component that never rests, a long outage that a component caused, a service that missed the scenario's own
+bound, and a broken release.
 """
 
 from __future__ import annotations
@@ -39,6 +39,8 @@ class Convergence:
     - A slot that the restart policy leaves empty passes, and the report mentions it.
     - Containers that exit by themselves (`x-sim: run`) need not all run at once. A slot that loses its container for
       another reason must still be refilled if the restart policy says so.
+    - A release fails if its containers crash and its update or rollback is paused at the end, unless the scenario
+      expects `update: paused` or `rollback_paused` for that pause, and not for an earlier one.
     - A global service is not checked on paused nodes, and a global job need not run on nodes that joined later.
     - A task that fits no node fails, with the scheduler's reason. So does an outdated task whose update is paused, or
       waits for a task that cannot run. SwarmKit has no timeout for that wait.
@@ -57,6 +59,7 @@ class Convergence:
         self.bound = ConvergenceBound(limits)
         self.converged_since: Micros | None = None  # None while not converged
         self.loop: events.EndlessLoopFound | None = None
+        self.broken_releases: list[Violation] = []  # set before the verdict, because they need the run's history
         self._last_stopped: events.ContainerExited | None = None  # an old container that stopped at `converged_since`
         self._at: Micros = 0  # the time of the latest event
         self._last_service = ""  # the service of the event with which the swarm converged
@@ -106,10 +109,13 @@ class Convergence:
             state, seen = FAIL, violations[0].message
         else:
             state, seen = self._judge_timing(end)
+        if self.broken_releases and state is not FAIL:
+            state, seen, has_failed_earlier = FAIL, self.broken_releases[0].message, True
+        violations += tuple(self.broken_releases)
 
         expectation = self.expectation or BoundExpectation("convergence")
         name, line = expectation.text or self.name, expectation.line
-        details = tuple(self.watch.notes())
+        details = tuple(self.watch.notes(but=[release.service for release in self.broken_releases]))
         listed = set(violations)
         tolerated = tuple(problem for problem in self.watch.problems(tolerated=True) if problem not in listed)
         verdict = Verdict(name, state, seen, line, details, always=True, violations=violations, tolerated=tolerated)

@@ -24,6 +24,7 @@ EXTRA_CONTAINERS = "extra-containers"
 REPLICA_COUNT = "wrong-replica-count"
 JOB_INCOMPLETE = "job-incomplete"
 UPDATE_BLOCKED = "update-blocked"
+BROKEN_RELEASE = "broken-release"
 # The kinds of problem of the whole swarm.
 NO_LEADER = "no-leader"
 LATE = "late-recovery"

@@ -10,7 +10,7 @@ The runner uses `ConvergenceWatch` during a run to detect the anchor `steady` an
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from operator import attrgetter
 
 from swarmsim.analysis.history.members import GoneMembers
@@ -138,10 +138,10 @@ class ConvergenceWatch:
         """Return the problems as text, at most a few for each service."""
         return first_reasons(self.problems())
 
-    def notes(self) -> list[str]:
+    def notes(self, but: Container[str] = ()) -> list[str]:
         """Return remarks that do not fail the check: slots left empty, exempt services and blocked updates."""
         self._evaluate_all()
-        return self._problems.notes(self.services.values())
+        return self._problems.notes(service for service in self.services.values() if service.name not in but)
 
     def describe_update_wait(self, service: str) -> str:
         """Return a text such as `waits indefinitely for web.1, …` if the service's update is blocked, or else ""."""

@@ -1,0 +1,128 @@
+"""A release that crashes fails *convergence* while its update stays paused, and does not prolong the run."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+import swarmsim
+
+Keys = dict[str, Any]
+CRASH = {"run": "1s", "exit": 1}
+RELEASE = {"at": "5s", "name": "first", "update": "web", "image": "web:2", "x-sim": CRASH}
+SECOND_RELEASE = {"at": "40s", "name": "second", "update": "web", "image": "web:3", "x-sim": CRASH}
+PAUSED = {"service": "web", "update": "paused"}
+HOUR = 3_600_000_000
+
+
+def run(*timeline: Keys, deploy: Keys | None = None, web: Keys | None = None, **keys: Any) -> swarmsim.Result:
+    services = {"web": {"image": "web:1", "deploy": deploy or {"replicas": 4}, **(web or {})}, "db": {"image": "db:1"}}
+    return swarmsim.run(swarmsim.Scenario(cluster={"managers": 1}, services=services, timeline=list(timeline), **keys))
+
+
+def fails_convergence(result: swarmsim.Result) -> bool:
+    return any(verdict.name == "convergence" and verdict.state == "FAIL" for verdict in result.verdicts)
+
+
+@pytest.mark.parametrize("deploy", [{"replicas": 4}, {"replicas": 1}, {"mode": "global"}])
+@pytest.mark.parametrize("code", [0, 1])
+def test_a_release_that_crashes_fails(deploy: Keys, code: int) -> None:
+    result = run(RELEASE | {"x-sim": {"run": "1s", "exit": code}}, deploy=deploy)
+
+    assert fails_convergence(result)
+    assert result.outcome.name in ("LIMITATION", "UNSATISFIABLE")
+
+
+@pytest.mark.parametrize("duration", range(20, 27))
+def test_a_broken_release_fails_at_any_point_of_its_crash_loop(duration: int) -> None:
+    assert fails_convergence(run(RELEASE, deploy={"replicas": 1}, duration=f"{duration}s"))
+
+
+def test_a_rollback_to_a_version_that_crashes_too_fails_unless_its_pause_is_expected() -> None:
+    timeline = RELEASE, SECOND_RELEASE | {"deploy": {"update_config": {"failure_action": "rollback"}}}
+
+    assert fails_convergence(run(*timeline))
+    assert run(*timeline, expect=[PAUSED | {"update": "rollback_paused"}]).passed
+
+
+@pytest.mark.parametrize(
+    "expect",
+    [
+        PAUSED,
+        PAUSED | {"at": "end"},
+        PAUSED | {"within": "20s", "after": "first"},
+        PAUSED | {"reached_within": "20s", "after": "first"},
+        {"convergence": "waived"},
+        {"convergence": "waived", "services": ["web"]},
+    ],
+)
+def test_a_broken_release_passes_if_it_is_expected_or_waived(expect: Keys) -> None:
+    assert run(RELEASE, expect=[expect]).passed
+
+
+@pytest.mark.parametrize(
+    "expect",
+    [
+        PAUSED | {"within": "20s", "after": "first"},
+        PAUSED | {"at": "30s"},
+        PAUSED | {"from": "30s", "until": "35s"},
+        PAUSED | {"service": "db"},
+        {"service": "web", "update": "updating", "reached_within": "5s", "after": "second"},
+        {"convergence": "waived", "services": ["db"]},
+    ],
+)
+def test_an_expectation_of_something_else_does_not_excuse_the_last_pause(expect: Keys) -> None:
+    result = run(RELEASE, SECOND_RELEASE, expect=[expect])
+
+    kinds = [problem.kind for verdict in result.verdicts if verdict.state == "FAIL" for problem in verdict.violations]
+    assert "broken-release" in kinds
+
+
+def test_the_last_of_two_pauses_can_be_expected() -> None:
+    assert run(RELEASE, SECOND_RELEASE, expect=[PAUSED | {"reached_within": "20s", "after": "second"}]).passed
+
+
+def test_expecting_the_pause_does_not_excuse_a_release_that_cannot_start() -> None:
+    assert fails_convergence(run(RELEASE | {"x-sim": {"fail": "start"}}, expect=[PAUSED]))
+
+
+def test_a_broken_release_that_is_rolled_back_passes() -> None:
+    assert run(RELEASE, {"at": "30s", "rollback": "web"}).passed
+
+
+def test_a_service_that_has_used_up_its_attempts_passes() -> None:
+    deploy = {"replicas": 1, "restart_policy": {"max_attempts": 1}}
+
+    assert run(deploy=deploy, web={"x-sim": CRASH}).passed
+    assert run(RELEASE, deploy=deploy).passed
+
+
+def test_a_service_that_has_always_finished_and_been_restarted_passes() -> None:
+    result = run({"at": "5s", "update": "web", "image": "web:2"}, web={"x-sim": {"run": "1s"}}, duration="40s")
+
+    assert result.passed
+
+
+@pytest.mark.parametrize("run_time", ["5d", "1000d"])
+@pytest.mark.parametrize("expect", [[], [{"service": "web", "restored_within": "30s"}]])
+def test_a_run_does_not_wait_for_the_exit_of_a_replaced_version(run_time: str, expect: list[Keys]) -> None:
+    result = run(RELEASE | {"x-sim": {"run": run_time, "exit": 1}}, SECOND_RELEASE, expect=expect)
+
+    assert result.ended_at < HOUR
+    assert fails_convergence(result)
+
+
+def test_a_run_does_not_wait_for_years_while_another_release_crashes() -> None:
+    result = run(RELEASE | {"update": "db", "x-sim": {"run": "1000d", "exit": 1}}, SECOND_RELEASE)
+
+    assert result.ended_at < HOUR
+    assert fails_convergence(result)
+
+
+@pytest.mark.parametrize("later", [[], [SECOND_RELEASE, {"at": "60s", "rollback": "web"}]])
+def test_a_run_waits_for_the_exit_of_the_current_version(later: list[Keys]) -> None:
+    result = run(RELEASE | {"x-sim": {"run": "2h", "exit": 1}}, *later)
+
+    assert result.ended_at > 2 * HOUR
+    assert not result.passed
