@@ -19,8 +19,9 @@
 | `RawNode`           | any of its methods         | a rule of Raft, each of which is a method                |
 
 Start with the examples, `bin_pack`, `rebalancer` and `autoscaler`. `loader` finds and validates the classes that a
-user names, `modules` imports their files, and `call_counts` finds methods that were never called. A component is
-substituted for the original class by the mechanism that also disables rules (`swarmsim.swarm.ablation`).
+user names, `modules` imports their files, `call_counts` finds methods that were never called, and `answers` the hook
+behind an exception. A component is substituted for the original class by the mechanism that also disables rules
+(`swarmsim.swarm.ablation`).
 """
 
 from swarmsim.api.objects import Node, Service, Task

@@ -1,7 +1,7 @@
 """Counts the calls to a component's methods, to find the methods that a run never called.
 
 Each method is wrapped once, in place, so that the class keeps its identity and its attributes. The counts are never
-reset: a run compares the counts at its start with the counts at its end.
+reset: a run compares the counts at its start with the counts at its end. The wrapper also notes what they return.
 """
 
 from __future__ import annotations
@@ -13,6 +13,8 @@ from typing import Any
 
 from swarmsim.swarm.raft.raft import RawNode, resolve_handlers
 from swarmsim.text import closest_match
+from .answers import LATEST, Hook
+from .invariant import Invariant
 from .loader import base_of, hooks_of, unreferenced_methods, user_attributes
 
 CallCounts = dict[tuple[type, str], int]  # by (class, attribute name)
@@ -22,6 +24,9 @@ NOT_COUNTED = -1  # the count for `__init__`, and for an attribute that is not a
 def call_counts(classes: Sequence[type]) -> CallCounts:
     """Return how often each method of these classes has been called. Counting starts with the first query."""
     totals = {(cls, name): _call_count(cls, name) for cls in classes for name in user_attributes(cls, base_of(cls))}
+    LATEST.clear()
+    for cls, name in totals:
+        _bare_numbers(cls, name).clear()
     for cls in classes:
         if issubclass(cls, RawNode):
             cls.HANDLERS = resolve_handlers(cls)  # rebuild the table, which still holds the unwrapped methods
@@ -58,6 +63,17 @@ def is_never_called(cls: type, before: CallCounts) -> bool:
     return bool(overrides) and all(_call_count(cls, name) == counts[name] for name in overrides)
 
 
+def without_unit(before: CallCounts) -> Iterator[tuple[str, float]]:
+    """Yield ("Class.method", number) for each hook that has returned a duration that was probably meant as seconds."""
+    for cls, name in before:
+        if numbers := _bare_numbers(cls, name):
+            yield f"{cls.__name__}.{name}", min(numbers)
+
+
+def _bare_numbers(cls: type, name: str) -> set[float]:
+    return getattr(getattr(cls, name), "swarmsim_bare_numbers", set())
+
+
 def _owner_of(cls: type, name: str) -> type:
     return next(base for base in cls.__mro__ if name in vars(base))
 
@@ -71,18 +87,24 @@ def _call_count(cls: type, name: str) -> int:
     if not inspect.isfunction(function) or name == "__init__":
         return NOT_COUNTED
     if not hasattr(function, "swarmsim_calls"):
-        function = _wrap_with_counter(function)
+        original = None if issubclass(cls, Invariant) else getattr(base_of(cls), name, None)
+        returns = getattr(original, "__annotations__", {}).get("return", "None")
+        function = _wrap_with_counter(Hook(function, name, returns), is_hook=original is not None)
         setattr(owner, name, type(attribute)(function) if is_decorated else function)
     return int(vars(function)["swarmsim_calls"][0])
 
 
-def _wrap_with_counter(function: Callable[..., Any]) -> Callable[..., Any]:
+def _wrap_with_counter(hook: Hook, is_hook: bool) -> Callable[..., Any]:
+    function, wrong_types = hook.function, hook.wrong_types()
     calls = [0]  # a list, so that `_call_count` sees the increments
 
     @wraps(function)
     def counted(*args: Any, **kwargs: Any) -> Any:
         calls[0] += 1
-        return function(*args, **kwargs)
+        answer = function(*args, **kwargs)
+        if is_hook:
+            LATEST[type(answer) in wrong_types] = hook, type(answer)
+        return answer
 
-    vars(counted)["swarmsim_calls"] = calls
+    vars(counted).update(swarmsim_calls=calls, swarmsim_bare_numbers=set())
     return counted

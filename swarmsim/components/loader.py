@@ -11,7 +11,7 @@ import inspect
 import re
 import sys
 import traceback
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from difflib import get_close_matches
 from types import CodeType
@@ -24,10 +24,11 @@ from swarmsim.swarm.ablation import REPLACEABLE, replaced_class
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.manager.scheduler.placement import Placement
 from swarmsim.text import closest_match, describe_value, suggest
+from .answers import error_at_hook
 from .invariant import Invariant
-from .modules import error_text, load_module
+from .modules import error_text, find_homes, load_module
 
-#: `package.module:Class`, optionally after a folder that is relative to the scenario.
+#: `package.module:Class`, optionally after a folder that is relative to the scenario or the working directory.
 _NAME = re.compile(r"(.*/)?([A-Za-z_]\w*(?:\.[A-Za-z_]\w*)*):([A-Za-z_]\w*)")
 
 #: The method that a subclass of each of these classes must override.
@@ -41,6 +42,15 @@ def load_component(name: Any, file: str) -> type:
         cls = _find_class(name, file)
     validate_component(cls)
     return cls
+
+
+def ambiguous_names(names: Iterable[Any], file: str) -> Iterator[str]:
+    """Yield a warning for each name whose module is both beside the scenario `file` and in the working directory."""
+    for match in (_NAME.fullmatch(name) for name in names if type(name) is str):  # a `ClassText` has its class
+        homes = find_homes(match[2], file, match[1] or "") if match else {}
+        files = [display_path(spec.origin or home) for home, spec in homes.items()]
+        if match and len(files) > 1:
+            yield f"the component `{match[0]}` was loaded from {files[0]}, beside the scenario, and not from {files[1]}"
 
 
 def name_of(cls: type) -> str:
@@ -249,7 +259,7 @@ def attribute_errors_to(classes: Sequence[type]) -> Iterator[None]:
 
 
 def _component_error(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
-    """Return an error at the innermost line of the user's code in the traceback of `error` or of its causes."""
+    """Return an error at the innermost line of the user's code in the tracebacks of `error`, or else at a hook."""
     classes_by_file = {
         _user_file(base): cls for cls in reversed(classes) for base in cls.__mro__ if base not in REPLACEABLE
     }
@@ -264,9 +274,8 @@ def _component_error(error: BaseException, classes: Sequence[type]) -> SwarmsimE
             return ComponentError(Problem(display_path(frame.filename), frame.lineno or 0, text))
         cause = cause.__cause__ or cause.__context__
     names = ", ".join(name_of(cls) for cls in classes)
-    return SwarmsimError(
-        f"{names} caused a state that swarmsim treats as impossible, or swarmsim has a bug: {describe_bug(error)}"
-    )
+    text = f"{names} caused a state that swarmsim treats as impossible, or swarmsim has a bug: {describe_bug(error)}"
+    return error_at_hook(text) or SwarmsimError(text)
 
 
 def _user_file(cls: type) -> str:

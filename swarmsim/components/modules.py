@@ -1,8 +1,10 @@
 """Imports the user's modules, and imports them again after their files are edited.
 
-A module is searched for in the folder that its name begins with, if any, in the scenario's folder, in the working
-directory, and among installed packages. All but the last are compiled from source. Python's bytecode cache is not used
-for them, because it misses an edit that keeps the file's size and is made within the same second.
+A module is searched for in the scenario's folder, in the working directory, and among installed packages. If its name
+begins with a folder, that folder is tried relative to the first two, and nothing else is.
+
+All but installed modules are compiled from source. Python's bytecode cache is not used for them, because it misses an
+edit that keeps the file's size and is made within the same second.
 """
 
 from __future__ import annotations
@@ -24,20 +26,29 @@ from swarmsim.files import FileTooLarge, read_bytes
 INSTALL_DIRECTORIES = tuple({sysconfig.get_path(name) for name in ("stdlib", "platstdlib", "purelib", "platlib")})
 
 
-def load_module(module: str, scenario_file: str, first_folder: str = "") -> ModuleType:
-    """Import a module from the first folder that has it. Raise `ValueError` if there is no such module."""
-    own_folder = Path(scenario_file).resolve().parent
-    folders = list(dict.fromkeys(map(str, [(own_folder / first_folder).resolve(), own_folder, Path.cwd()])))
+def _folders(scenario_file: str, folder: str) -> list[str]:
+    bases = Path(scenario_file).resolve().parent, Path.cwd()
+    return list(dict.fromkeys(str((base / folder).resolve()) for base in bases))
+
+
+def find_homes(module: str, scenario_file: str, folder: str = "") -> dict[str, ModuleSpec]:
+    """Return the user's folders that have the module or its package, in the order of the search."""
     top_package = module.partition(".")[0]
-    if top_package == "swarmsim":
-        return _import(module, folders)
     invalidate_caches()  # the file may have just been written
-    for home in folders:
-        spec = PathFinder.find_spec(top_package, [home])
-        if spec is not None:
-            break
-    else:
+    specs = {home: PathFinder.find_spec(top_package, [home]) for home in _folders(scenario_file, folder)}
+    # A directory without `__init__.py` has no origin. It can hold the module, but cannot be it.
+    return {home: s for home, s in specs.items() if s and (s.origin or "." in module) and top_package != "swarmsim"}
+
+
+def load_module(module: str, scenario_file: str, folder: str = "") -> ModuleType:
+    """Import a module from the first folder that has it. Raise `ValueError` if there is no such module."""
+    folders, homes = _folders(scenario_file, folder), find_homes(module, scenario_file, folder)
+    top_package = module.partition(".")[0]
+    if not homes and folder and top_package != "swarmsim":
+        raise ValueError(f"there is no module `{module}` in {' or '.join(map(display_path, folders))}")
+    if not homes:
         return _import(module, folders)  # it may be an installed package
+    home, spec = next(iter(homes.items()))
     _FINDER.use(home)
     imported = sys.modules.get(top_package)
     if imported is not None and getattr(imported.__spec__, "origin", spec.origin) != spec.origin:

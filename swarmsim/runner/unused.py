@@ -31,13 +31,14 @@ from swarmsim.analysis.checks.warnings import (
     NO_WAIT,
     ROLLOUT,
     SCENARIO,
+    UNIT,
     X_SIM,
     Unused,
 )
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
-from swarmsim.components.call_counts import CallCounts, is_never_called, never_called
+from swarmsim.components.call_counts import CallCounts, is_never_called, never_called, without_unit
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.compose.measured import measured_in_use
 from swarmsim.scenario.compose.origin import x_sim_settings
@@ -106,6 +107,7 @@ def find_unused(
         *values,
         *(Unused(COMPONENT, name, reason) for name, reason in idle.items() if reason),
         *(Unused(METHOD, name, hint) for name, hint in never_called(calls)),
+        *(Unused(UNIT, name, f'{n:g} means microseconds; write "{n:g}s"') for name, n in without_unit(calls)),
         *(_busy_loops(timeline.cluster) if scenario.components else ()),
     )
 

@@ -194,6 +194,10 @@ class Scenario:
             *cross_checks.literal_token_warnings(self.timeline),
             *self._stack_warnings(from_options=preloaded_stack is not None),
         ]
+        if self.components:
+            from swarmsim.components.loader import ambiguous_names
+
+            self.warnings += ambiguous_names(data["components"], self.file)
 
     def _read_run_keys(self, problems: ProblemCollector) -> Micros | None:
         """Read the keys that refer to no node or service. Return the value of `duration`, ignoring `stop_at`."""
@@ -420,7 +424,7 @@ class Scenario:
 
     def using(self, components: Sequence[type | str] | type) -> Scenario:
         """Return a copy with more components, given as classes or as `module:Class`. Duplicates are skipped."""
-        from swarmsim.components.loader import check_compatible, is_importable, load_component, name_of
+        from swarmsim.components.loader import ambiguous_names, check_compatible, is_importable, load_component, name_of
 
         components = read_list(components)
         for item in components:
@@ -429,12 +433,19 @@ class Scenario:
         classes = [load_component(item, self.file) for item in components]
         added = [kind for kind in classes if kind not in self.components]
         check_compatible([*self.components, *added])
-        scenario = self.copy_with(components=(*self.components, *added))
+        warnings = list(dict.fromkeys([*self.warnings, *ambiguous_names(components, self.file)]))
+        scenario = self.copy_with(components=(*self.components, *added), warnings=warnings)
+        # A name keeps its folder, because it may lead to another module without it.
+        with_folder = {kind: item for kind, item in zip(classes, components, strict=True) if "/" in str(item)}
+        items = [with_folder.get(kind, kind) for kind in added]
         references = [
-            reference_to(kind) if kind in components or not is_importable(kind) else name_of(kind) for kind in added
+            name_of(item)
+            if isinstance(item, type) and item not in components and is_importable(item)
+            else reference_to(item)
+            for item in items
         ]
         earlier = self.data.get("components") or []
-        scenario._record_override({"components": [*earlier, *references]}, with_component=added)
+        scenario._record_override({"components": [*earlier, *references]}, with_component=items)
         return scenario
 
     # -- changes in place --

@@ -310,13 +310,14 @@ def repeat_command(scenario: Scenario, seed: int, strict: bool = False) -> str:
     from swarmsim.components.loader import is_importable
 
     file, overrides, is_changed = scenario.origin
-    classes = [kind for kind in overrides.with_component if isinstance(kind, type)]
+    classes = [kind for kind in overrides.with_component if isinstance(kind, type) or "/" in kind]
     if file != IN_PYTHON and all(map(is_importable, scenario.components)):
         spec = RunSpec.of(scenario) if is_changed else RunSpec(file, overrides)
         if spec.keys is None:
             return spec.command(seed, "--strict") if strict else spec.command(seed)
     is_plain_file = file != IN_PYTHON and not is_changed and overrides == Overrides(with_component=tuple(classes))
-    components = f", components=[{', '.join(kind.__name__ for kind in classes)}]" if classes else ""
+    names = ", ".join(kind.__name__ if isinstance(kind, type) else repr(kind) for kind in classes)
+    components = f", components=[{names}]" if classes else ""
     strictly = ", strict=True" if strict else ""
     return f"swarmsim.run({repr(file) if is_plain_file else 'scenario'}, seed={seed}{components}{strictly})"
 

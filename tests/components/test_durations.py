@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.components import Dispatcher, Invariant, Orchestrator, RestartSupervisor, Updater
+from swarmsim.components import Dispatcher, Invariant, Orchestrator, RawNode, RestartSupervisor, Updater
+from swarmsim.errors import ComponentError
 
 SCENARIO = swarmsim.Scenario(
     cluster={"managers": 1, "workers": 1},
@@ -62,3 +63,86 @@ def test_a_failed_result_shows_its_verdict_and_its_command() -> None:
 
     assert "web was not restored within 1 s; it took 19.4 s" in repr(result)
     assert repr(result).endswith(f"again: {result.again})")
+
+
+HOOKS = [
+    (Updater, "delay_after"),
+    (RestartSupervisor, "delay_of"),
+    (Dispatcher, "grace"),
+    (Dispatcher, "unknown_period"),
+]
+
+
+#: Every hook is called in this run.
+NEW_TERM = SCENARIO.but(
+    timeline=[
+        {"at": "5s", "update": "web", "image": "web:2"},
+        {"at": "20s", "kill": "web.1"},
+        {"at": "30s", "crash": "m1", "for": "1s"},
+    ],
+    duration="60s",
+)
+
+
+def answering(base: type, method: str, answer: Any) -> type:
+    return type("Mine", (base,), {method: lambda self, *arguments: answer})
+
+
+def warned_about_units(result: swarmsim.Result) -> list[str]:
+    return [unused.subject for unused in result.unused if unused.kind == "unit"]
+
+
+@pytest.mark.parametrize(("base", "method"), HOOKS)
+def test_every_hook_warns_about_a_number_that_was_meant_as_seconds(base: type, method: str) -> None:
+    scenario = NEW_TERM.but(timeline=[], duration="100ms") if method == "grace" else NEW_TERM
+
+    with pytest.warns(UserWarning, match="microseconds"):
+        result = swarmsim.run(scenario.using([answering(base, method, 30)]))
+
+    assert warned_about_units(result) == [f"Mine.{method}"]
+
+
+@pytest.mark.parametrize("answer", [0, "30us", "30s", 30_000_000])
+def test_a_duration_with_a_unit_or_a_plausible_size_gets_no_warning(answer: Any) -> None:
+    assert not warned_about_units(swarmsim.run(SCENARIO.using([answering(Updater, "delay_after", answer)])))
+
+
+def test_a_warning_about_a_unit_is_not_carried_into_the_next_run() -> None:
+    component = answering(Updater, "delay_after", 30)
+    with pytest.warns(UserWarning, match="microseconds"):
+        swarmsim.run(SCENARIO.using([component]))
+
+    assert not warned_about_units(swarmsim.run(SCENARIO.but(timeline=[]).using([component])))
+
+
+@pytest.mark.parametrize(
+    ("base", "method", "answer"),
+    [
+        *((base, method, answer) for base, method in HOOKS for answer in (None, "soon", [1], float("inf"))),
+        (RestartSupervisor, "refusal", True),
+        (RestartSupervisor, "refusal", ["no"]),
+        (RestartSupervisor, "successor", None),
+        (Updater, "order", 5),
+        (Orchestrator, "begin", True),
+        (Orchestrator, "handle", "done"),
+        (Orchestrator, "handle", [1]),
+        (RawNode, "quorum_committed", "all"),
+    ],
+)
+def test_an_unusable_answer_is_an_error_at_the_line_of_the_hook(base: type, method: str, answer: Any) -> None:
+    with pytest.raises(ComponentError) as raised:
+        swarmsim.run(NEW_TERM.using([answering(base, method, answer)]))
+
+    assert raised.value.problem.file.endswith("test_durations.py")
+    assert raised.value.problem.line == answering.__code__.co_firstlineno + 1
+
+
+@pytest.mark.parametrize("interval", [None, -1, "soon"])
+def test_an_invalid_sleep_is_an_error_at_its_line(interval: Any) -> None:
+    component: Any = poller(interval)
+    line = component.loop.__code__.co_firstlineno + 2
+
+    with pytest.raises(ComponentError) as raised:
+        swarmsim.run(SCENARIO.using([component]))
+
+    assert raised.value.problem.line == line

@@ -14,6 +14,7 @@ import swarmsim
 from swarmsim.cli.app import main
 from swarmsim.components import BinPack, NodeInfo, Placement, Rebalancer, Task
 from swarmsim.errors import ComponentError, ScenarioError
+from swarmsim.scenario.files.writer import relocate_paths
 from swarmsim.trace.events import ContainerStarted
 
 SHOP = """
@@ -72,6 +73,42 @@ def test_each_scenario_uses_the_module_in_its_own_folder(project: Path) -> None:
     assert used_nodes(swarmsim.run("a/shop.yaml")) == {"w1"}
     assert used_nodes(swarmsim.run("b/shop.yaml")) == {"w3"}
     assert used_nodes(swarmsim.run("a/shop.yaml")) == {"w1"}
+
+
+def test_a_folder_in_a_name_may_be_relative_to_the_working_directory(project: Path) -> None:
+    write(project / "suite/shop.yaml", SHOP)
+    write(project / "mine.py", FIRST)
+    write(project / "new/mine.py", LAST)
+
+    result = swarmsim.run("suite/shop.yaml", components=["new/mine:First"])
+
+    assert used_nodes(result) == used_nodes(swarmsim.run(result.scenario.but(seed=2))) == {"w3"}
+    assert "--with-component new/mine:First" in result.again
+    assert not result.scenario.warnings
+    saved = relocate_paths(result.scenario.data, "suite/shop.yaml", "suite/saved.yaml")
+    assert saved["components"] == ["../new/mine:First"]
+
+
+def test_a_module_is_not_loaded_from_another_folder_than_the_named_one(project: Path) -> None:
+    write(project / "mine.py", FIRST)
+    (project / "new/mine").mkdir(parents=True)
+    assert main(["validate", "shop.yaml", "--with-component", "mine:First"]) == 0
+
+    assert main(["validate", "shop.yaml", "--with-component", "new/mine:First"]) == 2
+    assert main(["validate", "shop.yaml", "--with-component", "missing/mine:First"]) == 2
+
+
+@pytest.mark.parametrize("folder", ["", "new/"])
+def test_a_module_in_both_places_is_loaded_from_beside_the_scenario_with_a_warning(project: Path, folder: str) -> None:
+    name = f"{folder}mine:First"
+    write(project / "suite/shop.yaml", SHOP)
+    write(project / "suite/named.yaml", f"{SHOP}components: [{name}]")
+    write(project / f"suite/{folder}mine.py", FIRST)
+    write(project / f"{folder}mine.py", LAST)
+
+    for result in (swarmsim.run("suite/shop.yaml", components=[name]), swarmsim.run("suite/named.yaml")):
+        assert used_nodes(result) == {"w1"}
+        assert [f"suite/{folder}mine.py" in warning.text for warning in result.unused] == [True]
 
 
 def test_class_is_named_after_the_package_that_exports_it(project: Path) -> None:
@@ -207,7 +244,7 @@ IMPORT = "from swarmsim.components import Orchestrator, Placement, RawNode, Rest
         (
             IMPORT + "class Mine(Orchestrator):\n  def handle(self, changes, out):\n    yield out.update(None)",
             (
-                "mine:Mine caused a state that swarmsim treats as impossible, or swarmsim has a bug: "
+                "mine.py:3: mine:Mine caused a state that swarmsim treats as impossible, or swarmsim has a bug: "
                 "TypeError: 'NoneType' object"
             ),
         ),

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
 CONDITION, TARGET, COMPONENT, LOOP, NAME, COMMAND = "when", "target", "component", "loop", "name", "command"
-FILE, REPEATED, NO_WAIT, ROLLOUT = "file", "repeated", "no-wait", "rollout"
+FILE, REPEATED, NO_WAIT, ROLLOUT, UNIT = "file", "repeated", "no-wait", "rollout", "unit"
 #: The subject of these is the whole warning: about the file, the nodes' memory, and the run of the user's program.
 SCENARIO, MEMORY, PROGRAM = "scenario", "memory", "program"
 #: The kinds that matter even if only one seed has them.
@@ -35,6 +35,7 @@ _MESSAGE_BY_KIND = {
     ROLLOUT: "was repeated without effect",
     TARGET: "missed",
     COMPONENT: "was not tested",
+    UNIT: "returned a number without a unit",
     LOOP: "wakes thousands of times a second",
 }
 

@@ -148,11 +148,12 @@ class _Relocator:
 
     def relocate_component(self, name: Any) -> Any:
         """Put the folder before a module that the new file would not find beside it or in the working directory."""
+        from swarmsim.components.modules import find_homes
+
         if not isinstance(name, str):
             return name
         prefix, _, plain = name.rpartition("/")
-        home = Path(self.folder, prefix).resolve()
-        package = home / re.split("[.:]", plain)[0]
-        if home == Path.cwd() or not (package.is_dir() or package.with_suffix(".py").is_file()):
+        home = next(iter(find_homes(plain.partition(":")[0], os.path.join(self.folder, "file"), prefix)), None)
+        if home is None or (Path(home) == Path.cwd() and not prefix):
             return plain
-        return f"{self.from_target(str(home))}/{plain}".removeprefix("./")
+        return f"{self.from_target(home)}/{plain}".removeprefix("./")

@@ -29,6 +29,10 @@ class Patient(RestartSupervisor):
     def delay_off(self, *arguments):
         return "1s"
 
+class Hasty(RestartSupervisor):
+    def delay_of(self, task):
+        return 5
+
 class Busy(Orchestrator):
     def begin(self, out):
         out.start(self.loop(out))
@@ -75,6 +79,7 @@ CASES = {
     "file": Case({"services": None, "stack": {"file": "stack.yml", "content": {"services": {"web": WEB}}}}),
     "component": Case({"components": ["warned:Patient"]}),
     "method": timeline({"at": "10s", "kill": "web.1"}, components=["warned:Patient"]),
+    "unit": timeline({"at": "10s", "kill": "web.1"}, components=["warned:Hasty"]),
     "loop": Case({"components": ["warned:Busy"]}),
     "set": Case({}, "--set cluster.workers=2"),
     "program": Case({"command": {"images": {"other": {"start": "1s"}}}}, "-- true", code=1),

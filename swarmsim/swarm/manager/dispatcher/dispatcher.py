@@ -36,13 +36,13 @@ from swarmsim.api.messages import (
 from swarmsim.api.objects import Cluster, Node, Task, TaskStatus, Volume
 from swarmsim.api.records import dataclass
 from swarmsim.api.states import NodeState
-from swarmsim.api.values import as_micros
 from swarmsim.errors import ApiError
 from swarmsim.machine import REPLY, Address, Call, Disturbed, Handler, Machine, Micros, Outbox
 from swarmsim.swarm.ca.access import refuse_removed
 from swarmsim.swarm.store.actions import CREATE, REMOVE, UPDATE, Change
 from swarmsim.swarm.store.memory_store import MemoryStore
 from swarmsim.trace.events import AssignmentsSent, GraceChosen, HeartbeatExpired, NodeRegistered
+from ..hook_durations import ask_duration
 from ..secret_drivers import NO_DRIVERS, SecretDrivers
 from .assignments import AssignmentSet
 from .limits import BATCH_INTERVAL, GRACE_MULTIPLIER, MAX_BATCH_ITEMS, ORPHAN_AFTER, UNKNOWN_MULTIPLIER, RateLimit
@@ -143,7 +143,8 @@ class Dispatcher(Machine):
                 self._await_orphaning(node.id, _host(node), out)
                 continue
             session = self.sessions.setdefault(node.id, AgentSession(node.id, _host(node)))
-            session.pulse = Pulse(out.now, self.unknown_period(random_period(self._period, out.rng)), self._period)
+            period = ask_duration(self.unknown_period, random_period(self._period, out.rng))
+            session.pulse = Pulse(out.now, period, self._period)
             self._set_heartbeat_timer(session, out)
 
     # -- requests --
@@ -249,13 +250,13 @@ class Dispatcher(Machine):
         """Return how long to wait for a heartbeat that is due after `period` (nodes.go `AddOrUpdate`)."""
         return period * GRACE_MULTIPLIER
 
-    def unknown_period(self, period: Micros) -> Micros:
+    def unknown_period(self, period: Micros) -> Micros | str:
         """Return the longer period for a node that has not yet registered with a new leader (nodes.go `AddUnknown`)."""
         return period * UNKNOWN_MULTIPLIER
 
     def _set_heartbeat_timer(self, session: AgentSession, out: Outbox) -> None:
         """Set the timer that marks the node DOWN at the end of the grace period after its last heartbeat."""
-        session.grace = as_micros(self.grace(session.pulse.period))
+        session.grace = ask_duration(self.grace, session.pulse.period)
         if self._has_own_grace:
             self._trace_own_grace(session, out)
         remaining = max(session.pulse.at + session.grace - out.now, 0)

@@ -6,9 +6,9 @@ import sys
 from collections.abc import Callable, Generator
 from typing import Any
 
-from swarmsim.api.values import as_micros
 from swarmsim.errors import ApiError, ComponentMisuse
 from swarmsim.machine import SECOND, Batch, Handler, Micros, Outbox, Update
+from ..hook_durations import read_wait
 from .component_api import ComponentApi
 from .direct_writes import ComponentTransaction
 
@@ -39,10 +39,10 @@ class ComponentOutbox:
             text = f"`{self._api.component}`: this call does nothing; write `yield out.sleep(...)`"
             raise ComponentMisuse.in_frame(sys._getframe(1), text)
         self._count_wakeup()
-        return self._out.sleep(duration)
+        return self._out.sleep(read_wait(duration))
 
     def set_timer(self, name: Any, delay: Micros | str, awaits: str | None = None) -> None:
-        self._out.set_timer(name, as_micros(delay), awaits)
+        self._out.set_timer(name, read_wait(delay), awaits)
 
     def _count_wakeup(self) -> None:
         api, second = self._api, self._out.now // SECOND

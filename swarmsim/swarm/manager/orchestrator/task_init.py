@@ -10,13 +10,13 @@ from typing import Protocol
 
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.states import TaskState
-from swarmsim.api.values import as_micros
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
+from ..hook_durations import ask_duration
 from .restart import RestartSupervisor, start_now, trace_own_delay
 from .signals import Work
 from .slot import SlotTuple, slot_tuple
-from .task import StoreChange, commit_changes, delete_task, task_time
+from .task import StoreChange, commit_changes, delete_task, restart_delay, task_time
 
 
 class InitHandler(Protocol):
@@ -54,7 +54,8 @@ def check_tasks(store: MemoryStore, handler: InitHandler, restarts: RestartSuper
 def _resume_delayed_start(task: Task, restarts: RestartSupervisor, out: Outbox) -> StoreChange:
     """Return a change that releases the task after the rest of its delay, without waiting for an old task."""
     # The rest of the delay, but at most the whole delay.
-    delay = min(as_micros(restarts.delay_of(task)), task_time(task) + as_micros(restarts.delay_of(task)) - out.now)
+    whole = ask_duration(restarts.delay_of, task, restart_delay(task))
+    delay = min(whole, task_time(task) + whole - out.now)
     if delay <= 0:
         return start_now(task.id)
     trace_own_delay(restarts, task, delay, out)
