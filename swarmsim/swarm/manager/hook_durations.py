@@ -26,7 +26,7 @@ def ask_duration(hook: Callable[[Any], Any], argument: object, default: Micros =
         raise ComponentError.at(hook, f'`{name}` returned {answer!r}; return a duration, such as "15s"')
     if 0 < duration < UNITS["ms"] and isinstance(answer, Real):
         warn_about_unit(answer, f"`{name}`")
-        getattr(hook, "swarmsim_bare_numbers", set()).add(duration)
+        getattr(hook, "swarmsim_bare_numbers", set[Micros]()).add(duration)
     return duration
 
 
