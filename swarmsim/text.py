@@ -135,6 +135,25 @@ def closest_match(word: str, candidates: Iterable[str], cutoff: float = 0.6) -> 
     return matches[0] if matches else ""
 
 
+def misspelled_names(word: str, known: Iterable[str]) -> list[str]:
+    """Return the names from which `word` differs only by a typo or an ending. A similar word may mean the opposite."""
+    return [name for name in known if _is_misspelling(word.lower(), name.lower())]
+
+
+def _is_misspelling(word: str, name: str) -> bool:
+    if word[:1] != name[:1] or abs(len(word) - len(name)) > 3:
+        return False  # `undeploy` is not `deploy`, and `lock` is not `clock`
+    if sorted(word) == sorted(name) or word.removeprefix(name) in ("s", "es", "ed", "ing"):
+        return True
+    if word.count("_") == name.count("_") > 0:  # `remove_task` is not `remove_stack`
+        return all(map(_is_misspelling, word.split("_"), name.split("_")))
+    allowed = 1 if len(name) < 8 else 2
+    if len(set(word) - set(name)) > allowed:  # saves the slow comparison
+        return False
+    same = sum(block.size for block in difflib.SequenceMatcher(None, word, name).get_matching_blocks())
+    return max(len(word), len(name)) - same <= allowed
+
+
 def suggest(word: str, known: Iterable[str], otherwise: str) -> str:
     """Return the hint "did you mean `X`?" for the closest name, or `otherwise` if none is close."""
     name = closest_match(word, known)

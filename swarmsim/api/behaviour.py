@@ -13,7 +13,7 @@ from fnmatch import fnmatchcase
 from functools import partial
 from typing import Any, NamedTuple
 
-from swarmsim.text import closest_match, describe_value, quoted_number_error, suggest
+from swarmsim.text import closest_match, describe_value, misspelled_names, quoted_number_error, suggest
 from .image_names import split_tag
 from .specs import DEFAULT_BEHAVIOUR, DurationRange
 from .values import Micros, format_duration, parse_duration, parse_duration_range, parse_size
@@ -404,7 +404,7 @@ _READERS = {key: setting.read for key, setting in SETTINGS.items()}
 
 
 def _unknown_key_message(key: Any, valid_keys: list[str]) -> str:
-    hint = suggest(str(key), valid_keys, f"valid keys are {', '.join(valid_keys)}")
+    hint = suggest(str(key), misspelled_names(str(key), valid_keys), f"valid keys are {', '.join(valid_keys)}")
     if isinstance(key, str) and key.split(":")[0] in valid_keys and ":" in key:
         hint = "a space is missing after the colon"
     return f"unknown key `{key}` in `x-sim`; {hint}"

@@ -499,7 +499,8 @@ def _with_option(problem: Problem, file: str, name: str, value: str, options: Ov
         setting = Setting.parse(value)
         matches = [str(key) == wanted for key, wanted in zip(problem.path or (), setting.keys, strict=False)]
         if is_in_option or (setting.keys[0] in COMPOSE_KEYS and matches and all(matches)):
-            return Problem(str(setting), 0, _without_remark(problem, options).text)
+            offer = "" if problem.offer.startswith(("Write:", "For example:")) else problem.offer  # lines of a file
+            return Problem(str(setting), 0, _without_remark(problem, options).text, offer=offer)
     elif is_in_option:
         return Problem(flags(name)[0], 0, f"{shell_quote(value)}: {problem.text.removeprefix(f'`{name}`: ')}")
     return problem

@@ -98,8 +98,8 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
     "did you mean a key": ("expect:\n  - {service: web, running: 6, withn: 5s}\n", 5, "did you mean `within`?"),
     "did you mean a verb": ("timeline:\n  - {at: 5s, crahs: w1}\n", 5, "did you mean `crash`?"),
     "did you mean a key at the top": ("timelin: []\n", 4, "did you mean `timeline`?"),
-    "an unknown key at the top": ("foo: 1\n", 4, "unknown key `foo` in the scenario; valid keys are"),
-    "an unknown verb": ("timeline:\n  - {at: 5s, combust: w1}\n", 5, "unknown verb `combust`; choose from crash"),
+    "an unknown key at the top": ("foo: 1\n", 4, "unknown key `foo` in the scenario. `swarmsim docs"),
+    "an unknown verb": ("timeline:\n  - {at: 5s, combust: w1}\n", 5, "unknown verb `combust`. `swarmsim list"),
     "two verbs": (
         "timeline:\n  - {at: 5s, crash: w1, drain: w2}\n",
         5,

@@ -1,9 +1,12 @@
-"""An error shows the corrected entry if that is certain, and otherwise a valid example (docs/running.md#errors)."""
+"""An error shows the corrected entry if that is certain, and otherwise candidates (docs/running.md#errors)."""
 
 from __future__ import annotations
 
+import cProfile
 import json
-from itertools import pairwise
+import re
+from functools import cache
+from itertools import pairwise, product
 from pathlib import Path
 from typing import Any
 
@@ -13,9 +16,10 @@ from hypothesis import strategies as st
 
 from swarmsim.cli.app import main
 from swarmsim.errors import Problem, ScenarioError
+from swarmsim.scenario.compose.candidates import SEARCH_TERMS
 from swarmsim.scenario.compose.reader import line_in, parse_yaml
 from swarmsim.scenario.files.writer import as_file
-from swarmsim.scenario.language.hints import SYNONYMS
+from swarmsim.scenario.language.hints import RENAMES
 from swarmsim.scenario.loader import Scenario
 from tests.support.nightly import size
 
@@ -51,16 +55,14 @@ def fixed(text: str) -> str:
         (ENTRY, "at: 9s, latency: {node: m2, delay: 2s}, duration: 1m", "at: 9s, delay: m2, by: 2s, for: 1m"),
         (ENTRY, "time: 9s, drian: w2", "at: 9s, drain: w2"),
         (ENTRY, "at: 9s, freeze: all", "at: 9s, freeze: nodes"),
-        (ENTRY, "at: 9s, restart: w1", "at: 9s, recover: w1"),
         (ENTRY, "when: {node: w1, status: down}, drain: w1", "when: {node: w1, state: down}, drain: w1"),
         (ENTRY, "at: 9s, for_each: w2, do: [{cordon: each}]", "at: 9s, for_each: w2, do: [{pause: each}]"),
         (EXPECT, "node: w1, status: drain", "node: w1, availability: drain"),
-        (EXPECT, "leader: elected", "leader: any"),
-        (EXPECT, "service: web, min_running: 4, always: true", "service: web, running: 4.., from: steady"),
-        (EXPECT, "leader: m1, for: 1m, after: crash", "leader: m1, from: crash, until: crash + 1m"),
+        (EXPECT, "leader: exists", "leader: any"),
+        (EXPECT, "service: web, node: w2, running: 1", "service: web, nodes: w2, running: 1"),
+        (EXPECT, "service: web, min_running: 4, from: steady", "service: web, running: 4.., from: steady"),
         (EXPECT, "node: w1, state: down, running: 0", "node: w1, state: down}\n  - {node: w1, running: 0"),
         (HEAD + "expect:\n", "leader: m1, within: 9s", "leader: m1, within: 9s, after: 0s"),
-        (HEAD + "expect:\n", "node: w1, tasks: 0", "node: w1, running: 0"),
     ],
 )
 def test_a_sure_correction_is_shown_and_is_a_fix(start: str, wrong: str, right: str) -> None:
@@ -76,25 +78,19 @@ def test_a_sure_correction_is_shown_and_is_a_fix(start: str, wrong: str, right: 
 @pytest.mark.parametrize(
     ("start", "wrong", "explanation"),
     [
-        (ENTRY, "at: 9s, restart: w2", "how long the node is away"),
         (ENTRY, "at: 9s, pause: leader, for: 9s", "`freeze` suspends"),
         (ENTRY, "at: 9s, delay: 200ms", "delay: nodes, by: 200ms"),
         (ENTRY, "at: 9s, heal: true", "also ends crashes"),
         (ENTRY, "at: 9s, scale: web, replicas: 2, via: w1, refused: true", "not a swarm manager"),
-        (ENTRY, "at: 9s, scale: {wbe: 8}", "did you mean `web`?"),
-        (ENTRY, "at: 9s, docker: service scale web=5", "scale: web, replicas:"),
-        (ENTRY, "at: 9s, disk_full: leader", "disk: leader, is:"),
-        (ENTRY, "at: 9s, disk: leader", "full"),
-        (ENTRY, "at: 9s, force_new_cluster: m3", "init_swarm: m1, force_new_cluster: true"),
-        (ENTRY, "at: 9s, rotate_token: worker", "join_token: worker, rotate: true"),
-        (ENTRY, "at: 9s, combust: w1", "`swarmsim list faults`"),
+        (ENTRY, "at: 9s, delay: {nodes: [m1, m2], by: 1s}", "`peers`"),
+        (EXPECT, "leader: elected", "old leader"),
+        (EXPECT, "leader: m1, for: 1m, after: crash", "from: crash, until: crash + 1m"),
+        (EXPECT, "service: web, running: 1, always: true", "from: steady"),
+        (EXPECT, "service: web, min_running: 1, within: 9s, after: crash", "all along"),
         (EXPECT, "quorum: true", "not quite a quorum"),
         (EXPECT, "service: web, image: nginx, running: 1", "reads the spec, not the tasks"),
         (EXPECT, "service: web, min_running: 1", "only the end of the run"),
         (EXPECT, "service: web, running: 1, within: 9s", "restored_within"),
-        (EXPECT, "node: w1, tasks: 0", "real containers"),
-        (EXPECT, "gossip: converged", "not about tasks"),
-        (EXPECT, "service: web, happy: 1", "valid keys are running, restored_within"),
     ],
 )
 def test_a_guess_is_only_a_valid_example(start: str, wrong: str, explanation: str) -> None:
@@ -106,6 +102,151 @@ def test_a_guess_is_only_a_valid_example(start: str, wrong: str, explanation: st
     assert problem.text.count(",") < 8
     assert not problem.fixes
     assert not problems_of(start + "\n".join(examples))
+
+
+def entry(keys: str) -> str:
+    return f"{ENTRY}  - {{at: 9s, {keys}}}\n"
+
+
+def in_service(keys: str) -> str:
+    return HEAD.replace("nginx", f"nginx, {keys}")
+
+
+def candidates_of(text: str) -> list[str]:
+    [problem] = problems_of(text)
+    assert not problem.fixes
+    rows = [re.split(r"\s{4,}", line.strip()) for line in problem.offer.splitlines()[1:]]
+    assert all(len(row) == 2 for row in rows), "each candidate has a meaning"
+    return [row[0] for row in rows]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        entry("partition: {groups: [m1, m2, m3]}"),
+        entry("isolate: [w2, w3]"),
+        entry("ready: m1"),
+        entry("restart: w1"),
+        HEAD + "timeline: [{at: 1s, freeze: w1}, {at: 9s, unpause: w1}]",
+        HEAD + "timeline: [{at: 1s, partition: [w1, w2]}, {at: 9s, reconnect: w1}]",
+        HEAD + "timeline: [{when: {leader: none}, crash: w1, time: 9s}]",
+        HEAD + "expect: [{service: web, node: workers, running: 1..}]",
+        HEAD + "expect: [{service: web, on: [w1, w2], running: 1..}]",
+        HEAD + "expect: [{nodes: workers, running: 1}]",
+        HEAD + "expect: [{node: w1, tasks: 0}]",
+        HEAD + "expect: [{node: w1, status: active}]",
+    ],
+)
+def test_a_mistake_with_two_readings_has_no_fix(text: str) -> None:
+    [problem] = problems_of(text)
+
+    assert not problem.fixes
+    assert "Write:" not in problem.offer
+
+
+@pytest.mark.parametrize(
+    ("text", "candidates"),
+    [
+        (in_service("x-sim: {startup: 90s}"), ["start: 90s", "health: 90s", "listen: 90s"]),
+        (in_service("x-sim: {slow_start: 1m}"), ["start: 1m", "health: 1m", "listen: 1m"]),
+        (in_service("x-sim: {exit_code: 3}"), ["exit: 3"]),
+        (in_service("x-sim: {health: false}"), ["health: never"]),
+        (entry("update: web, x-sim: {healthy: false}"), ["health: never"]),
+        (entry("unlock: managers"), ["unlock_swarm: managers", "unlock_key: …"]),
+        (entry("remove_secret: web"), ["api: …"]),
+        (entry("docker: node ls"), ["api: …"]),
+        (entry("disk_full: w2"), ["disk: w2, is: full"]),
+        (entry("rotate_token: worker"), ["join_token: worker, rotate: true"]),
+        (entry("force_new_cluster: m3"), ["init_swarm: m3, force_new_cluster: true"]),
+        (entry("memory_leak: web.1"), ["oom: web.1"]),
+        (entry("unpause: w2"), ["activate: w2", "recover: w2"]),
+        (entry("crash: registry"), ["registry: …"]),
+        (HEAD + "expect: [{service: web, replicas: 2}]", ["running: 2"]),
+        (HEAD + "expect: [{node: w1, state: active}]", ["availability: active"]),
+    ],
+)
+def test_an_unknown_word_gets_candidates_with_their_meanings(text: str, candidates: list[str]) -> None:
+    assert candidates_of(text) == candidates
+
+
+@pytest.mark.parametrize(
+    ("text", "word"),
+    [
+        (entry("combust: w1"), "freeze"),
+        (entry("remove_replica: web"), "remove_stack"),
+        (entry("remove_task: web"), "remove_stack"),
+        (entry("crash: w2, colour: red"), "torn"),
+        (in_service("x-sim: {colour: red}"), "needs_timeout"),
+        (HEAD + "expect: [{service: web, colour: red}]", "reachable_within"),
+    ],
+)
+def test_a_word_that_is_near_nothing_gets_only_commands_that_list_the_keywords(
+    text: str, word: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    [problem] = problems_of(text)
+
+    assert "\n" not in str(problem)
+    assert {main(command.split()) for command in re.findall(r"`swarmsim (.*?)`", problem.offer)} == {0}
+    assert word in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("selector", ["node of web.1", "host of web.1", "web.1"])
+def test_a_task_in_the_place_of_a_node_gets_the_selector_for_its_node(selector: str) -> None:
+    [problem] = problems_of(entry(f"drain: {selector}"))
+
+    assert problem.text.endswith("node running web.1")
+
+
+@pytest.mark.parametrize(
+    ("text", "places"),
+    [
+        (HEAD.replace("3}", "3, raft: {snapshot_interval: 9}}"), ["`cluster.swarm`"]),
+        (HEAD.replace("3}", "3, expect: []}"), ["top level"]),
+        (HEAD + "autolock: true", ["`cluster.swarm`"]),
+        (in_service("deploy: {constraints: []}"), ["`deploy.placement`"]),
+        (in_service("deploy: {placement: {restart_policy: {}}}"), ["`deploy`"]),
+        (in_service("deploy: {placement: {labels: {}}}"), ["`deploy`", "directly under the service"]),
+        (in_service("deploy: {order: start-first}"), ["`deploy.update_config`", "`deploy.rollback_config`"]),
+        (in_service("deploy: {healthcheck: {}}"), ["directly under the service"]),
+        (in_service("deploy: {resources: {memory: 1G}}"), ["resources.limits`", "resources.reservations`"]),
+        (in_service("listen: 9s"), ["`x-sim`"]),
+        (in_service("x-sim: {replicas: 2}"), ["`deploy`"]),
+    ],
+)
+def test_a_misplaced_key_is_told_where_it_belongs(text: str, places: list[str]) -> None:
+    [problem] = problems_of(text)
+
+    assert re.search(".*".join(["belongs", *map(re.escape, places)]), str(problem))
+    assert "remove" not in str(problem)
+
+
+@pytest.mark.parametrize(
+    ("keys", "advice"), [("deploy: {constraints: []}", "`deploy.placement`"), ("x-sim: {startup: 9s}", "listen: 9s")]
+)
+def test_a_stack_file_gets_the_same_advice(
+    keys: str, advice: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (tmp_path / "stack.yml").write_text(f"services:\n  web: {{image: nginx, {keys}}}\n")
+
+    assert main(["validate", str(tmp_path / "stack.yml")]) == 2
+    assert advice in capsys.readouterr().err
+
+
+@cache
+def calls_to_load(keys: str) -> int:
+    """Count the calls for 1,000 entries, in which `#` stands for a different word each time."""
+    keywords = ["".join(letters) for letters in product("abcdefghij", repeat=3)]
+    text = HEAD + "timeline:\n" + "".join(f"  - {{at: 9s, {keys.replace('#', word)}}}\n" for word in keywords)
+    problems_of(entry(keys.replace("#", "")))  # does the imports
+    with cProfile.Profile() as profile:
+        problems_of(text)
+    return sum(row.callcount for row in profile.getstats())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("wrong", ["scale: {web: 2}", "re#: w1", "crash: w1, t#: 1"])
+def test_a_thousand_wrong_entries_cost_at_most_five_times_as_much_as_valid_ones(wrong: str) -> None:
+    assert calls_to_load(wrong) <= 5 * calls_to_load("scale: web, replicas: 2")
 
 
 def test_a_renamed_verb_is_renamed_in_its_references() -> None:
@@ -136,7 +277,7 @@ def test_a_key_is_moved_to_its_section() -> None:
 def test_a_misspelled_networks_section_is_not_moved() -> None:
     [problem] = problems_of(HEAD + "network: {back: {}}\n")
 
-    assert "did you mean `networks`?" in problem.text
+    assert "networks: …" in problem.offer
     assert not problem.fixes
 
 
@@ -200,7 +341,7 @@ expect:
   - {node: partition.target, state: ready, at: end}
   - {leader: any, from: steady}
 """
-WORDS = sorted({word.partition(":")[0] for row in SYNONYMS for word in row.spellings.split(", ")})
+WORDS = sorted({word.partition(":")[0] for word in (*RENAMES, *" ".join(SEARCH_TERMS.values()).split())})
 VALUES = [None, True, 3, 1.5, "w1", "web", "9s", [], {}, [["w1"]], {"web": 2}, {"node": {}}, {1: None}]
 
 

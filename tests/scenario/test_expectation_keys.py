@@ -21,12 +21,12 @@ def error_of(**keys: Any) -> str:
 @pytest.mark.parametrize(
     ("expect", "advice"),
     [
-        ({**WEB, "replicas": 6, "within": "30s", "after": "crash"}, "{service: web, running: 6, within"),
+        ({**WEB, "replicas": 6, "within": "30s", "after": "crash"}, "running: 6"),
         ({**WEB, "running": 6, "always": True}, "running: 6, from: steady"),
-        ({"never": {**WEB, "running": 0}}, "running: 1.., from: steady"),
-        ({"node": "w1", "state": "down", "for": "30s"}, "from: 10s, until: 30s"),
-        ({**WEB, "running": 6, "eventually": True}, "reached_within: 30s"),
-        ({**WEB, "running": 6, "sometime": True}, "reached_within: 30s"),
+        ({"never": {**WEB, "running": 0}}, "from: …"),
+        ({"node": "w1", "state": "down", "for": "30s"}, "until: 30s"),
+        ({**WEB, "running": 6, "eventually": True}, "reached_within: …"),
+        ({**WEB, "running": 6, "sometime": True}, "reached_within: …"),
         ({**WEB, "recovered_within": "30s"}, "restored_within: 30s"),
         ({**WEB, "running": 6, "within": "30s"}, "restored_within: 30s"),
         ({"restored_whithin": "30s"}, "did you mean `restored_within`?"),

@@ -125,12 +125,12 @@ def test_a_literal_each_gets_a_warning() -> None:
         (runbook(DRAIN, repeat="1h"), {"duration": "5s"}, "after the end of the run"),
         (runbook(constrained("node.hostname==each"), parallel=2), {}, "remove `parallel`"),
         ({"at": "1s", "join": "w1"}, {}, "`what: swarm`"),
-        ({"crash": "w1", "mttf": "30d", "for": "1h"}, {}, "did you mean `mtbf`?"),
-        ({"at": "1s", "reboot": "w1"}, {}, "did you mean `stop_engine`?"),
+        ({"crash": "w1", "mttf": "30d", "for": "1h"}, {}, "unknown key `mttf`"),
+        ({"at": "1s", "reboot": "w1"}, {}, "unknown verb `reboot`"),
         ({"at": "1s", "undrain": "w1"}, {}, "did you mean `activate`?"),
         ({"at": "1s", "drian": "w1"}, {}, "did you mean `drain`?"),
         *(
-            ({"at": "1s", word: "w1"}, {}, "choose from")
+            ({"at": "1s", word: "w1"}, {}, f"unknown verb `{word}`")
             for word in ("restart", "delete", "resume", "undeploy", "lock")
         ),
     ],

@@ -11,6 +11,7 @@ import posixpath
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import field
+from functools import partial
 from typing import Any
 
 from swarmsim.api import behaviour
@@ -18,9 +19,11 @@ from swarmsim.api.records import dataclass
 from swarmsim.files import FileTooLarge
 from swarmsim.scenario.catalogue import read_like
 from . import env_file, short_forms, units
+from .candidates import Keyword, format_candidates, with_candidates, x_sim_keywords
 from .findings import SURVIVE_KEY_PARSERS
 from .measured import MEASURED, TIMES_SECTION, read_measured
 from .reader import KeyPath
+from .schema import service_places
 from .source import Source
 
 Body = dict[str, Any]  # the keys of a service, or of another object in the file
@@ -77,6 +80,19 @@ class Decoder:
     def report(self, path: KeyPath, text: str) -> None:
         self.source.report(path, text)
 
+    def report_x_sim(self, settings: Any, path: KeyPath, text: str) -> None:
+        """Report a mistake in `x-sim`. An unknown key gets candidates, and so does `false` where `never` is a value."""
+        key, offer = str(path[-1]), ""
+        value = settings.get(key) if isinstance(settings, Mapping) else None
+        keywords = x_sim_keywords()
+        if text.startswith("unknown key") and ":" not in key:
+            keywords += [Keyword(key, "", place=place) for place in service_places(key) if "`x-sim`" not in place]
+            command = "`swarmsim docs scenario-keys` lists the keys of `x-sim`."
+            text, offer = with_candidates(text, key, value, keywords, command)
+        elif value is False:
+            offer = format_candidates(key, value, [w for w in keywords if w.key == key and "never" in w.values])
+        self.source.report(path, text, offer)
+
     # -- services --
     def service(self, data: Mapping[str, Any], path: KeyPath) -> Body:
         body: Body = {}
@@ -88,7 +104,7 @@ class Decoder:
                     body[key] = decoded
             elif key == "x-sim":
                 readers = {**SURVIVE_KEY_PARSERS, MEASURED: read_measured, "like": read_like}
-                body[key] = behaviour.parse_settings(value, (*path, key), self.report, **readers)
+                body[key] = behaviour.parse_settings(value, (*path, key), partial(self.report_x_sim, value), **readers)
             elif not key.startswith("x-"):
                 body[key] = value
         self.environment(data, body, path)

@@ -11,14 +11,14 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import field
 from typing import Any
 
-from swarmsim.api.behaviour import is_misspelled_x_sim
+from swarmsim.api.behaviour import SETTINGS, is_misspelled_x_sim
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import is_number
-from swarmsim.text import closest_match, key_without_value
+from swarmsim.text import closest_match, key_without_value, misspelled_names
 from . import short_forms, units
 from .reader import KeyPath, ProblemCallback
 
@@ -272,9 +272,9 @@ class _SchemaChecker:
 
     def report_unknown(self, rule: Fields, key: str, child: Any, path: KeyPath) -> None:
         text = f"{dotted(path)} Additional property {key_without_value(key)[:60]} is not allowed"
-        self.report((*path, key), f"{text}; {self._unknown_key_hint(rule, key, child)}")
+        self.report((*path, key), f"{text}; {self._unknown_key_hint(rule, key, child, path)}")
 
-    def _unknown_key_hint(self, rule: Fields, key: str, child: Any) -> str:
+    def _unknown_key_hint(self, rule: Fields, key: str, child: Any, path: KeyPath) -> str:
         newer_rule = rule.keys.get(key)
         if isinstance(newer_rule, Since):
             return f'write version: "3.{newer_rule.minor}" or later, or remove the version'
@@ -288,17 +288,52 @@ class _SchemaChecker:
             return "a space is missing after the colon"
         if rule.named is not None and not rule.keys:
             return "names may contain only letters, digits, . _ and -"
-        close = closest_match(key, [*rule.keys, "x-sim"] if rule is SERVICE else rule.keys, cutoff=0.7)
-        if close:
-            return f"did you mean {close}?"
+        known = [*rule.keys, "x-sim"] if rule is SERVICE else rule.keys
+        if close := misspelled_names(key, known):
+            return f"did you mean {' or '.join(close)}?"
         if rule is FILE and key in _TOP_LEVEL_HINTS:
             return _TOP_LEVEL_HINTS[key]
         is_service = isinstance(child, Mapping) and ("image" in child or isinstance(child.get("build"), str))
         if rule is FILE and is_service:
             return "write services: above the services, and indent them"
-        if rule is SERVICE and key in _SERVICE_KEY_HINTS:
+        is_in_service = path[:1] == ("services",)
+        if is_in_service and key in _SERVICE_KEY_HINTS and (rule is SERVICE or not service_places(key)):
             return _SERVICE_KEY_HINTS[key]
-        return "docker stack does not support it, so remove it"
+        if (is_in_service or rule is FILE) and (places := service_places(key, path[2:])):
+            return f"it belongs {' or '.join(places)}"
+        if is_in_service and key in FILE.keys:
+            return "it belongs at the top level"
+        close = [name for name in known if name.startswith(key)] or [closest_match(key, known, cutoff=0.7)]
+        return (
+            f"did you mean {' or '.join(close[:3])}?" if close[0] else "docker stack does not support it, so remove it"
+        )
+
+
+def service_places(key: str, here: KeyPath = ()) -> list[str]:
+    """Name up to three places in a service where the key has an effect, those nearest to the path `here` first."""
+    paths = [*_key_paths(SERVICE), *(("x-sim", name) for name in SETTINGS)]
+    paths = [path for path in paths if path[0] not in (*UNSUPPORTED, *DEPRECATED)]
+    matches = [path for path in paths if path[-1] == key] or [
+        path for path in paths if misspelled_names(key, path[-1:])
+    ]
+    matches.sort(
+        key=lambda path: (-len(set(path).intersection(here)), not {"x-sim", "rollback_config"}.isdisjoint(path))
+    )
+    places = []
+    for *parents, name in matches[:3]:
+        place = f"under the service's `{'.'.join(parents)}`" if parents else "directly under the service"
+        places.append(place if name == key else f"{place} as `{name}`")
+    return places
+
+
+def _key_paths(rule: SchemaRule) -> Iterator[tuple[str, ...]]:
+    """Yield the path of each fixed key at or below a rule."""
+    match rule:
+        case Fields():
+            for key, child in rule.keys.items():
+                yield from ((key, *rest) for rest in [(), *_key_paths(child)])
+        case Since(rule=inner) | ListOf(item=inner) | Either(forms=[*_, inner]):
+            yield from _key_paths(inner)
 
 
 def dotted(path: KeyPath) -> str:
@@ -697,11 +732,4 @@ _SERVICE_KEY_HINTS = {
     "gpus": "write deploy.resources.reservations.generic_resources",
     "platform": "write deploy: {placement: {constraints: [node.platform.arch == x86_64]}}",
     "profiles": "docker stack does not support it and deploys every service, so remove it",
-    "replicas": "write deploy: {replicas: …}",
-    "placement": "write deploy: {placement: …}",
-    "constraints": "write deploy: {placement: {constraints: …}}",
-    "resources": "write deploy: {resources: …}",
-    "restart_policy": "write deploy: {restart_policy: …}",
-    "update_config": "write deploy: {update_config: …}",
-    "mode": "write deploy: {mode: …}",
 }

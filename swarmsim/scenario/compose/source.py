@@ -84,12 +84,12 @@ class Source:
             self.report(path, f"a {type(value).__name__} is not supported here; {hint}")
         return None
 
-    def report(self, path: KeyPath, text: str) -> None:
+    def report(self, path: KeyPath, text: str, offer: str = "") -> None:
         """Record a problem at `path`, as a single line. Duplicates are ignored."""
         # Replace the hint if an unset variable is the likely cause, unless the message already names that variable.
         if path in self.unset_hints and "required variable" not in text:
             text = f"{text.rpartition('; ')[0] or text}; {self.unset_hints[path]}"
-        problem = Problem(self.file, self.line(path), _one_line(text), path)
+        problem = Problem(self.file, self.line(path), _one_line(text), path, offer)
         if problem not in self._seen:
             self._seen.add(problem)
             self.problems.append(problem)

@@ -1,9 +1,10 @@
-"""Adds the corrected entry, or else a valid example, to the errors of a scenario (docs/running.md#errors).
+"""Adds the corrected entry, or else candidates, to the errors of a scenario (docs/running.md#errors).
 
 The loader imports this package only for a scenario that it has rejected, so nothing here can make a file valid. A
 *part* is what is corrected as a whole: an entry, an expectation, a service, or another top-level key.
 
     offers      loads the rewritten parts, and decides what each error shows; read it first
-    rewrites    turns a wrong part into what its author probably meant, with the words in `language/hints.py`
+    rewrites    turns a wrong part into what its author meant, with the words in `language/hints.py`
+    keywords    lists the declared words among which `compose/candidates.py` searches
     lines       writes a part as YAML, and finds the lines of the file that it replaces
 """

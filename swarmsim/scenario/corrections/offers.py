@@ -1,4 +1,4 @@
-"""Decides what each error shows: the corrected part, a guess that may differ from it, or a general example.
+"""Decides what each error shows: the corrected part, a guess that may differ from it, or candidates.
 
 All wrong parts are rewritten and then loaded together, so the time stays linear. A rewrite that does not load is never
 shown, and only a rewrite without a guess becomes a fix for editors.
@@ -13,28 +13,20 @@ from typing import Any
 
 from swarmsim.api.grouping import group_by
 from swarmsim.errors import Problem
+from ..compose.candidates import MAX_CANDIDATES, Keyword, format_candidates, nearest, with_candidates
 from ..compose.reader import KeyPath
 from ..faults.base import Fault
-from ..files.file_kinds import TOP_KEYS
 from ..language.cluster_schema import ClusterConfig
-from ..language.hints import intended_word
-from ..language.problems import MAX_PROBLEMS, ProblemCollector, allowed_keys
+from ..language.problems import MAX_PROBLEMS, ProblemCollector, allowed_keys, value_at
 from ..language.selectors import KnownNames
-from ..language.vocabulary import VERBS
+from ..language.vocabulary import FUTURE_KEYS, VERBS
+from .keywords import SECTIONS, expectation_keywords, section_keywords, setting_keywords, verb_keywords
 from .lines import HIDDEN, line_fixes, part_lines, with_changes
 from .rewrites import Keys, Rewrite, moved, subject_of, verb_of, with_renamed_verbs
 
 _CLUSTER = ("cluster",)
-#: By the subject of an expectation, or by top-level key.
-_EXAMPLES = {
-    "service": "- {service: web, running: 1.., from: steady}",
-    "node": "- {node: w1, state: ready, from: 10s, until: 30s}",
-    "leader": "- {leader: any, restored_within: 1m}",
-    "leader_changes": "- {leader_changes: 0}",
-    "cluster": "cluster: {managers: 3, workers: 3, defaults: {cpus: 2, memory: 4G}}",
-    "timeline": "timeline: [{at: 10s, crash: w1, for: 30s}]",
-    "expect": "expect: [{restored_within: 30s}]",
-}
+#: The message for an unknown word, with a hint that candidates can replace.
+_UNKNOWN = re.compile(r"unknown (key|verb|subject) `.*; (did you mean|valid keys are|choose from|write one of) ")
 
 
 def with_offers(
@@ -50,14 +42,16 @@ def with_offers(
 
     own = [problem for problem in problems.collected if problem.file == problems.file]
     in_other_files = [problem for problem in problems.collected if problem.file != problems.file]
-    return [*_Offers(data, own, check).explained(problems.file, text, known), *in_other_files]
+    return [*_Offers(data, own, known, check).explained(problems.file, text), *in_other_files]
 
 
 class _Offers:
     """The corrections for a scenario's `data`. `check` loads other data, and returns its problems."""
 
-    def __init__(self, data: Keys, problems: list[Problem], check: Callable[[Keys], list[Problem]]) -> None:
-        self.data = data
+    def __init__(
+        self, data: Keys, problems: list[Problem], known: KnownNames, check: Callable[[Keys], list[Problem]]
+    ) -> None:
+        self.data, self.known = data, known
         self.problems = group_by(sorted(problems), _part_of)
         self.parts = _parts(data)
         self.rewrites: dict[KeyPath, Rewrite] = {}
@@ -68,8 +62,9 @@ class _Offers:
 
     def _rewrite_parts(self) -> None:
         timeline: list[Keys] = []
+        nodes = {*self.known.names, "leader"}
         for part, keys in self.parts.items():
-            values, rewrite = [keys], Rewrite(timeline)
+            values, rewrite = [keys], Rewrite(timeline, nodes)
             if part in self.problems and part[0] == "expect":
                 values = rewrite.expectations(keys)
             elif part in self.problems:
@@ -129,7 +124,7 @@ class _Offers:
                 result[part] = values
         return result
 
-    def explained(self, file: str, text: str, known: KnownNames) -> list[Problem]:
+    def explained(self, file: str, text: str) -> list[Problem]:
         loaded = {part: values for part, values in self.changes.items() if part not in self.remaining}
         sure = self._with_references({part: loaded[part] for part in loaded if self._is_sure(part)})
         guessed = self._with_references(loaded)
@@ -140,8 +135,7 @@ class _Offers:
                 continue
             if part in self.changes and (reasons := self.rewrites[part].reasons):
                 problems = [replace(problems[0], text="; ".join([*reasons, self.remaining[part][0].text]))]
-            *others, last = problems
-            result += [*others, replace(last, offer=self._example(part, known))]
+            result += [self._with_candidates(part, problem) for problem in problems[:MAX_PROBLEMS]]
         fixes = line_fixes(text, file, self.data, sure) if text and sure else ()
         return [replace(problem, fixes=fixes) for problem in result]
 
@@ -159,26 +153,39 @@ class _Offers:
                 lines.append(f"Also write `{new}` wherever the file refers to `{old}`.")
         if rewrite.differences:
             lines.append(_where_to_read(part, changes[shown][0]))
-        reasons = rewrite.reasons or [problem.text for problem in problems]
+        reasons = rewrite.reasons or [re.sub(r"; (valid keys|choose from) .*", "", each.text) for each in problems]
         return replace(problems[0], text="; ".join(reasons), offer="\n  ".join(lines))
 
-    def _example(self, part: KeyPath, known: KnownNames) -> str:
-        """Return a valid part of the same kind, with a node and a service of this scenario."""
-        keys = self.changes.get(part, [self.parts.get(part, {})])[0]
-        if len(part) == 1:
-            example = _EXAMPLES.get(intended_word(str(part[0]), TOP_KEYS) or "timeline", "")
-        elif part[:1] == ("timeline",) and "do" in keys:
-            example = "- {at: 10s, for_each: nodes, do: [{when: {node: each, state: ready}, crash: each, for: 1m}]}"
-        elif part[:1] == ("timeline",):
-            start = "when: {node: w1, state: down}" if "when" in keys else "at: 10s"
-            example = f"- {{{start}, {VERBS[_likely_verb(keys)].example}}}"
-        elif part[:1] == ("expect",):
-            example = _EXAMPLES.get(subject_of(keys)) or _EXAMPLES["service" if known.services else "leader"]
+    def _with_candidates(self, part: KeyPath, problem: Problem) -> Problem:
+        """Offer the words that are near an unknown word, or those that have a rejected value as a name or a value."""
+        path = problem.path or ()
+        owner = value_at(self.data, path[:-1])
+        if problem.offer or part[:1] == ("services",) or not isinstance(owner, dict) or not path:
+            return problem  # Compose keys get Docker's errors
+        key, value, command = str(path[-1]), owner.get(path[-1]), _where_to_read(part, owner)
+        keywords = self._keywords_at(path, owner)
+        if keywords and _UNKNOWN.match(problem.text):
+            text, offer = with_candidates(problem.text, key, value, keywords, command)
+            return replace(problem, text=text, offer=offer)
+        if key in FUTURE_KEYS:
+            return replace(problem, offer=format_candidates(key, value, nearest(key, value, keywords)))
+        if key in VERBS and part[0] == "timeline":
+            keywords = [word for word in verb_keywords(self.known) if word.key == value != key]
         else:
-            return ""  # Compose keys get Docker's errors
-        names = {"web": [*known.services, "web"][0], "w1": [*known.workers, *known.managers, "w1"][0]}
-        example = re.sub(r"(?<= )(web|w1)\b", lambda name: names[name[0]], example)
-        return example and f"For example:\n  {example}\n  {_where_to_read(part, keys)}"
+            keywords = [word for word in keywords if value in word.values and word.key != key and not word.place]
+        if keywords and f"`{value}`" in problem.text:
+            return replace(problem, offer=format_candidates(str(value), value, keywords[:MAX_CANDIDATES]))
+        if key in VERBS and part[0] == "timeline" and isinstance(value, dict):
+            return replace(problem, offer=command)
+        return problem
+
+    def _keywords_at(self, path: KeyPath, owner: Keys) -> list[Keyword]:
+        """Return the words to search for a wrong key of the mapping `owner`, or [] if no model declares them."""
+        if path[0] == "expect" or "when" in path[:-1]:
+            return expectation_keywords(subject_of(owner)) if "event" not in owner else []
+        if path[0] == "timeline" and "for_each" not in owner:
+            return setting_keywords(verb_of(owner)) if verb_of(owner) else verb_keywords(self.known)
+        return section_keywords(path[:-1]) if len(path) == 1 or path[0] in SECTIONS else []
 
 
 def _parts(data: Keys) -> dict[KeyPath, Keys]:
@@ -197,20 +204,8 @@ def _part_of(problem: Problem) -> KeyPath:
     return path[:2] if path[:1] in (("timeline",), ("expect",), ("services",)) else path[:1]
 
 
-def _likely_verb(keys: Keys) -> str:
-    """Return the entry's verb, or the one whose name and settings it mentions most, as `disk_full` mentions `disk`."""
-    mentioned = {*re.findall(r"[a-z]+", str(keys)), *(intended_word(str(key), VERBS) for key in keys)}
-
-    def score(verb: str) -> int:
-        in_name = verb in mentioned or verb.rsplit("_", maxsplit=1)[-1] in mentioned
-        in_settings = sum(2 if name in keys else name in mentioned for name in VERBS[verb].model_fields)
-        return in_name + in_settings
-
-    return verb_of(keys) or max(["crash", "partition", *VERBS], key=score)
-
-
 def _where_to_read(part: KeyPath, keys: Keys) -> str:
-    if part[0] != "timeline":
+    if part[0] != "timeline" or subject_of(keys):
         return "`swarmsim docs scenario-keys` lists all keys."
     if verb := verb_of(keys):
         return f"`swarmsim list {'faults' if issubclass(VERBS[verb], Fault) else 'steps'} {verb}` lists its keys."

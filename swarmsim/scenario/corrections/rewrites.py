@@ -7,20 +7,38 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..faults.base import Fault, LinkFault
+from swarmsim.text import misspelled_names
+from ..faults.base import LinkFault
 from ..language.cluster_schema import ClusterConfig
-from ..language.hints import Synonym, find_synonym, misspelled_word
+from ..language.hints import RENAMES_FOR_ONE_NODE, renamed_word
 from ..language.problems import allowed_keys
 from ..language.properties import PROPERTIES, SUBJECTLESS_KEYS
-from ..language.schema import SUBJECTS, as_list
-from ..language.vocabulary import FUTURE_KEYS, VERBS
+from ..language.schema import SUBJECTS
+from ..language.vocabulary import VERBS
 from ..sections.entries import entry_keys
+from .keywords import declared_vocabulary
 
 Keys = dict[Any, Any]
 
-_TARGET_KEYS = ("service", "node", "nodes", "task", "target", "groups")
+_TARGET_KEYS = ("service", "node", "nodes", "task", "target")
 _DEPLOY_KEYS = ("replicas", "mode", "placement", "resources", "restart_policy", "update_config", "rollback_config")
 _TIME_KEYS = ("at", "within", "reached_within", "after", "from", "until")
+_QUORUM = "a leader is not quite a quorum: one that has lost its quorum still leads until it notices"
+#: Values that people try, with the keys that may be meant, and how these may differ.
+_GUESSES: dict[str, tuple[Keys, str]] = {
+    "heal: true": ({"heal": "all"}, "`heal: all` also ends crashes"),
+    "crash: random": ({"crash": "one of nodes"}, "`one of workers` spares the managers"),
+    "refused: true": ({"refused": "not a swarm manager"}, "`refused` takes a part of the error, here a worker's"),
+    "leader: true": ({"leader": "any"}, ""),
+    "leader: exists": ({"leader": "any"}, ""),
+    "leader: elected": ({"leader": "any"}, "the old leader counts too; `leader_changes` counts elections"),
+    "leader: new": ({"leader_changes": "1.."}, "it also counts a re-elected leader"),
+    "leader: changed": ({"leader_changes": "1.."}, "it also counts a re-elected leader"),
+    "quorum: true": ({"leader": "any"}, _QUORUM),
+    "quorum: false": ({"leader": "none"}, _QUORUM),
+    "quorum: lost": ({"leader": "none"}, _QUORUM),
+    "always: true": ({"from": "steady"}, "`steady` leaves out the first deployment"),
+}
 
 
 @dataclass
@@ -28,6 +46,7 @@ class Rewrite:
     """The rewrite of one part. Its methods return new keys, and record why they changed them."""
 
     timeline: list[Keys]  # the entries before this part, already rewritten
+    nodes: Collection[str] = ()  # the selectors that stand for exactly one node
     reasons: list[str] = field(default_factory=list)  # if there is none, the loader's message stays
     differences: list[str] = field(default_factory=list)  # if there is one, the result is only an example
     verbs: dict[str, str] = field(default_factory=dict)  # the user's word -> the verb that has replaced it
@@ -42,6 +61,8 @@ class Rewrite:
         if not verb:
             return keys
         keys = self._lift_arguments(keys, verb)
+        if "time" in keys and keys.keys().isdisjoint(("when", "mtbf")):  # the entry needs `at`
+            keys = _replaced(keys, "time", {"at": keys["time"]})
         if verb != "heal" and keys[verb] == "all" and VERBS[verb].selector_fields[verb] == "nodes":
             keys = keys | {verb: "nodes"}
         if verb == "update":  # its other keys are Compose keys
@@ -57,27 +78,10 @@ class Rewrite:
         if verb_of(keys):
             return keys
         for word, target in keys.items():
-            if row := find_synonym(str(word), VERBS):
-                row = find_synonym(word, self._verbs_for(target))
-            elif verb := misspelled_word(str(word), VERBS):
-                row = Synonym(word, {verb: ...})
-            if row:
-                self.verbs[word] = row.key
-                return self._apply(row, keys, word)
+            if verb := self._new_name(word, target, VERBS):
+                self.verbs[word] = verb
+                return _replaced(keys, word, {verb: target})
         return keys
-
-    def _verbs_for(self, target: Any) -> list[str]:
-        """Leave out `recover` and `heal` unless they would end the last fault on the target: `restart` is ambiguous."""
-        useless = {"recover", "heal"}
-        for entry in reversed(self.timeline):
-            verb = verb_of(entry)
-            if verb and all(node in as_list(entry[verb]) for node in as_list(target)):
-                if "for" not in entry and verb in ("crash", "stop_engine", "freeze"):
-                    useless.remove("recover")
-                elif "for" not in entry and issubclass(VERBS[verb], LinkFault):
-                    useless.remove("heal")
-                break
-        return [verb for verb in VERBS if verb not in useless]
 
     def _lift_arguments(self, keys: Keys, verb: str) -> Keys:
         """Rewrite `update: {service: web, image: …}`, `scale: {web: 8}` and `delay: 200ms`."""
@@ -87,6 +91,8 @@ class Rewrite:
         kind = VERBS[verb].selector_fields.get(verb)
         if isinstance(value, dict) and (target := next((key for key in _TARGET_KEYS if key in value), "")):
             name, settings = value[target], _replaced(value, target, {})
+            if issubclass(VERBS[verb], LinkFault) and "peers" not in {*keys, *value} and str(name) not in self.nodes:
+                self.differences.append("this affects their links to the other nodes; `peers` sets the other end")
         elif isinstance(value, dict) and len(value) == 1:
             [(name, settings)] = value.items()
             if required and (verb == "label" or not isinstance(settings, dict)):
@@ -116,15 +122,11 @@ class Rewrite:
             return [keys]
         if "image" in present:
             self.differences.append("`image` reads the spec, not the tasks; `update: completed` checks the rollout")
-        if "reached_within" in keys:
+        if "reached_within" in keys or ".." in str(keys.get("within")):
             self.differences.append("each of the two can be reached at another time")
         return [{key: keys[key] for key in keys if key == kept or key not in present} for kept in present]
 
     def _condition(self, keys: Keys) -> Keys:
-        if "service" in keys and "node" in keys:
-            keys = _replaced(keys, "node", {"nodes": keys["node"]})
-        if "node" in keys and "tasks" in keys and not any(map(_may_be_fault, self.timeline)):
-            keys = _replaced(keys, "tasks", {"running": keys["tasks"]})  # only a fault parts tasks and containers
         if keys.keys().isdisjoint(("service", "node")):
             keys = self._with_known_keys(keys, [*SUBJECTS, *SUBJECTLESS_KEYS, *_TIME_KEYS])
         for key, value in keys.items():
@@ -135,6 +137,10 @@ class Rewrite:
                 if keys.keys().isdisjoint((*_TIME_KEYS, "always", "during")):
                     self.differences.append("without `from`, only the end of the run is checked")
                     keys = keys | {"from": "steady"}
+                elif "after" in keys:
+                    self.differences.append(
+                        "`within` only waits for the count; `from` and `until` require it all along"
+                    )
         subject = subject_of(keys)
         return self._with_known_keys(keys, allowed_keys(SUBJECTS[subject])) if subject else keys
 
@@ -146,6 +152,7 @@ class Rewrite:
         length = "within" if "leader_changes" in keys else "for"
         if length in keys and keys.keys() & {"after", "from", "until"} == {"after"}:
             self.reasons.append(f"a period has `from` and `until`, not `{length}`")
+            self.differences.append("the condition must then hold from the first moment of the period")
             period = {"from": keys["after"], "until": f"{keys['after']} + {keys[length]}"}
             return _replaced(_replaced(keys, length, {}), "after", period)
         if keys.keys() & set(_TIME_KEYS) in ({"within"}, {"reached_within"}):
@@ -165,35 +172,32 @@ class Rewrite:
         return self._with_known_keys(keys, known)
 
     def _with_known_keys(self, keys: Keys, known: Collection[str]) -> Keys:
-        """Replace the keys and values that are in the table of other words, and misspelled keys."""
+        """Replace other words for the known keys, misspelled keys, and the values in `_GUESSES`."""
         for key, value in keys.items():
-            if row := find_synonym(f"{key}: {value}", known):
+            new, difference = _GUESSES.get(f"{key}: {value}".lower(), ({}, ""))
+            if new and all(name in known for name in new):
                 self.reasons.append(f"there is no `{key}: {str(value).lower()}`")
-            elif key in known:
-                continue
-            elif (row := find_synonym(str(key), known)) and row.keys[row.key] is not ...:
-                if key not in FUTURE_KEYS:
-                    self.reasons.append(f"unknown key `{key}`")
-            elif row is None and (word := misspelled_word(str(key), known)):
-                row = Synonym(key, {word: ...})
-            if row:
-                keys = self._apply(row, keys, key)
+                self.differences += [difference] if difference else []
+                keys = _replaced(keys, key, new)
+            elif name := self._new_name(key, value, known):
+                keys = _replaced(keys, key, {name: value})
         return keys
 
-    def _apply(self, row: Synonym, keys: Keys, word: str) -> Keys:
-        if row.difference:
-            self.differences.append(row.difference)
-        new = {key: keys[word] if value is ... else value for key, value in row.keys.items()}
-        # The user's own settings win over those that the row adds.
-        return _replaced(keys, word, {key: new[key] for key in new if key in (row.key, word) or key not in keys})
+    def _new_name(self, key: Any, value: Any, known: Collection[str]) -> str:
+        """Return the known key that an unknown one can only mean, or "". A word of the language is not a typo."""
+        name = renamed_word(f"{key}: {value}", known)
+        if name or key in known or not isinstance(key, str):
+            return name
+        if RENAMES_FOR_ONE_NODE.get(key) in known or key == "nodes":
+            name = RENAMES_FOR_ONE_NODE.get(key, "node")
+            return name if name in known and str(value) in self.nodes else ""
+        names = [name for name in misspelled_names(key, known) if len(name) > 3 and abs(len(name) - len(key)) <= 1]
+        is_typo = len(names) == 1 and (key.rstrip("s") == names[0].rstrip("s") or key not in declared_vocabulary())
+        return renamed_word(key, known) or (names[0] if is_typo and key != "time" else "")
 
 
 def verb_of(keys: Keys) -> str:
     return "update" if "update" in keys else next((key for key in keys if key in VERBS), "")
-
-
-def _may_be_fault(entry: Keys) -> bool:
-    return not verb_of(entry) or issubclass(VERBS[verb_of(entry)], Fault)
 
 
 def subject_of(keys: Keys) -> str:

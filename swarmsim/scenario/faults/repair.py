@@ -45,7 +45,7 @@ class Recover(Repair):
 
 
 class Heal(Repair):
-    """End the faults of links that name a node, or with `all` every fault, unless they have a `for`.
+    """End link faults that name a node, for their other nodes too, or with `all` every fault, unless they have `for`.
 
     A fault names the nodes after its verb, and those in its `peers`. It ends as a whole, for its other nodes too.
     """

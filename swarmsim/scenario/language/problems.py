@@ -49,16 +49,21 @@ class ProblemCollector:
         self.file = file
         self.line = lines
         self.collected: list[Problem] = []
+        self._seen: set[Problem] = set()
 
-    def add(self, path: Path, text: str) -> None:
+    def add(self, path: Path, text: str, offer: str = "") -> None:
         # Messages quote the invalid value, and a key without a value would show up as Python's `None`.
         text = re.sub(r"`None` is not [^;]*|`\w+: None` is not [^;]*|unknown \w+ `None`", "the value is missing", text)
-        problem = Problem(self.file, self.line(path), text, path)
-        if problem not in self.collected:
-            self.collected.append(problem)
+        self._add_once(Problem(self.file, self.line(path), text, path, offer))
 
     def add_from(self, error: ScenarioError) -> None:
-        self.collected += [problem for problem in error.problems if problem not in self.collected]
+        for problem in error.problems:
+            self._add_once(problem)
+
+    def _add_once(self, problem: Problem) -> None:
+        if problem not in self._seen:
+            self._seen.add(problem)
+            self.collected.append(problem)
 
     def check(self, path: Path, parse: Callable[..., Any], *args: Any, key: str = "") -> Any:
         """Return `parse(*args)`. If it raises `ValueError`, record a problem at `path` and return None.
@@ -103,7 +108,7 @@ class ProblemCollector:
     def explain_decimal_commas(self, data: Any) -> None:
         """Replace the problems of a mapping such as `{uptime: 99,9%}`, in which YAML reads `9%` as a key, with one."""
         for path in dict.fromkeys(part for each in self.collected if each.path for part in (each.path, each.path[:-1])):
-            owner = _value_at(data, _path_in_data(path, data))
+            owner = value_at(data, _path_in_data(path, data))
             for (key, whole), (rest, value) in pairwise(owner.items() if isinstance(owner, Mapping) else ()):
                 if value is None and re.fullmatch(r"\d+,\d+\s?%", f"{whole},{rest}"):
                     self.collected = [each for each in self.collected if (each.path or ())[: len(path)] != path]
@@ -135,10 +140,12 @@ def _path_in_data(loc: Sequence[Any], data: Any) -> Path:
     return tuple(path)
 
 
-def _value_at(data: Any, path: Path) -> Any:
+def value_at(data: Any, path: Path) -> Any:
+    """Return the value at the path, or None if there is none."""
     for step in path:
-        data = data[step] if isinstance(data, list) or step in data else None
-        if data is None:
+        try:
+            data = data[step]
+        except (LookupError, TypeError):
             return None
     return data
 
@@ -146,7 +153,7 @@ def _value_at(data: Any, path: Path) -> Any:
 def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Path, where: str) -> str:
     """Return the message for a pydantic error, or "" if another error already covers it."""
     key = loc[-1] if loc else ""
-    owner = _value_at(data, loc[:-1])
+    owner = value_at(data, loc[:-1])
     if len(loc) > 1:
         where = f"`{'.'.join(map(str, loc[:-1]))}` of {where}" if where.startswith("`") else f"`{loc[-2]}`"
     match item["type"]:
@@ -181,15 +188,15 @@ def allowed_keys(kind: type[BaseModel], path: Path = ()) -> list[str]:
     """Return the keys that are allowed in the mapping at `path`."""
     for step in path:
         known = {(f.alias or name): f for name, f in kind.model_fields.items()}
-        if step in known and (models := _models(known[step].annotation)):
+        if step in known and (models := models_in(known[step].annotation)):
             kind = models[-1]
     return [f.alias or name for name, f in kind.model_fields.items()]
 
 
-def _models(annotation: Any) -> list[type[BaseModel]]:
+def models_in(annotation: Any) -> list[type[BaseModel]]:
     if isinstance(annotation, type) and issubclass(annotation, BaseModel):
         return [annotation]
-    return [m for part in getattr(annotation, "__args__", ()) for m in _models(part)]
+    return [m for part in getattr(annotation, "__args__", ()) for m in models_in(part)]
 
 
 def unknown_key(key: Any, owner: Any, known: Sequence[str], where: str) -> str:

@@ -214,10 +214,18 @@ class KnownNames:
             raise ValueError("`each` works only in the `do` of a `for_each`; write a node, a group or NAME.target")
         if text in GROUPS:
             raise ValueError(f"the group `{text}` cannot be used here; write a node's name")
+        self.reject_tasks(text)
         close = closest_match(text, [*GROUPS, "leader"])
         if close and close not in self.names and text not in VERBS:
             raise ValueError(f"unknown node `{text}`; did you mean `{close}`?")
         raise ValueError(f"unknown node `{text}`; the cluster has {format_names(self.names)}")
+
+    def reject_tasks(self, text: str) -> None:
+        """Raise `ValueError` with the right selector if a text that selects no node mentions a task or a service."""
+        for name, slot in re.findall(r"([\w-]+)(\.\d+)?", text):
+            if name in self.services or name in self.aliases:
+                selector = f"node running {name}{slot}" if slot else f"nodes running {name}, or node running {name}.1"
+                raise ValueError(f"`{text}` is not a node; to select where `{name}{slot}` runs, write {selector}")
 
     def label_key(self, text: str, nodes: Sequence[str] = ()) -> str:
         """Validate the value of `per`. If `nodes` are given, one of them must have the label."""
@@ -323,8 +331,10 @@ def _parse_count(text: str) -> int | RelativeCount:
 
 
 def _parse_count_of(count: str, group: str, known: KnownNames) -> CountOf:
-    n = _parse_count(count)
     selected = known.group(group)
+    if selected is None:
+        known.reject_tasks(f"{count} of {group}")
+    n = _parse_count(count)
     if selected is None:
         close = closest_match(group, GROUPS)
         groups = "groups are nodes, managers, workers, followers, LABEL=VALUE"

@@ -236,6 +236,11 @@ def entry_keys(verb: str) -> list[str]:
     return ["at", "when", "wait", verb, *settings, "name", *REPEAT_KEYS, *rate_keys]
 
 
+@cache
+def _all_settings() -> frozenset[str]:
+    return frozenset(key for verb in VERBS for key in entry_keys(verb))
+
+
 def _check_unknown_keys(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> None:
     """Report unknown keys. The verb's model cannot do this, because it is not given `at` and `name`."""
     known = entry_keys(verb)
@@ -272,9 +277,8 @@ def _find_verb(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollecto
             problems.add((*path, key), f"unknown key `{key}` in {owner}; a space is missing after the colon")
             return None
     # There is no verb. Look for a misspelled one, preferably among the keys that no verb has as a setting.
-    settings = {key for verb in VERBS for key in entry_keys(verb)}
     others = [key for key in data if key not in ("at", "when", "wait", "name", "for", "via")]
-    suspects = [key for key in others if key not in settings] or others
+    suspects = [key for key in others if key not in _all_settings()] or others
     for key in suspects:
         if close := intended_word(str(key), VERBS):
             problems.add((*path, key), f"unknown verb `{key}`; did you mean `{close}`?")
@@ -492,7 +496,7 @@ def _check_patch(update: Update, service: str, stacks: list[Any], path: KeyPath,
             text = "`update` changes nothing; write a Compose key such as image: nginx:1.28, or force: true"
             problems.add(path, text)
         return
-    errors: list[str] = []
+    errors: list[tuple[str, str]] = []  # each with its offer
     for stack in stacks:
         if not any(spec.name == service for spec in stack.services):
             continue
@@ -500,11 +504,11 @@ def _check_patch(update: Update, service: str, stacks: list[Any], path: KeyPath,
             stack.update(service, update.patch)
             return
         except ScenarioError as error:
-            errors = errors or [problem.text for problem in error.problems]
+            errors = errors or [(problem.text, problem.offer) for problem in error.problems]
         except ValueError as error:
-            errors = errors or [str(error)]
-    for text in errors:
-        problems.add(path, text)
+            errors = errors or [(str(error), "")]
+    for text, offer in errors:
+        problems.add(path, text, offer)
 
 
 def check_anchors(timeline: list[TimelineEntry], resolver: AnchorResolver, problems: ProblemCollector) -> None:

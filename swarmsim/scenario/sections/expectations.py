@@ -20,8 +20,8 @@ from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
 from ..language import selectors
 from ..language.expectation import format_spec_field
-from ..language.hints import likely_keys
-from ..language.problems import ProblemCollector
+from ..language.hints import intended_word, likely_keys
+from ..language.problems import ProblemCollector, allowed_keys
 from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS, SUBJECTLESS_KEYS
 from ..language.resolved import EventCondition, Expectation
 from ..language.schema import SUBJECTS, AllServices, TimingKeys, format_counts
@@ -258,6 +258,7 @@ def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemColle
         text = f"{quoted} in one expectation; an expectation can have only one subject, so split it in two"
         if {*subjects} == {"service", "node"}:
             text += "; to count a service's containers on some nodes, write `nodes` instead of `node`"
+            text += ", and add per: node unless you mean their sum"
         problems.add((*path, subjects[1]), text)
         return None
     for key in data:
@@ -270,11 +271,14 @@ def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemColle
             problems.add((*path, key), f"unknown key `{key}` in `{prefix}`; a space is missing after the colon")
             return None
     for key in data:
-        close = closest_match(str(key), [*SUBJECTS, *SUBJECTLESS_KEYS])
+        close = intended_word(str(key), [*SUBJECTS, *SUBJECTLESS_KEYS])
         if close and key not in (*SUBJECTLESS_KEYS, *TimingKeys.model_fields):
             problems.add((*path, key), f"unknown subject `{key}`; did you mean `{close}`?")
             return None
-    problems.add(path, f"an expectation needs a subject; write one of {', '.join(SUBJECTS)}")
+    declared = {key for model in SUBJECTS.values() for key in allowed_keys(model)}
+    unknown = [key for key in data if key not in declared][:1]
+    text = f"unknown subject `{unknown[0]}`" if unknown else "an expectation needs a subject"
+    problems.add((*path, *unknown), f"{text}; write one of {', '.join(SUBJECTS)}")
     return None
 
 

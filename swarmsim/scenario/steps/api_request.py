@@ -21,7 +21,7 @@ Body = Annotated[Any, WithJsonSchema({"type": ["object", "string"], "description
 
 
 class ApiRequest(Step):
-    """Send a Docker Engine API request that changes something, such as `POST /services/create`.
+    """Send an Engine API request for a change, such as to create or remove a secret or config: `DELETE /secrets/NAME`.
 
     `swarmsim serve` records its clients' requests as such steps, with `live: true`, and a replay adjusts them to the
     current versions, IDs and timing. Without `live`, the request is sent exactly as written.

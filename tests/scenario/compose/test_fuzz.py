@@ -23,7 +23,7 @@ def assert_well_formed(error: ScenarioError) -> None:
     for problem in error.problems:
         cause, semicolon, advice = problem.text.partition("; ")
         assert cause
-        assert semicolon and advice, problem
+        assert (semicolon and advice) or problem.offer, problem
         assert len(problem.text.splitlines()) == 1, problem
         problem.text.encode()
         assert problem.line >= 0

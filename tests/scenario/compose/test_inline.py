@@ -128,13 +128,7 @@ def test_an_empty_x_sim_gives_the_defaults() -> None:
     [
         ("{pul: 1s}", "unknown key `pul` in `x-sim`; did you mean `pull`?"),
         ("{'start:1s': }", "unknown key `start:1s` in `x-sim`; a space is missing after the colon"),
-        (
-            "{foo: 1}",
-            (
-                "unknown key `foo` in `x-sim`; valid keys are pull, start, stop, health, listen, run, exit, "
-                "on_stop, stop_exit, fail, paths, missing, shared"
-            ),
-        ),
+        ("{foo: 1}", "unknown key `foo` in `x-sim`"),
         ("{stop_exit: -1}", "`x-sim`: `stop_exit`: `-1` is not a valid exit code; expected an integer from 0 to 255"),
         (
             "{missing: /srv}",
