@@ -118,7 +118,7 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     """
     kind = "survive json" if kind == "survive baseline" else kind
     data = read_start(path, _MAX_BYTES)
-    if kind == "trace":
+    if kind == "trace" and path.lower().endswith(".gz"):
         data = decompressed_start(data, _MAX_BYTES)
     encoding = encoding_of(data)
     text = data.decode(encoding, "replace").lstrip()
