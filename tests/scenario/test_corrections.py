@@ -84,7 +84,6 @@ def test_a_sure_correction_is_shown_and_is_a_fix(start: str, wrong: str, right: 
         (ENTRY, "at: 9s, scale: web, replicas: 2, via: w1, refused: true", "not a swarm manager"),
         (ENTRY, "at: 9s, delay: {nodes: [m1, m2], by: 1s}", "`peers`"),
         (EXPECT, "leader: elected", "old leader"),
-        (EXPECT, "leader: m1, for: 1m, after: crash", "from: crash, until: crash + 1m"),
         (EXPECT, "service: web, running: 1, always: true", "from: steady"),
         (EXPECT, "service: web, min_running: 1, within: 9s, after: crash", "all along"),
         (EXPECT, "quorum: true", "not quite a quorum"),
@@ -162,6 +161,7 @@ def test_a_mistake_with_two_readings_has_no_fix(text: str) -> None:
         (entry("unpause: w2"), ["activate: w2", "recover: w2"]),
         (entry("crash: registry"), ["registry: …"]),
         (HEAD + "expect: [{service: web, replicas: 2}]", ["running: 2"]),
+        (EXPECT + "  - {leader: m1, during: crash}", ["from: crash", "until: crash"]),
         (HEAD + "expect: [{node: w1, state: active}]", ["availability: active"]),
     ],
 )

@@ -33,8 +33,8 @@ SEARCH_TERMS = {
     "running": "count replicas tasks", "serving": "available healthy ready", "started": "restarts", "state": "status",
     "availability": "status", "reachability": "status", "leader": "quorum", "caught_up": "raft", "stop": "shutdown",
     "start": "boot delay slow", "listen": "boot delay ready slow start warmup", "run": "crash lifetime",
-    "health": "boot delay ready slow start unhealthy", "needs": "depends", "until": "duration for",
-    "reached_within": "eventually sometime", "from": "always for never",
+    "health": "boot delay ready slow start unhealthy", "needs": "depends", "until": "during for",
+    "reached_within": "eventually sometime", "from": "always during for never",
 }  # fmt: skip
 _PARTICLES = ("a", "an", "and", "in", "is", "it", "of", "on", "or", "that", "the", "to", "with")
 _PLAIN_VALUE = re.compile(r"[\w.%= -]{1,40}")

@@ -145,16 +145,6 @@ class Rewrite:
         return self._with_known_keys(keys, allowed_keys(SUBJECTS[subject])) if subject else keys
 
     def _with_times(self, keys: Keys) -> Keys:
-        if "during" in keys:
-            self.reasons.append("unknown key `during`; a period has `from` and `until`")
-            self.differences.append("a command ends when it is answered, before any task has changed")
-            return _replaced(keys, "during", {"from": keys["during"], "until": f"{keys['during']}.end"})
-        length = "within" if "leader_changes" in keys else "for"
-        if length in keys and keys.keys() & {"after", "from", "until"} == {"after"}:
-            self.reasons.append(f"a period has `from` and `until`, not `{length}`")
-            self.differences.append("the condition must then hold from the first moment of the period")
-            period = {"from": keys["after"], "until": f"{keys['after']} + {keys[length]}"}
-            return _replaced(_replaced(keys, length, {}), "after", period)
         if keys.keys() & set(_TIME_KEYS) in ({"within"}, {"reached_within"}):
             if not self.timeline:
                 return keys | {"after": "0s"}
