@@ -104,8 +104,8 @@ class Result:
         """All warnings, such as about what was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
 
         `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `command`, `set`, `expectation`, `component`,
-        `method`, `file`, `repeated`, `no-wait`, `memory`, `program`, or `scenario` for a warning about the file itself.
-        JSON reports have these under the key `unused`.
+        `method`, `file`, `repeated`, `no-wait`, `unit`, `memory`, `program`, or `scenario` for a warning about
+        the file itself. JSON reports have these under the key `unused`.
         """
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         harmless = set(self.scenario.harmless_remarks)

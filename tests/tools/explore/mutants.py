@@ -166,7 +166,7 @@ INVENTED: dict[str, tuple[Slip, ...]] = {
     ),
     "silence-goes-unnoticed": (Slip(Dispatcher, "grace", "return ", "return 1000 * "),),
     "parallelism-ignored": (Slip(Updater, "_start_workers", "self.config.parallelism or ", ""),),
-    "update-delay-ignored": (Slip(Updater, "_work", "delay = as_micros(self.delay_after(slot))", "delay = 0"),),
+    "update-delay-ignored": (Slip(Updater, "_work", "ask_duration(self.delay_after, slot, self.config.delay)", "0"),),
     "always-stop-first": (Slip(Updater, "_replace", "self.config.order is UpdateOrder.START_FIRST", "False"),),
     "always-start-first": (Slip(Updater, "_replace", "self.config.order is UpdateOrder.START_FIRST", "True"),),
     "failures-of-an-update-ignored": (Slip(Updater, "follow", "self._watching and", "False and"),),
