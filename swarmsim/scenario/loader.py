@@ -27,6 +27,7 @@ from .compose.source import LineLookup
 from .deployment.deploys import DeployEntry, images_used, read_deploys, stack_names, stacks
 from .deployment.placement_check import unmet_constraint_warnings
 from .deployment.stacks import apply_depends_on, check_needs, load_main_stack, needs_warnings, with_other_stacks
+from .files.file_kinds import is_stack_data
 from .files.header import header_comments
 from .files.stamp import SESSION, Stamp, read_stamp
 from .language.cluster_schema import ClusterConfig, HostConfig
@@ -135,7 +136,8 @@ class Scenario:
         """Set the attributes from `data`, or raise `ScenarioError`. Every scenario is built here, or is a copy."""
         problems = ProblemCollector(file, line)
         self._read(data, text, preloaded_stack, problems)
-        if problems.collected and (text or file == IN_PYTHON):
+        # A stack file is first tried as a scenario, and nobody reads those problems.
+        if problems.collected and (file == IN_PYTHON or (text and not is_stack_data(data))):
             from .corrections.offers import with_offers
 
             def read_other(other: Any, collector: ProblemCollector) -> None:

@@ -81,7 +81,7 @@ def test_a_sure_correction_is_shown_and_is_a_fix(start: str, wrong: str, right: 
         (ENTRY, "at: 9s, pause: leader, for: 9s", "`freeze` suspends"),
         (ENTRY, "at: 9s, delay: 200ms", "delay: nodes, by: 200ms"),
         (ENTRY, "at: 9s, heal: true", "also ends crashes"),
-        (ENTRY, "at: 9s, scale: web, replicas: 2, via: w1, refused: true", "not a swarm manager"),
+        (ENTRY, "at: 9s, scale: web, replicas: 2, via: w1, refused: true", "Error response from daemon"),
         (ENTRY, "at: 9s, delay: {nodes: [m1, m2], by: 1s}", "`peers`"),
         (EXPECT, "leader: elected", "old leader"),
         (EXPECT, "service: web, running: 1, always: true", "from: steady"),
@@ -368,3 +368,9 @@ def test_every_fix_of_a_damaged_scenario_removes_its_error(text: str) -> None:
     if before and before[0].fixes:
         corrected = {problem.path for problem in before if problem.offer.startswith("Write:")}
         assert corrected.isdisjoint(problem.path for problem in problems_of(fixed(text)))
+
+
+@pytest.mark.parametrize("nodes", ["leader", "m1", "managers"])
+def test_nodes_in_place_of_a_service_get_a_verb_for_nodes(nodes: str) -> None:
+    with pytest.raises(ScenarioError, match=f"crash: {nodes}"):
+        Scenario(cluster={"managers": 1}, services={"web": {"image": "web:1"}}, timeline=[{"at": "9s", "kill": nodes}])

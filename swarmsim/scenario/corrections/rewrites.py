@@ -28,7 +28,7 @@ _QUORUM = "a leader is not quite a quorum: one that has lost its quorum still le
 _GUESSES: dict[str, tuple[Keys, str]] = {
     "heal: true": ({"heal": "all"}, "`heal: all` also ends crashes"),
     "crash: random": ({"crash": "one of nodes"}, "`one of workers` spares the managers"),
-    "refused: true": ({"refused": "not a swarm manager"}, "`refused` takes a part of the error, here a worker's"),
+    "refused: true": ({"refused": "Error response from daemon"}, "`refused` takes a part of the error"),
     "leader: true": ({"leader": "any"}, ""),
     "leader: exists": ({"leader": "any"}, ""),
     "leader: elected": ({"leader": "any"}, "the old leader counts too; `leader_changes` counts elections"),

@@ -191,7 +191,12 @@ class KnownNames:
             raise ValueError(f"`{text}` could be {' or '.join(matches)}; write the full name")
         if self.allows_any_service or (may_be_created and self.has_own_logic):
             return text
-        hint = suggest(text, [*self.services, *self.aliases], self._services_hint())
+        if text == "leader" or text in self.names or self.group(text) is not None:
+            hint = f"it selects nodes, as in crash: {text}; {self._services_hint()}"
+        elif text in self.stacks:
+            hint = f"it is a stack, as in remove_stack: {text}; {self._services_hint()}"
+        else:
+            hint = suggest(text, [*self.services, *self.aliases], self._services_hint())
         raise ValueError(f"unknown service `{text}`; {hint}")
 
     def _services_hint(self) -> str:
