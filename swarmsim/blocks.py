@@ -23,16 +23,22 @@ class Excerpt(NamedTuple):
         return (self.name or self.file) + (f":{self.line}" if self.line else "")
 
 
-def block_lines(headline: str, excerpts: Sequence[Excerpt], details: Sequence[str], width: int = WIDTH) -> list[str]:
-    margin = margin_of(excerpts)
+def block_lines(
+    headline: str, excerpts: Sequence[Excerpt], details: Sequence[str], width: int = WIDTH, margin: str = ""
+) -> list[str]:
+    margin = margin or margin_of(excerpts)
     out = paragraph(headline, width=width)
     for file in dict.fromkeys(excerpt.file for excerpt in excerpts):
         in_file = list(dict.fromkeys(excerpt for excerpt in excerpts if excerpt.file == file))
         out.append(f"{margin}--> {one_line(in_file[0].location)}")
-        out += [f"{e.line or '':>{len(margin)}} | {one_line(e.text)}" for e in in_file if e.text]
+        out += quoted_lines(in_file, margin)
     for detail in details:
         out += paragraph(detail, f"{margin} = ", f"{margin}   ", width)
     return out
+
+
+def quoted_lines(excerpts: Sequence[Excerpt], margin: str) -> list[str]:
+    return [f"{e.line or '':>{len(margin)}} | {one_line(e.text)}" for e in excerpts if e.text]
 
 
 def margin_of(excerpts: Sequence[Excerpt]) -> str:

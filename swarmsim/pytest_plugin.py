@@ -162,7 +162,7 @@ class ScenarioItem(pytest.Item):
 
         components = self.config.getoption("--swarmsim-component")
         spec = RunSpec(_display_path(self.path, self.config)).adding(with_component=components)
-        record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"))
+        record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"), with_causes=True)
         if record.state == "PASS" and self.config.getoption("--swarmsim-crash-points"):
             from .cli.commands.crash_points import add_crash_points
 

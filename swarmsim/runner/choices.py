@@ -29,6 +29,9 @@ class EntryChoices:
         self.entry, self.cluster, self.targets = entry, cluster, targets
         self._random_source = rng.stream(seed, "entry", entry.stream)
         self._draws: list[tuple[str, str]] = []  # what was chosen at random, and its value
+        for low, high in entry.unused_ranges:
+            self.pick_time("at", low, high)
+        self._draws.clear()
 
     def record(self) -> None:
         for key, value in self._draws:

@@ -27,7 +27,6 @@ from simpy.core import EmptySchedule, StopSimulation
 from simpy.events import URGENT
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.components.call_counts import call_counts
 from swarmsim.components.loader import attribute_errors_to
@@ -401,12 +400,10 @@ def _run(
     gossip: bool = True,
     observe: Callable[[Cluster], None] | None = None,
     until: Callable[[Recorded], bool] | None = None,
-    no_entries_from: Micros = FOREVER,
 ) -> Result:
     """Run a scenario to its end. `observe` is called with the cluster before any time has passed."""
     with infrequent_gc(), attribute_errors_to(scenario.components):
         simulation = Simulation(scenario, seed, live=False, gossip=gossip or needs_gossip(scenario))
-        simulation.timeline.no_entries_from = no_entries_from
         if observe is not None:
             observe(simulation.cluster)
         return simulation.run_to_end(until)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from math import isfinite
 from typing import TYPE_CHECKING, Any
@@ -33,6 +33,7 @@ if TYPE_CHECKING:
 
     import networkx
 
+    from swarmsim.analysis.checks.cause import Cause
     from swarmsim.analysis.checks.convergence.limits import TimeLimits
     from swarmsim.analysis.checks.outcome import Judgement, Outcome
     from swarmsim.analysis.checks.verdict import Verdict
@@ -69,7 +70,7 @@ class Result:
     cluster: Cluster
     took: float = 0.0  # seconds of real time
     observer: InvariantObserver | None = None  # set with `checks: invariants`, or if the user added invariants
-    runner: Callable[..., Result] | None = None  # repeats the run, with unmodified SwarmKit or with an observer
+    runner: Callable[..., Result] | None = None  # every repetition of the run calls it, with a changed scenario
     strict: bool = False  # if set, the run also fails for the reasons of the check *strict*
     unused_in_run: tuple[Unused, ...] = ()  # computed when the run ended, because a live simulation continues
     command: tuple[str, ...] = ()  # the user's command that acted on the swarm
@@ -90,6 +91,7 @@ class Result:
     #: with a caveat from `analysis/judging/program_expectations.py`.
     verdicts_at_stop: tuple[Verdict, ...] = ()
     is_in_doubt: bool = False  # the user's command did not run as it really would, so a FAIL of the swarm is UNKNOWN
+    tested_causes: dict[str, Cause] = field(default_factory=dict, init=False)  # empty before `find_causes`
 
     def __post_init__(self) -> None:
         self.trace.describe_application = self._describe_application
@@ -137,7 +139,7 @@ class Result:
 
     def _without_entries_from(self, known: dict[Micros, History], at: Micros) -> History | None:
         if at not in known and self.runner is not None and len(known) < MAX_REPETITIONS:
-            alone = self.runner(self.scenario, self.seed, gossip=self.cluster.spec.gossip, no_entries_from=at)
+            alone = self.run_variant(self.scenario.copy_with(no_entries_from=at), self.seed)
             known[at] = replace(alone, desired_only=self.desired_only).history
         return known.get(at)
 
@@ -281,6 +283,30 @@ class Result:
             return []
         assert self.runner is not None, "only `run` compares"
         return compare_with_swarmkit(self, self.runner)
+
+    def find_causes(self) -> dict[str, Cause]:
+        """Repeat the run without each timeline entry, and return the cause of each FAIL, by the verdict's name.
+
+        A cause has `.passes_without`, a list of alternatives, each of which is a list of entries' names. It is empty if
+        no removal helps, and None if the cause was not tested. `.seeds` has the seeds that it was tested with. From
+        then on, `html()` shows the causes too. A run with a crash point or with your own program gets none.
+        """
+        if not self.tested_causes and (names := self.testable_failures):
+            from .causes import CauseSearch
+
+            search = CauseSearch(self)
+            self.tested_causes = {name: search.cause_of(name) for name in names}
+        return self.tested_causes
+
+    @property
+    def testable_failures(self) -> list[str]:
+        """The names of the verdicts that failed, if repeating the scenario would repeat this run."""
+        from .live import ENDED_BY_CALLBACK
+
+        was_cut_short = self.why_ended == ENDED_BY_CALLBACK and not self.early_violations
+        if self.runner is None or self.command_verdict is not None or self.has_crash_point or was_cut_short:
+            return []
+        return list(dict.fromkeys(verdict.name for verdict in self.verdicts if verdict.state == "FAIL"))
 
     def without_components(self, seed: int) -> Result:
         """Run the same scenario without the user's components."""

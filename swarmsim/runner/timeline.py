@@ -63,7 +63,7 @@ class TimelineRunner(TimelineProgress):
         self.triggers: Triggers | None = None
         self.start_rate: Callable[[TimelineEntry], None] | None = None  # see `rates.py`
         self.repairs_due: Micros = 0  # when the last drawn failure would end, if `duration` did not end it
-        self.no_entries_from: Micros = FOREVER  # set in a run that shows what the earlier entries do alone
+        self.no_entries_from = FOREVER if scenario.no_entries_from is None else scenario.no_entries_from
         self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
         self._pause: Pause | None = None  # only for `test --crash-points`, not for an ordinary crash
         if scenario.crash_point_settings is not None:

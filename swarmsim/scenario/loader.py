@@ -91,6 +91,7 @@ class Scenario:
     strict: bool = False  # `strict: true`, which is the same as the option `--strict`
     checks_endpoints: bool = True  # if False, the invariants do not need gossip; only shrinking sets that
     duration: Micros | None  # when the run ends: `duration` or `stop_at`, whichever comes first
+    no_entries_from: Micros | None = None  # set in a repetition that shows what the earlier entries do alone
     stops_early: bool  # `duration` comes from `stop_at`, so entries and expectations may be later
     seed: int
     #: `question`, `expectation` and `source` come from the comments at the top of the file.

@@ -9,6 +9,7 @@ from swarmsim.api.specs import ContainerSpec
 from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Trace
 from ..history import History
+from .cause import Cause
 from .outcome import Judgement
 
 
@@ -22,6 +23,7 @@ class RunResult(Protocol):
     took: float  # wall-clock seconds
     command_verdict: Any
     restarts: int | None  # of the user's controller, if there is one
+    tested_causes: dict[str, Cause]
 
     @property
     def history(self) -> History: ...

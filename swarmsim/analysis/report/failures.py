@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import islice
 from typing import Any, NamedTuple
 
-from swarmsim.blocks import WIDTH, Excerpt, block_lines, join_sections, paragraph
+from swarmsim.blocks import WIDTH, Excerpt, block_lines, join_sections, margin_of, paragraph
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.swarm.ablation import RULES
 from swarmsim.text import capitalize_first, join_and
@@ -18,6 +18,7 @@ from ..checks.verdict import STRICT, Explanation, Verdict
 from ..history.constraints import explain_unplaced_services
 from .phrases import strip_error, with_short_digests
 from .stopped_managers import stopped_managers
+from .tested_causes import Statement, describe_cause, statement_lines
 from .time_spent import explain_probe_wait
 
 MAX_BLOCKS = 4  # without `--all`
@@ -31,11 +32,15 @@ class Failure(NamedTuple):
     explanation: Explanation
     excerpts: tuple[Excerpt, ...]
     findings: tuple[Finding, ...] = ()  # the limitations, advice and blame that `explanation` includes
+    tested: tuple[Statement, ...] = ()  # what the repetitions of the run say about the cause
+    passes_without: list[list[str]] | None = None
 
     def lines(self, width: int = WIDTH) -> list[str]:
         texts = (self.explanation.headline, *self.explanation.sentences)
         headline, *sentences = (with_short_digests(strip_error(text)) for text in texts)
-        return block_lines(f"{self.verdict.state}: {headline}", self.excerpts, sentences, width)
+        margin = margin_of([*self.excerpts, *(entry for statement in self.tested for entry in statement.entries)])
+        lines = block_lines(f"{self.verdict.state}: {headline}", self.excerpts, sentences, width, margin)
+        return [*lines, *statement_lines(self.tested, margin, width)]
 
     def without(self, sentences: Collection[str]) -> Failure:
         causes = tuple(cause for cause in self.explanation.causes if cause not in sentences)
@@ -43,7 +48,8 @@ class Failure(NamedTuple):
 
     def to_json(self) -> dict[str, Any]:
         texts = {"headline": self.explanation.headline, "sentences": list(self.explanation.sentences)}
-        return {"name": self.verdict.name, "state": str(self.verdict.state), "line": self.verdict.line, **texts}
+        place = {"name": self.verdict.name, "state": str(self.verdict.state), "line": self.verdict.line}
+        return {**place, **texts, "passes_without": self.passes_without}
 
 
 def find_failures(result: RunResult) -> list[Failure]:
@@ -67,7 +73,11 @@ def find_failures(result: RunResult) -> list[Failure]:
         if not failures:
             causes += [*_shared_causes(result, explanation), *_advise_waiver(result, verdict)]
         explanation = explanation._replace(causes=tuple(causes))
-        failures.append(Failure(verdict, explanation, _excerpts(result.scenario, verdict.line), own))
+        failure = Failure(verdict, explanation, _excerpts(result.scenario, verdict.line), own)
+        if cause := result.tested_causes.get(verdict.name):
+            tested = describe_cause(result, verdict.name, cause)
+            failure = failure._replace(tested=tested, passes_without=cause.passes_without)
+        failures.append(failure)
     return failures
 
 

@@ -38,6 +38,7 @@ from ..report.page import describe_harm, facts, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_application, saved_result
 from ..report.summary import describe_worst_data_loss
+from ..report.tested_causes import Statement, describe_cause
 from .answer import sentence_html
 from .data import Json, run_data
 from .markup import with_code, with_units
@@ -115,6 +116,7 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
         notes=qualifiers(result),
         findings=result.judgement.findings,
         data_loss=describe_worst_data_loss(result.history, missing_data),
+        tested={name: describe_cause(result, name, cause) for name, cause in result.tested_causes.items()},
         commands=commands,
     )
 
@@ -194,6 +196,7 @@ def render_report(
     notes: Sequence[str] = (),
     findings: Sequence[Finding] = (),
     data_loss: str = "",
+    tested: Mapping[str, Sequence[Statement]] | None = None,
 ) -> Page:
     names = sorted((node["name"] for node in data["nodes"][:MAX_COLUMNS]), key=natural_key)
     headings = ["seconds", *short_names(names), "event"]
@@ -212,7 +215,7 @@ def render_report(
         question=escape(question),
         outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
         warnings="".join(f'<p class="bad remark">Warning: {with_code(text)}.</p>' for text in warnings),
-        failures=_failures_html(verdicts, data["verdicts"], history),
+        failures=_failures_html(verdicts, data["verdicts"], history, tested or {}),
         answer=answer_html(history) if is_long(history) else sentence_html(history, verdicts, findings, data_loss),
         uptime=uptime_html(history) if is_long(history) else "",
         to_uptime='<a class="to-uptime outcome" href="#top">Uptime ↑</a>' if is_long(history) else "",
@@ -268,7 +271,9 @@ def _merge_passed(verdicts: Sequence[Json]) -> list[Json]:
     return [v for v in verdicts if v not in passed] + ([combined] if passed else [])
 
 
-def _failures_html(verdicts: Sequence[Verdict], encoded: Sequence[Json], history: History) -> str:
+def _failures_html(
+    verdicts: Sequence[Verdict], encoded: Sequence[Json], history: History, tested: Mapping[str, Sequence[Statement]]
+) -> str:
     """Return the verdicts for the first screen: those that did not pass, and those that have a caveat."""
     links = {id(verdict): data["link"] for verdict, data in zip(verdicts, encoded, strict=True)}
     shown = explain_all(verdicts, history)
@@ -276,12 +281,16 @@ def _failures_html(verdicts: Sequence[Verdict], encoded: Sequence[Json], history
     lines = []
     for verdict, explanation in shown[:MAX_FAILURES]:
         title = _linked(explanation.headline, links[id(verdict)])
-        lines.append(
-            f'<b class="bad">{verdict.state}</b> <b>{title}</b>. {with_units(" ".join(explanation.sentences))}'
-        )
+        sentences = [with_units(" ".join(explanation.sentences)), *map(_statement_html, tested.get(verdict.name, ()))]
+        lines.append(f'<b class="bad">{verdict.state}</b> <b>{title}</b>. {"<br>".join(sentences)}')
     if len(shown) > MAX_FAILURES:
         lines.append(_linked(f"and {len(shown) - MAX_FAILURES} more that did not pass", "#details"))
     return "".join(f'<p class="failure outcome scripts">{line}</p>' for line in lines)
+
+
+def _statement_html(statement: Statement) -> str:
+    quoted = filter(None, [*(entry.text.removeprefix("- ") for entry in statement.entries), statement.command])
+    return " ".join([with_code(statement.text), *(f"<code>{escape(text)}</code>" for text in quoted)])
 
 
 def _verdict_html(verdict: Json) -> str:

@@ -99,6 +99,7 @@ def run(
     else:
         with run_progress(scenario.duration) as on_event:
             result = judged_run.run(scenario, seed, on_event=on_event, strict=strict)
+        result.find_causes()
     if trace is not None:
         from swarmsim.analysis.report.saved import trace_lines
         from swarmsim.files import gzipped

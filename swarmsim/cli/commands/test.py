@@ -100,7 +100,7 @@ def test(
     from swarmsim.scenario.files.discovery import is_stack_file, select_files
     from swarmsim.scenario.run_spec import names_by_path
     from swarmsim.tools.suite.reports import as_json, summary, tally
-    from swarmsim.tools.suite.runs import run_all
+    from swarmsim.tools.suite.runs import add_causes, run_all
 
     script = script_of(ctx)
     overrides = with_script_options(overrides, script, x_sim, allow_daemon, no_copy, controller)
@@ -159,6 +159,7 @@ def test(
                     _print_notes(report.runs, deployed=[])
                 _print_report(report, width)
             reports.append(report)
+        add_causes(reports, jobs)
 
     records = [record for report in reports for record in report.runs]
     if not quiet:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -14,11 +14,15 @@ from swarmsim.text import shell_path
 from .docker_cli import FromDocker, inspect_engine, swarm_documents
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo
+from .progress import progress_line
 from .report_options import Json
 from .seeds import Seed
 from .times import parse_time
 from .traces import open_trace
 from .unused_options import echo_assumed_cluster, warn_of_unused
+
+if TYPE_CHECKING:
+    from swarmsim.runner.result import Result
 
 #: Reports round the end of a run to a tenth of a second, so `--at` may be this many microseconds past it.
 END_TOLERANCE = 50_000
@@ -105,7 +109,7 @@ def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str |
     from .explanations import explain_subject
 
     time = parse_time("--at", at)
-    ending, now, obstacles = "the run ends", "", []
+    ending, now, obstacles, cause = "the run ends", "", [], []
     scenario = None if is_trace_file(file) else RunSpec(file, overrides).load()
     if subject is None:
         raise SwarmsimError(f"name what to explain; for example, write swarmsim why {shell_path(file)} leader")
@@ -120,6 +124,8 @@ def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str |
         result = run(scenario, seed)
         history, verdicts, stack = result.history, result.verdicts, scenario.stack.name
         now = scenario.describe_now()
+        if subject in result.testable_failures:
+            cause = _test_cause(result, subject)
         if time is None:
             obstacles = explain_pending(result.cluster.store(), full_name(history, stack, subject))
     if time is not None and time > history.end + END_TOLERANCE:
@@ -128,4 +134,15 @@ def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str |
         time = None
     text = explain_subject(history, verdicts, stack, subject, time)
     echo_assumed_cluster(scenario)
-    echo("\n".join([*wrap_each([now]), text, *wrap_each(obstacles, "    ")]))
+    echo("\n".join([*wrap_each([now]), text, *wrap_each(obstacles, "    "), *cause]))
+
+
+def _test_cause(result: Result, name: str) -> list[str]:
+    from swarmsim.analysis.report.tested_causes import describe_cause, statement_lines
+    from swarmsim.blocks import margin_of
+    from swarmsim.runner.causes import MAX_EVENTS_OF_WHY, CauseSearch
+
+    with progress_line() as show:
+        search = CauseSearch(result, MAX_EVENTS_OF_WHY, lambda runs: show(f"testing the cause: {runs} runs so far"))
+        statements = describe_cause(result, name, search.cause_of(name), offers_why=False)
+    return statement_lines(statements, margin_of([entry for each in statements for entry in each.entries]))

@@ -67,6 +67,8 @@ class TimelineEntry:
     has_own_at: bool = True  # False if `at` is the default of an entry with `when`
     step: RunbookStep | None = None  # set if it comes from the `do` of a `for_each`
     rate: Rate | None = None  # set for an entry with `mtbf`, and for the repetitions that a run has drawn from it
+    #: Former ranges of `at` and `wait`. They are still drawn from, so that the entry's other choices stay the same.
+    unused_ranges: tuple[tuple[Micros, Micros], ...] = ()
 
     @property
     def path(self) -> tuple[Any, ...]:

@@ -39,6 +39,8 @@ For the keys of `findings`, see docs/reference/checks.md#violations-as-data.
 `run --json` writes one item of `runs`, and adds `causes_by_entry` for each service, and three lists:
 
 - `failures`: the `name`, `state` and `line` of each verdict that did not pass, with its `headline` and `sentences`.
+  `passes_without` is its tested cause: a list of alternatives, each a list of the names of timeline entries. It is
+  empty if no removal helps, and `null` if the cause was not tested.
 - `outages`: each one's `service`, when it `began`, its `duration`, whether it `recovered`, the `desired` and `lowest`
   number of replicas, and the `time_at_lowest`.
 - `causes`: the causes that the report names, even if the run passed.

@@ -195,14 +195,19 @@ class FileReport:
             return []
         if self.state == "ERROR":
             return self._first_of_worst.reasons[1:]
-        state = self.state
-        groups = group_pairs(((run.state, run.causes), run) for run in self.runs if run.causes or run.state == state)
+        groups = self.failure_groups()
         lines = []
-        for number, runs in enumerate(groups.values(), 1):
+        for number, runs in enumerate(groups, 1):
             if len(groups) > 1:
                 lines += ["", f"cause {number} of {len(groups)}: {format_seeds([run.seed for run in runs])}"]
             lines += [*islice(self._choices(runs), MAX_CHOICES), *runs[0].failure_lines(), *runs[0].again_lines()]
         return lines
+
+    def failure_groups(self) -> list[list[SuiteRun]]:
+        """Group the runs that failed in the same way. The first of each group is shown in full."""
+        state = self.state
+        failed = (run for run in self.runs if run.causes or run.state == state)
+        return list(group_pairs(((run.state, run.causes), run) for run in failed).values())
 
     def _restarts(self) -> list[str]:
         """Describe the first run whose controller was restarted, or has a note."""

@@ -48,11 +48,12 @@ def run_one(
     load: Callable[[RunSpec], Scenario] = RunSpec.load,
     with_digest: bool = True,
     twice: bool = False,
+    with_causes: bool = False,
 ) -> SuiteRun:
     """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run.
 
     A spec with a script needs the `stop_file` of the suite. `with_routes` also measures the time unreachable.
-    `twice` repeats the run of a script even if it passes.
+    `twice` repeats the run of a script even if it passes. `with_causes` tests the cause of each FAIL.
     """
     started = time.perf_counter()
     try:
@@ -62,6 +63,8 @@ def run_one(
             record = _run_with_script(spec, scenario, seed, strict, stop, twice)
         else:
             result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario), strict=strict)
+            if with_causes:
+                result.find_causes()
             record = _make_record(spec, result, use_mutants, with_digest)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
@@ -177,6 +180,22 @@ def run_all(
                 report.fail_untested()
             yield report
             records = []
+
+
+def add_causes(reports: list[FileReport], jobs: int | None) -> None:
+    """Test the causes of the failures that the reports show in full, which takes several runs for each."""
+    shown = [runs[0] for report in reports if report.state == "FAIL" for runs in report.failure_groups()]
+    records = [record for record in shown if record.blocks and record.state == "FAIL" and not record.spec.script]
+    if not records:
+        return
+    items = [(record.spec, record.seed, record.strict) for record in records]
+    explained = ParallelMap(_blocks_with_causes, items, lambda _: (), jobs, loaders=[r.spec.load for r in records])
+    for record, blocks in zip(records, explained, strict=True):
+        record.blocks = blocks or record.blocks
+
+
+def _blocks_with_causes(job: tuple[RunSpec, int, bool]) -> tuple[str, ...]:
+    return run_one(*job, with_digest=False, with_causes=True).blocks
 
 
 def _run_jobs(

@@ -1,0 +1,82 @@
+"""Which commands test the cause of a failure, and how they show it."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from swarmsim.runner.causes import CauseSearch
+from tests.support.command import Command
+
+CULPRIT = "{at: 10s, partition: w1}"
+SCENARIO = f"""\
+cluster: {{managers: 1, workers: 2}}
+services: {{web: {{image: "web:1"}}}}
+timeline:
+  - {CULPRIT}
+  - {{at: 40s, update: web, image: "web:2", environment: {{PASSWORD: hunter2}}}}
+expect:
+  - {{node: w1, state: ready, at: 60s}}
+"""
+QUOTED = f" 4 | - {CULPRIT}"
+
+
+@pytest.fixture(autouse=True)
+def scenario(tmp_path: Path) -> None:
+    (tmp_path / "a.yaml").write_text(SCENARIO, encoding="utf-8")
+
+
+def passes_without(file: str) -> list[list[list[str]] | None]:
+    return [failure["passes_without"] for failure in json.loads(Path(file).read_text(encoding="utf-8"))["failures"]]
+
+
+def test_run_shows_the_cause_in_every_report(command: Command) -> None:
+    ran = command("run a.yaml --quiet --json a.json --html a.html --junit a.xml")
+
+    assert QUOTED in ran.out.splitlines()
+    assert passes_without("a.json") == [[["partition"]]]
+    assert f"<code>{CULPRIT}</code>" in Path("a.html").read_text(encoding="utf-8")
+    assert QUOTED in Path("a.xml").read_text(encoding="utf-8")
+
+
+def test_a_quoted_step_shows_no_secret(command: Command) -> None:
+    ran = command("run a.yaml --quiet --set 'expect=[{service: web, image: \"web:1\"}]'")
+
+    assert " 5 | - {at: 40s, update: web" in ran.out
+    assert "hunter2" not in ran.out
+
+
+def test_test_finds_the_cause_once_for_a_group_of_seeds(command: Command) -> None:
+    ran = command("test a.yaml --seeds 1..4 --jobs 1 --junit a.xml")
+
+    assert ran.out.count(QUOTED) == 1
+    assert Path("a.xml").read_text(encoding="utf-8").count(QUOTED) == 1
+
+
+@pytest.mark.parametrize("line", ["sweep a.yaml --seeds 1..2 --jobs 1 --out ''", "why a.yaml w1"])
+def test_other_commands_test_no_cause(command: Command, monkeypatch: pytest.MonkeyPatch, line: str) -> None:
+    monkeypatch.delattr(CauseSearch, "cause_of")
+
+    assert command(line).code in (0, 1)
+
+
+def test_beyond_the_limit_the_printed_why_command_finds_the_cause(
+    command: Command, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(CauseSearch.__init__, "__defaults__", (1, lambda runs: None))
+
+    ran = command("run a.yaml --quiet --json a.json --seed 4")
+    [why] = [line.strip() for line in ran.out.splitlines() if "swarmsim why" in line]
+
+    assert passes_without("a.json") == [None]
+    assert QUOTED in command(why.removeprefix("swarmsim ")).out.splitlines()
+
+
+def test_pytest_shows_the_cause(tmp_path: Path) -> None:
+    arguments = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "a.yaml"]
+
+    assert QUOTED in subprocess.run(arguments, cwd=tmp_path, capture_output=True, text=True, check=False).stdout
