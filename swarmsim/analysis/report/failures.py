@@ -82,9 +82,18 @@ def find_failures(result: RunResult) -> list[Failure]:
 
 
 def _explains(finding: Finding, verdict: Verdict) -> bool:
-    """Return whether the finding is about the verdict's service. One about a node or the quorum concerns them all."""
-    services = {problem.service for problem in verdict.violations}
-    return not finding.problem.service or not any(services) or finding.problem.service in services
+    """Return whether the finding is about the verdict's subject, and arose before the verdict was certain.
+
+    One about a node or the quorum concerns all services. A verdict without a time is certain only at the end.
+    """
+    problem = finding.problem
+    services, nodes = ({getattr(own, key) for own in verdict.violations} - {""} for key in ("service", "node"))
+    if verdict.at is not None and not problem.responsible:
+        if problem.at > verdict.at:
+            return False
+        if not services and problem.service:  # the verdict is about a node or the leader
+            return problem.node in nodes
+    return not problem.service or not services or problem.service in services
 
 
 def _describe_findings(findings: Sequence[Finding], explanation: Explanation) -> Iterator[str]:
