@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
 from swarmsim.blocks import WIDTH, Excerpt, paragraph, quoted_lines
@@ -102,7 +102,5 @@ def _quote(scenario: Any, written: WrittenEntry) -> Excerpt:
     keys = scenario.data["timeline"][written.position]
     is_harmless = entry.is_fault and entry.step is None
     shown = {key: value for key, value in keys.items() if is_harmless or key in (entry.verb, *_QUOTED_KEYS)}
-    if not is_harmless and isinstance(shown.get(entry.verb), Mapping):  # a live `create` has a whole service
-        shown[entry.verb] = entry.targets[entry.verb]
     text = as_flow(shown) if len(shown) == len(keys) else as_flow(shown).removesuffix("}") + ", …}"
     return Excerpt(scenario.file, written.line, f"- {text}")
