@@ -172,7 +172,8 @@ class _Offers:
         if key in VERBS and part[0] == "timeline":
             keywords = [word for word in verb_keywords(self.known) if word.key == value != key]
         else:
-            keywords = [word for word in keywords if value in word.values and word.key != key and not word.place]
+            others = [word for word in keywords if word.key != key and not word.place]
+            keywords = [word for word in others if isinstance(value, str) and value in word.values]
         if keywords and f"`{value}`" in problem.text:
             return replace(problem, offer=format_candidates(str(value), value, keywords[:MAX_CANDIDATES]))
         if key in VERBS and part[0] == "timeline" and isinstance(value, dict):
