@@ -6,17 +6,12 @@ For a failed expectation, the two have the same words.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from swarmsim.text import join_and
-from swarmsim.trace.events import (
-    FaultStarted,
-)
 from ..history import History, View
 from ..history.downtime import MIN_UPTIME
 from .convergence.problems import first_reasons
-from .expectations.state_texts import MAX_ENTRIES, explain_leader, explain_shortfall, last_entries
+from .expectations.state_texts import explain_leader, explain_shortfall
 from .timeline import TimelineCheck
 from .verdict import (
     STRICT,
@@ -48,21 +43,11 @@ def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Ver
         results.append((verdict, explanation))
         for problem in verdict.violations:
             by_service.setdefault(problem.service, verdict)
-    if results and (repetitions := _describe_repetitions(history)):
-        verdict, main = results[0]
-        results[0] = verdict, main._replace(causes=(*main.causes, repetitions))
     return results
 
 
 def _refer_to(verdict: Verdict) -> str:
     return f"For the causes, see the failure of `{verdict.name}`."
-
-
-def _describe_repetitions(history: History) -> str:
-    """Count the faults of each kind that occurred many times, because an explanation names only one or two."""
-    kinds = Counter(action.event.kind for action in history.entries.actions if isinstance(action.event, FaultStarted))
-    counts = [f"{count} `{kind}` faults" for kind, count in kinds.most_common() if count > MAX_ENTRIES]
-    return f"In all, the run had {join_and(counts)}." if counts else ""
 
 
 def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict]) -> Explanation:
@@ -84,7 +69,7 @@ def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict
 
 
 def _causes(verdict: Verdict, problems: Sequence[Violation], history: History) -> list[str]:
-    """Explain the replicas or the leader that were missing when a check failed, or else name the last entries."""
+    """Explain the replicas or the leader that were missing when a check failed."""
     at = verdict.broken[0].at if verdict.broken else history.end
     service = next((problem.service for problem in problems if problem.service in history.services.by_name), "")
     causes = explain_shortfall(history, service, at, View.AVAILABLE) or explain_leader(history, at)
@@ -94,4 +79,4 @@ def _causes(verdict: Verdict, problems: Sequence[Violation], history: History) -
             at = problems[0].at
         # The managers learn of a recovery a moment after it.
         causes = explain_shortfall(history, service, at - MIN_UPTIME, View.AVAILABLE) or explain_leader(history, at - 1)
-    return causes or last_entries(history, at)
+    return causes

@@ -68,6 +68,7 @@ class OutageCauses(NamedTuple):
     blockers: list[Blocker]  # the main one comes first
     phases: list[Blocker]  # the same, with every other phase too
     was_starting: bool  # `loss` is an interrupted start, so the replica had not been available
+    healthy_node: str = ""  # the node of `loss`, if it had no fault, but registered too late with a new leader
 
     def is_further_cause(self, blocker: Blocker) -> bool:
         """Return whether the blocker is more than the usual consequence of the loss."""
@@ -86,9 +87,22 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
     taken_by = _in_order(entry_of_loss(history, each) for each in losses)
     phases = _phases(history, name, period, view, losses)
     was_starting = loss is not None and loss not in history.replicas.of(name).losses[view]
-    causes = OutageCauses(loss, replicas, taken_by, phases[:1], phases, was_starting)
+    causes = OutageCauses(
+        loss, replicas, taken_by, phases[:1], phases, was_starting, _late_node(history, loss, taken_by)
+    )
     further = [phase for phase in phases[1:] if phase.length >= MIN_UPTIME and causes.is_further_cause(phase)]
     return causes._replace(blockers=[*causes.blockers, *further])
+
+
+def _late_node(history: History, loss: Loss | None, taken_by: list[TimelineAction]) -> str:
+    """Return the node that stopped the replica, if no entry hit it, and it went from UNKNOWN to DOWN with the task."""
+    task = history.tasks.by_id.get(getattr(loss.event.event, "task", "")) if loss else None
+    node = history.nodes.by_name.get(task.last.node) if task else None
+    if not (loss and task and node) or any(node.name in entry.nodes for entry in taken_by):
+        return ""
+    stop = next((write.at for write in task.events if write.event.desired is TaskState.SHUTDOWN), loss.at)
+    states = [state for _, _, state in node.state.spans(0, min(stop, loss.at) + 1)]
+    return node.name if states[-2:] == [NodeState.UNKNOWN, NodeState.DOWN] else ""
 
 
 def _phases(history: History, name: str, period: Period, view: View, first_losses: list[Loss]) -> list[Blocker]:
@@ -113,7 +127,9 @@ def _phases(history: History, name: str, period: Period, view: View, first_losse
     for parts in by_phase.values():
         # At the very end of a phase, whatever ends it has already happened.
         longest = max((part for part, _ in parts), key=lambda part: part.length)
-        others.append(_blocker(history, name, parts, longest.since + longest.length // 2))
+        # The error of failed starts can change, as after a rollback, and is reported as that of the last task.
+        shown = parts[-1][0] if parts[-1][1].reason in _FAILED_STARTS else longest
+        others.append(_blocker(history, name, parts, shown.since + shown.length // 2))
     return [*stuck, *sorted(others, key=lambda blocker: -blocker.length)]
 
 

@@ -17,7 +17,7 @@ from swarmsim.text import count_of, format_length, format_seconds, join_and, joi
 from swarmsim.trace.events import TaskChanged
 from ..checks.expectations.cause_texts import describe_duplicate
 from ..checks.expectations.outage_summary import OutageSummary
-from ..history import Downtime, History
+from ..history import Downtime, History, View
 from ..history.missing import describe_missing, shortfall
 from ..history.nodes import NodeHistory
 from ..history.services import ServiceHistory
@@ -109,11 +109,20 @@ def _outage_lines(history: History, name: str) -> list[str]:
     remarks = _outage_remarks(history, name)
     worst = OutageSummary.of(history, name, deepest)
     count = f"{deepest.lowest}/{deepest.desired}"
-    state = f"was at {count}"
-    if deepest is not longest or worst.at_lowest < longest.length:
-        state = "lacked replicas"
-        remarks.insert(0, f"was at its lowest, {count}, for {format_length(worst.at_lowest)}")
-    subject = f"{name} {state} for {format_length(longest.length)}{'' if longest.is_over else ', until the end'}"
+    spans = list(history.replicas.of(name).counts[View.AVAILABLE].spans(deepest.since, deepest.until))
+    state = "lacked replicas"
+    if any(available < deepest.lowest for _, _, available in spans):  # `lowest` leaves out the first start
+        length = sum(until - since for since, until, available in spans if available == deepest.lowest)
+        remarks.insert(0, f"was at {count} for {format_length(length)}")
+    elif deepest is not longest or worst.at_lowest < longest.length:
+        which = f", in the outage that began at {format_seconds(deepest.since)}" if len(outages) > 1 else ""
+        remarks.insert(0, f"was at its lowest, {count}, for {format_length(worst.at_lowest)}{which}")
+    else:
+        state = f"was at {count}"
+    subject = (
+        f"{name} {state} for {format_length(longest.length)}{' in its longest outage' if len(outages) > 1 else ''}"
+    )
+    subject += "" if longest.is_over else ", until the end"
     return [*time_lines(history, name, longest, subject), *wrap_each((f"{name} {text}" for text in remarks), "    ")]
 
 
@@ -229,7 +238,7 @@ def _outage_remarks(history: History, name: str) -> list[str]:
     downtime, remarks = history.downtime[name], []
     if len(downtime.outages) > 1:
         total = format_length(downtime.total_down + downtime.total_degraded)
-        remarks.append(f"had {len(downtime.outages)} outages, {total} in total")
+        remarks.append(f"had {len(downtime.outages)} outages in the whole run, {total} in total")
     if not downtime.recovered and (why := describe_missing(history, name, history.end)):
         remarks.append(f"lacks replicas at the end: {with_short_digests(why)}")
     return remarks

@@ -8,7 +8,7 @@ import pytest
 
 from swarmsim.analysis.checks import BoundExpectation, History, Verdict
 from swarmsim.analysis.checks.expectations.evaluation import evaluate
-from swarmsim.analysis.checks.expectations.outage_texts import explain_outage, explain_shortage, lowest_share
+from swarmsim.analysis.checks.expectations.outage_texts import explain_outage, explain_shortage
 from swarmsim.analysis.checks.expectations.placement import deciding_placement, describe_places, explain_place
 from swarmsim.analysis.history import View
 from swarmsim.analysis.history.step_function import Period
@@ -154,13 +154,13 @@ def with_outages(*outages: tuple[float, float | None, int], story: Story | None 
 @pytest.mark.parametrize(
     ("outages", "until", "count", "period", "more"),
     [
-        ([(10, 30, 1), (50, 55, 2)], None, 1, "50.0 s to 55.0 s", "1 more time, for up to 20.0 s"),
-        ([(10, 15, 1), (30, 32, 1), (50, 70, 1)], None, 2, "50.0 s to 70.0 s", "2 more times, for up to 5.0 s"),
+        ([(10, 30, 1), (50, 55, 2)], None, 2, "10.0 s to 30.0 s", "1 more time, for up to 5.0 s"),
+        ([(10, 15, 1), (30, 32, 1), (50, 70, 1)], None, 2, "10.0 s to 15.0 s", "2 more times, for up to 20.0 s"),
         ([(10, 30, 1), (50, 55, 2)], us(50), 2, "10.0 s to 30.0 s", ""),
         ([(10, 20, 1), (50, 90, 1)], us(55), 2, "10.0 s to 20.0 s", "1 more time"),
     ],
 )
-def test_the_period_that_is_furthest_off_is_explained_and_then_the_longest(
+def test_the_first_period_is_explained_and_the_others_are_counted(
     outages: Any, until: int | None, count: int, period: str, more: str
 ) -> None:
     explanation = judged(running((3, None), from_=us(2), until=until), with_outages(*outages)).explanation
@@ -170,38 +170,21 @@ def test_the_period_that_is_furthest_off_is_explained_and_then_the_longest(
     assert more in explanation.facts[0] if more else "more time" not in explanation.facts[0]
 
 
-def test_too_many_containers_can_be_further_off_than_too_few() -> None:
-    story = with_outages((10, 30, 1)).at(90).runs("t4").runs("t5")
-
-    assert judged(running((3, 3), from_=us(2)), story).explanation.headline.endswith("had 5")
-
-
 @pytest.mark.parametrize(
-    ("outages", "length", "others", "worse"),
+    ("outages", "length", "others"),
     [
-        ([(10, 30, 1), (70, 78, 2)], "took 8.0 s", "up to 20.0 s", ""),
-        ([(5, 12, 1), (40, 60, 1), (90, 98, 1)], "took 20.0 s", "up to 8.0 s", ""),
-        ([(10, 30, 1), (90, None, 1)], "ended 10.0 s", "up to 20.0 s", ""),
-        ([(10, 30, 2), (90, None, 1)], "ended 10.0 s", "up to 20.0 s", "10.0 s was worse"),
+        ([(10, 30, 1), (70, 78, 2)], "took 20.0 s", "up to 8.0 s"),
+        ([(5, 12, 1), (40, 60, 1), (90, 98, 1)], "took 7.0 s", "up to 20.0 s"),
+        ([(10, 30, 1), (90, None, 1)], "took 20.0 s", "90.0 s lasted to the end"),
     ],
 )
-def test_an_outage_that_never_ends_comes_first_then_the_deepest_and_then_the_longest(
-    outages: Any, length: str, others: str, worse: str
-) -> None:
+def test_the_first_late_outage_is_explained_and_the_others_are_counted(outages: Any, length: str, others: str) -> None:
     e = BoundExpectation("service", ("web",), "restored_within", restored_within=us(5), from_=us(2))
 
     explanation = judged(e, with_outages(*outages)).explanation
 
     assert length in explanation.headline
     assert others in explanation.facts[0]
-    assert worse in explanation.text if worse else "was worse" not in explanation.text
-
-
-@pytest.mark.parametrize(("since", "until", "share"), [(2, 10, 1), (2, 11, 2 / 3), (2, 60, 1 / 3), (91, 99, 1)])
-def test_the_lowest_share_leaves_out_the_time_without_desired_replicas(since: int, until: int, share: float) -> None:
-    history = History(with_outages((10, 30, 1), (50, 55, 2)).at(90).service(replicas=0).end(100))
-
-    assert lowest_share(history, "web", Period(us(since), us(until)), View.AVAILABLE) == share
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.duplicates import Duplicate
@@ -14,7 +14,15 @@ from swarmsim.analysis.history.step_function import Period
 from swarmsim.analysis.history.unsuitable import describe_unsuitable
 from swarmsim.api.values import Micros
 from swarmsim.text import format_length, format_run_time, format_seconds, join_and
-from swarmsim.trace.events import ContainerExited, ContainerFailing, FaultStarted, HostCrashed, StateRestored
+from swarmsim.trace.events import (
+    ContainerExited,
+    ContainerFailing,
+    FaultStarted,
+    HostCrashed,
+    StateRestored,
+    TaskNotAllocated,
+    TaskNotPlaced,
+)
 
 #: The reasons whose own text does not complete "a replica was ...".
 _STATES = {
@@ -74,6 +82,11 @@ def describe_entries(entries: Sequence[TimelineAction], in_full: bool = False) -
     return join_and([describe_entry(entry, in_full) for entry in entries])
 
 
+def begun_by(entries: Iterable[TimelineAction], failed_at: Micros) -> list[TimelineAction]:
+    """Leave out the entries that began after a verdict was certain, because they cannot have caused it."""
+    return [entry for entry in entries if entry.at <= failed_at]
+
+
 def because_of(entries: Sequence[TimelineAction], in_full: bool = False) -> str:
     return f", because of {describe_entries(entries, in_full)}" if entries else ""
 
@@ -85,7 +98,12 @@ def describe_loss(causes: OutageCauses, in_full: bool = False) -> str:
     reason, event = because_of(causes.taken_by, in_full), causes.loss.event.event
     if isinstance(event, StateRestored):
         return f"{names} lacked replicas from the start"
-    if not reason and isinstance(event, ContainerExited):
+    if isinstance(event, TaskNotPlaced | TaskNotAllocated):  # such a replica counts as missing only a little later
+        time = format_seconds(causes.loss.event.at)
+    if causes.healthy_node:
+        after = f" after {describe_entries(causes.taken_by, in_full)}" if causes.taken_by else ""
+        reason = f", because {causes.healthy_node} registered too late with the new leader{after}, and was marked Down"
+    elif not reason and isinstance(event, ContainerExited):
         reason = f", because a container exited with code {event.code}"
     elif not reason and isinstance(event, ContainerFailing) and event.needs:
         reason = f", because {event.needs} did not answer"

@@ -12,12 +12,10 @@ from swarmsim.trace.events import ContainerStarted, EndpointDropped
 from ..verdict import BoundExpectation, Explanation
 from .answer import counts_of, describe_timing, describe_wanted
 from .outage_texts import explain_outage
-from .state_texts import (
-    MAX_ENTRIES,
-    explain_election,
-    explain_shortfall,
-    last_entries,
-)
+from .state_texts import explain_change, explain_election, explain_shortfall
+
+#: The most elections that are explained.
+MAX_ELECTIONS = 2
 
 
 def explain_lost_requests(e: BoundExpectation, history: History) -> Explanation:
@@ -28,7 +26,7 @@ def explain_lost_requests(e: BoundExpectation, history: History) -> Explanation:
     headline = f"expected {describe_wanted(e)} to {name}, but {lost} of {sent} were lost"
     periods = [period for client in clients for period in client.lost]
     if not periods:
-        return Explanation(headline, (), tuple(last_entries(history, history.end)))
+        return Explanation(headline)
     longest = max(periods, key=lambda period: period.length)
     time = f"Requests were lost for {format_length(longest.length)} from {format_seconds(longest.since)}"
     time += f", and in {count_of(len(periods) - 1, 'shorter period')}." if len(periods) > 1 else "."
@@ -40,7 +38,7 @@ def explain_lost_requests(e: BoundExpectation, history: History) -> Explanation:
     outage = next(
         (outage for outage in outages if outage.since <= longest.until and longest.since < outage.until), None
     )
-    causes = explain_outage(history, name, outage, View.REACHABLE) if outage else last_entries(history, longest.until)
+    causes = explain_outage(history, name, outage, View.REACHABLE) if outage else []
     drops = (r for r in history.trace.of(EndpointDropped) if abs(r.at - longest.until) < MIN_UPTIME)
     drop = next((r for r in drops if service_of(r.event.name) == name), None)
     if outage and drop and outage.until > longest.until + MIN_UPTIME:  # the rest of the outage lost no requests
@@ -61,11 +59,13 @@ def explain_count(e: BoundExpectation, times: list[Micros], history: History) ->
     surplus = [] if maximum is None else times[maximum:]
     at = surplus[0] if surplus else min(e.until or FOREVER, history.end)
     if e.subject != "service":
-        elections = [time for time in times if time <= at][-MAX_ENTRIES:]
+        elections = [time for time in times if time <= at][-MAX_ELECTIONS:]
         causes = [" ".join(explain_election(history, time)) for time in elections]
-        return Explanation(headline, (), tuple(causes or last_entries(history, at)))
+        return Explanation(headline, (), tuple(causes))
     facts = (f"The first one too many was {_describe_event(e, history, at)}.",) if surplus else ()
-    causes = explain_shortfall(history, e.names[0], at - 1, View.AVAILABLE) or last_entries(history, at)
+    causes = explain_shortfall(history, e.names[0], at - 1, View.AVAILABLE)
+    if surplus and not causes:
+        causes = explain_change(history, e.names[0], at)
     return Explanation(headline, facts, tuple(causes))
 
 

@@ -23,6 +23,7 @@ from .cause_texts import MAX_TARGETS, describe_duplicates_at
 from .measure_texts import describe_level
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans, worst_value
 from .state_texts import (
+    explain_change,
     explain_desired,
     explain_election,
     explain_failed_task,
@@ -30,7 +31,6 @@ from .state_texts import (
     explain_leader,
     explain_shortfall,
     explain_update,
-    last_entries,
 )
 
 
@@ -81,15 +81,14 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
 
 
 def _choose_failure(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan], at: Micros, end: Micros) -> _Failure:
-    """Choose among the false spans from `at` on: the worst if the condition must hold throughout, or else the first."""
+    """Choose the first false span from `at` on, which is the one that decided the verdict."""
     false_spans = [span for span in spans if not span.is_met and (span.until is None or at < span.until)]
     assert false_spans, f"`{e.text}` failed at {at}, but its condition holds from then on"
+    first, *more = false_spans
     if e.within is None and not e.at_end:
-        worst, *more = _worst_first(e, q, false_spans, end)
-        period = Period(worst.since, min(worst.until or end, e.until or FOREVER))
-        value = worst_value(q, Period(worst.since, max(period.until, worst.since + 1)))
-        return _Failure(worst, period, worst.since, value, more)
-    first = false_spans[0]
+        period = Period(first.since, min(first.until or end, e.until or FOREVER))
+        value = worst_value(q, Period(first.since, max(period.until, first.since + 1)))
+        return _Failure(first, period, first.since, value, [s for s in more if s.since < (e.until or FOREVER)])
     at = max(at, first.since)
     return _Failure(first, Period(first.since, first.until or end), at, q.steps.at(at), [])
 
@@ -122,20 +121,6 @@ def _describe_period(e: BoundExpectation, failure: _Failure, end: Micros) -> str
     return text
 
 
-def _worst_first(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan], end: Micros) -> list[ConditionSpan]:
-    """Sort the false spans in the expectation's period by how far a count was off, and then by their length."""
-    stop = min(e.until or FOREVER, end + 1)
-
-    def badness(span: ConditionSpan) -> tuple[int, Micros]:
-        period = Period(span.since, min(span.until or FOREVER, stop))
-        if not isinstance(span.value, int) or not isinstance(e.expected, tuple):
-            return 0, period.length
-        value, (low, high) = worst_value(q, period), e.expected
-        return max(low - value, value - (value if high is None else high)), period.length
-
-    return sorted((span for span in spans if span.since < stop), key=badness, reverse=True)
-
-
 def _is_first_start(e: BoundExpectation, period: Period, history: History) -> bool:
     """Return whether the period is the undisturbed first start of a service whose containers have a `run` time."""
     if not period.since == e.from_ == history.entries.steady_at:
@@ -145,27 +130,36 @@ def _is_first_start(e: BoundExpectation, period: Period, history: History) -> bo
     return is_undisturbed and period.until < history.end and service.event is not None and service.event.ends_alone
 
 
+def explain_onset(q: Quantity, name: str, history: History, at: Micros) -> list[str]:
+    """Name the entry behind the change of a node or service since which the condition has been as it is at `at`.
+
+    If the condition has never changed, a value that is not a count is explained by its last change.
+    """
+    since = condition_spans(q, 0, at)[-1].since
+    if not since and q.includes is None and type(q.steps.at(at)) is not int:
+        since = max(start for start, _, _ in q.steps.spans(0, at + 1))
+    return explain_change(history, name, since) if since else []
+
+
 def _count_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     """Return the wording for a number of tasks or containers, of a service or on a node."""
     error = f" with the error `{e.error}`" if e.error else ""
     condition = f"{q.node or e.names[0]} to have {describe_wanted(e)}{error}"
 
-    def causes(since: Micros, at: Micros) -> list[str]:
+    def causes(_: Micros, at: Micros) -> list[str]:
         if q.node:
-            return [*last_entries(history, at, q.relation), *explain_leader(history, at)] or last_entries(history, at)
-        return explain_absence(e, history, at) or _explain_count(e, q, history, since, at)
+            return [*explain_onset(q, q.node, history, at), *explain_leader(history, at)]
+        return explain_absence(e, history) or _explain_count(e, q, history, at)
 
     return Wording(condition, lambda value: f"it had {value}", causes)
 
 
-def explain_absence(e: BoundExpectation, history: History, at: Micros) -> list[str]:
-    if e.names[0] in history.services.by_name:
-        return []
-    return [f"{e.names[0]} was never created.", *last_entries(history, at)]
+def explain_absence(e: BoundExpectation, history: History) -> list[str]:
+    return [] if e.names[0] in history.services.by_name else [f"{e.names[0]} was never created."]
 
 
-def _explain_count(e: BoundExpectation, q: Quantity, history: History, since: Micros, at: Micros) -> list[str]:
-    name, entries = e.names[0], last_entries(history, at, q.relation)
+def _explain_count(e: BoundExpectation, q: Quantity, history: History, at: Micros) -> list[str]:
+    name, entries = e.names[0], explain_onset(q, e.names[0], history, at)
     is_too_high = q.steps.at(at) > counts_of(e)[0]
     if not q.service:
         # Missing replicas explain too many tasks that are pending or have failed, but not too few.
@@ -176,7 +170,7 @@ def _explain_count(e: BoundExpectation, q: Quantity, history: History, since: Mi
     causes = [f"{capitalize_first(text)}." for text in describe_duplicates_at(history, name, at)[:1]]
     if causes and e.within is not None:
         causes.append("Old tasks count too, so to check that the replicas are restored, use `restored_within`.")
-    return [*last_entries(history, since, q.relation), *(causes or explain_desired(history, name, at))]
+    return [*entries, *(causes or explain_desired(history, name, at))]
 
 
 def _update_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
@@ -186,8 +180,8 @@ def _update_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordi
         return "there was no update" if value is None else f"it was `{q.format_value(value).replace('_', ' ')}`"
 
     def causes(_: Micros, at: Micros) -> list[str]:
-        sentences = explain_absence(e, history, at) or explain_shortfall(history, name, at, View.AVAILABLE)
-        return sentences or [*last_entries(history, at), *explain_failed_task(history, name, at)]
+        sentences = explain_absence(e, history) or explain_shortfall(history, name, at, View.AVAILABLE)
+        return sentences or [*explain_onset(q, name, history, at), *explain_failed_task(history, name, at)]
 
     condition = f"no update of {name}" if state == "none" else f"the update of {name} to reach the state `{state}`"
     return Wording(condition, describe, causes)
@@ -200,7 +194,7 @@ def _spec_field_wording(e: BoundExpectation, q: Quantity, history: History) -> W
     def causes(_: Micros, at: Micros) -> list[str]:
         if not q.node and (service_in(e, history).update.at(at) or 0) >= UpdateState.ROLLBACK_STARTED:
             return [f"The update of {e.names[0]} was rolled back.", *explain_failed_task(history, e.names[0], at)]
-        return last_entries(history, at, q.relation) or last_entries(history, at)
+        return explain_onset(q, q.node or e.names[0], history, at)
 
     return Wording(f"{e.names[0]} to have the {e.property} {q.format_value(e.expected)}", describe, causes)
 
@@ -210,7 +204,7 @@ def _node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> W
         return f"it was {q.format_value(value) if value is None else q.format_value(value).capitalize()}"
 
     def causes(since: Micros, at: Micros) -> list[str]:
-        entries = last_entries(history, at, q.relation)
+        entries = explain_onset(q, q.node, history, at)
         return [*entries, *explain_heartbeats(history, q.node, since), *explain_leader(history, at)]
 
     return Wording(f"{q.node} to be {e.expected.capitalize()}", describe, causes)
@@ -218,7 +212,7 @@ def _node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> W
 
 def _reachability_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def causes(_: Micros, at: Micros) -> list[str]:
-        sentences = explain_leader(history, at) or last_entries(history, at, q.relation)
+        sentences = explain_leader(history, at) or explain_onset(q, q.node, history, at)
         if q.steps.at(at) == "unreachable":
             sentences.append(f"At {format_seconds(at)}, {why_unreachable(history, history.nodes.by_name[q.node], at)}.")
         return sentences
@@ -230,12 +224,8 @@ def _node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wo
     def describe(value: str) -> str:
         return f"it was a {value}" if value in ("manager", "worker") else f"it was {value}"
 
-    def causes(since: Micros, at: Micros) -> list[str]:
-        views = history.node_views
-        entries = last_entries(history, since, q.relation) + last_entries(history, at, q.relation)
-        if e.property == "role":
-            entries = last_entries(history, at) + entries  # a fault can delay a change of role
-        sentences = list(dict.fromkeys(entries or last_entries(history, at)))
+    def causes(_: Micros, at: Micros) -> list[str]:
+        views, sentences = history.node_views, explain_onset(q, q.node, history, at)
         if e.property == "gossip" and q.steps.at(at) != OUTSIDE:
             beliefs = views.beliefs(q.node, at)
             for belief, names in group_by(beliefs, beliefs.__getitem__).items():
@@ -261,7 +251,7 @@ def _leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordi
         leader, sentences = history.nodes.leader.at(at), explain_leader(history, at)
         if leader and sentences:
             sentences.append(f"{leader} still acted as the leader, but could not commit.")
-        return sentences or explain_election(history, at) or last_entries(history, at, q.relation)
+        return sentences or explain_election(history, at)
 
     names = " or ".join(e.names)
     condition = {"any": "a leader", "none": "no leader"}.get(names, f"{names} to lead")

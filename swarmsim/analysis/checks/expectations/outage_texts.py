@@ -15,7 +15,7 @@ from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, entry
 from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.rollbacks import explain_useless_rollback
 from swarmsim.analysis.history.services import should_run
-from swarmsim.analysis.history.step_function import Period, clip_periods, joint_spans, period_at
+from swarmsim.analysis.history.step_function import FOREVER, Period, clip_periods, period_at
 from swarmsim.analysis.history.unsuitable import Unsuitability
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_size
@@ -26,11 +26,10 @@ from swarmsim.trace.events import (
     ContainerHealthChanged,
     ContainerNotKilled,
     RestartScheduled,
-    StepSent,
     TaskNotPlaced,
 )
 from swarmsim.trace.recorder import Recorded
-from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss, shorten_error
+from .cause_texts import because_of, begun_by, describe_blocker, describe_entries, describe_loss, shorten_error
 from .leader_texts import explain_quorum
 from .outage_summary import OutageSummary
 
@@ -39,25 +38,31 @@ MAX_PHASES = 3
 MIN_SHARE = 0.15
 #: From this many exits on, an outage is called a crash loop.
 MIN_EXITS = 3
-#: A command is named if the outage ends within this time after it.
-MAX_REMEDY_TIME = 30_000_000
 _STARTS = (Reason.SCHEDULING, Reason.PULLING, Reason.STARTING, Reason.NOT_HEALTHY)
 
 
-def explain_outage(history: History, service: str, period: Period, view: View, with_worst: bool = True) -> list[str]:
-    """Explain a period in which the service lacked replicas. It may be one outage, or a crash loop of many."""
+def explain_outage(
+    history: History, service: str, period: Period, view: View, with_worst: bool = True, failed_at: Micros = FOREVER
+) -> list[str]:
+    """Explain a period in which the service lacked replicas. It may be one outage, or a crash loop of many.
+
+    No entry is named that began after `failed_at`.
+    """
     causes = outage_causes(history, service, period, view)
+    causes = causes._replace(taken_by=begun_by(causes.taken_by, failed_at))
     loss = list(_explain_loss(history, service, period, causes))
-    later = _later_losses(history, service, period, view, causes.taken_by)
+    later = begun_by(_later_losses(history, service, period, view, causes.taken_by), failed_at)
     if later:
         loss.append(f"More were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}.")
     phases = _main_phases(causes, min(period.until, history.end) - period.since)
-    sentences = [" ".join(loss), *_explain_phases(history, service, period, phases, [*causes.taken_by, *later])]
+    phases = [phase._replace(entries=begun_by(phase.entries, failed_at)) for phase in phases]
+    named = [*causes.taken_by, *later]
+    sentences = [" ".join(loss), *_explain_phases(history, service, period, phases, named, failed_at)]
     needed = getattr(causes.loss.event.event, "needs", "") if causes.loss else ""
     if needed and all(phase.status.reason is not Reason.NEED_UNMET for phase in phases):
-        sentences += _explain_need(history, needed, period.since)
+        sentences += _explain_need(history, needed, period.since, failed_at)
     # The sentences above leave out phases and entries if there are many, but the main cause must not be missing.
-    main = _describe_main_cause(history, service, period)
+    main = _describe_main_cause(history, service, period, failed_at)
     if main not in " ".join(sentences):
         sentences.insert(1, f"The main cause of its time down was {main}.")
     sentences += explain_useless_rollback(history, service, period.until)
@@ -66,7 +71,7 @@ def explain_outage(history: History, service: str, period: Period, view: View, w
     return [sentence for sentence in sentences if sentence]
 
 
-def _describe_main_cause(history: History, service: str, period: Period) -> str:
+def _describe_main_cause(history: History, service: str, period: Period, failed_at: Micros) -> str:
     """Describe the entry to which `Result.outages` gives the time without any replica, or return ""."""
     within_run = Period(period.since, min(period.until, history.end))
     parts = causes_in(history, service, clip_periods(history.downtime[service].down_periods, within_run))
@@ -74,7 +79,7 @@ def _describe_main_cause(history: History, service: str, period: Period) -> str:
         return ""
     last_part, last_cause = parts[-1]
     entry = last_cause.entry if last_part.until == history.end else main_cause(parts).entry
-    return describe_entries([entry], in_full=True) if entry and entry.label else ""
+    return describe_entries([entry], in_full=True) if entry and entry.label and entry.at <= failed_at else ""
 
 
 def bare_durations(history: History, service: str, outage: ServiceOutage) -> Iterator[str]:
@@ -87,14 +92,13 @@ def bare_durations(history: History, service: str, outage: ServiceOutage) -> Ite
     yield OutageSummary.of(history, service, outage).sentence("available")
 
 
-def lowest_share(history: History, service: str, period: Period, view: View) -> float:
-    """Return the lowest share of its replicas that the service had in the period."""
-    counts = history.replicas.of(service).counts[view], history.services.by_name[service].desired
-    return min((count / desired for _, _, (count, desired) in joint_spans(*period, *counts) if desired), default=1)
-
-
 def _explain_phases(
-    history: History, service: str, period: Period, phases: list[Blocker], named: list[TimelineAction]
+    history: History,
+    service: str,
+    period: Period,
+    phases: list[Blocker],
+    named: list[TimelineAction],
+    failed_at: Micros,
 ) -> Iterator[str]:
     """Yield a text for each phase. None repeats an error, or an entry that has been `named`."""
     by_reason = {phase.status.reason: phase for phase in phases}
@@ -111,7 +115,10 @@ def _explain_phases(
             errors.append(detail)
         further = [entry for entry in phase.entries if entry not in named]
         named = [*named, *further]
-        yield " ".join(_explain_phase(history, service, period, phase, further))
+        sentences = list(_explain_phase(history, service, period, phase, further))
+        if reason is Reason.NEED_UNMET:
+            sentences += _explain_need(history, phase.status.event.event.needs, phase.at, failed_at)
+        yield " ".join(sentences)
     if waits is not None:
         yield f"Between the attempts, the restart delay took {format_length(waits.length)} in all."
 
@@ -179,22 +186,15 @@ def describe_worst(history: History, service: str, period: Period, view: View) -
         state = "reachable" if time_down + MIN_UPTIME > summary.at_lowest and time_down else "reachable from every node"
     sentence = summary.sentence(state)
     if len(outages) > 1:
-        return f"The times above are totals of {len(outages)} outages. {sentence}"
+        covered = f"from {format_seconds(outages[0].since)} to {format_seconds(outages[-1].until)}"
+        sentence = f"{sentence.removesuffix('.')}, in the outage that began at {format_seconds(worst.since)}."
+        return f"The times above are totals of the {len(outages)} outages {covered}. {sentence}"
     desired = history.services.by_name[service].desired
     if worst.is_over and desired.at(worst.until) < desired.at(worst.until - 1):
         if not history.services.by_name[service].stored.at(worst.until):
             return f"{sentence} The outage ended only because {service} was removed."
         return f"{sentence} The outage ended only because fewer replicas were desired."
-    return f"{sentence} {_describe_remedy(history, worst)}".rstrip()
-
-
-def _describe_remedy(history: History, outage: ServiceOutage) -> str:
-    """Name the last command during the outage, if the outage ended soon after it."""
-    since = max(outage.since, outage.until - MAX_REMEDY_TIME)
-    steps = [a for a in history.entries.actions if isinstance(a.event, StepSent) and since < a.at < outage.until]
-    if not outage.is_over or not steps or steps[-1].error:
-        return ""
-    return f"It ended {format_length(outage.until - steps[-1].at)} after {describe_entries(steps[-1:])}."
+    return sentence
 
 
 def _main_phases(causes: OutageCauses, length: Micros) -> list[Blocker]:
@@ -229,8 +229,6 @@ def _explain_phase(
         yield "Without a health check, Swarm takes it for ready."
     elif reason is Reason.NOT_RESTARTED and (task := history.tasks.by_id.get(phase.status.event.event.task)):
         yield from [f'The last task ended with "{shorten_error(task.last.error)}".'] if task.last.error else []
-    elif reason is Reason.NEED_UNMET:
-        yield from _explain_need(history, phase.status.event.event.needs, phase.at)
 
 
 def _has_health_check(history: History, task: str) -> bool:
@@ -294,8 +292,8 @@ def _format_amount(resource: str, amount: int) -> str:
     return f"{format_size(amount)} of memory" if resource == "memory" else f"{amount} of `{resource}`"
 
 
-def _explain_need(history: History, needed: str, at: Micros) -> Iterator[str]:
+def _explain_need(history: History, needed: str, at: Micros, failed_at: Micros) -> Iterator[str]:
     """Yield the main phase of the needed service's outage at that time, if it had one."""
     if outage := period_at(outage_periods(history, needed), at):
         for phase in outage_causes(history, needed, outage).blockers[:1]:
-            yield f"In {needed}, {describe_blocker(phase)}."
+            yield f"In {needed}, {describe_blocker(phase._replace(entries=begun_by(phase.entries, failed_at)))}."

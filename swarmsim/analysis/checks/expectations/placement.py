@@ -59,13 +59,13 @@ class PlacedContainers(LevelProperty):
 
 
 def _causes(e: BoundExpectation, q: Quantity, history: History, since: Micros, at: Micros) -> list[str]:
-    from .level_texts import explain_absence
-    from .state_texts import explain_desired, explain_shortfall, last_entries
+    from .level_texts import explain_absence, explain_onset
+    from .state_texts import explain_desired, explain_shortfall
 
-    if absence := explain_absence(e, history, at):
+    if absence := explain_absence(e, history):
         return absence
     outage = explain_shortfall(history, q.service, at, outage_view(e)) if _lacks_replica(e, history, at) else []
-    causes = outage or last_entries(history, since, q.relation) or last_entries(history, at, q.relation)
+    causes = outage or explain_onset(q, q.service, history, at)
     return [*causes, *explain_place(e, history, at)] or explain_desired(history, q.service, at)
 
 

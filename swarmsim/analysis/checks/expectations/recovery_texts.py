@@ -14,19 +14,16 @@ from ..verdict import BoundExpectation, Explanation
 from .answer import Answer
 from .cause_texts import describe_fault_end
 from .leader_texts import explain_leaderless
-from .outage_texts import describe_worst, explain_outage, lowest_share
+from .outage_texts import explain_outage
 from .recoveries import RecoveryPeriod, deadline_of, is_late_only_for_absent_nodes, loses_requests, view_of
-from .state_texts import (
-    last_entries,
-)
 
 
 def explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> Explanation:
-    """Explain the worst of the late recoveries, and count the others."""
+    """Explain the first of the late recoveries, and count the others."""
     assert answer.late, f"`{e.text}` failed without a late recovery"
-    worst, *others = sorted(answer.late, key=lambda late: (late.until != FOREVER, _rank(e, late, history)))
-    service, period = worst.service, Period(worst.since, worst.until)
-    facts = _describe_lateness(e, worst)
+    first, *others = answer.late
+    service, period = first.service, Period(first.since, first.until)
+    facts = _describe_lateness(e, first)
     if others:
         facts.append(_describe_others(others, history.end, with_names=bool(service) and not e.names))
     whole = period_at(outage_periods(history, service, view_of(e)), period.since) or period
@@ -36,16 +33,16 @@ def explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> E
         )
         period = Period(whole.since, period.until)
 
-    at = max(worst.since, deadline_of(worst, e))
+    at = max(first.since, deadline_of(first, e))
     if service:
-        causes = _causes(e, answer, service, period, history)
+        causes = _causes(e, service, period, answer.failed_at, history)
     else:
-        causes = explain_leaderless(history, period)
+        causes = explain_leaderless(history, period, answer.failed_at)
         if leader := history.nodes.leader.at(at):
             causes.append(f"At {format_seconds(at)}, {leader} still acted as the leader, but could not commit.")
     if not causes or _loses_only_requests(e, service, at, history):
         facts.append(f"At {format_seconds(at)}, all replicas ran, but requests through some nodes were lost.")
-    return Explanation(_headline(e, worst, history), tuple(facts), tuple(causes or last_entries(history, period.since)))
+    return Explanation(_headline(e, first, history), tuple(facts), tuple(causes))
 
 
 def _describe_lateness(e: BoundExpectation, late: RecoveryPeriod) -> list[str]:
@@ -65,18 +62,15 @@ def _describe_others(others: list[RecoveryPeriod], end: Micros, with_names: bool
     if with_names:
         outages += f" of {join_and(sorted(other.service for other in others), 5)}"
     longest = max(min(other.until, end) - other.since for other in others)
-    return f"{outages} took too long, up to {format_length(longest)}."
+    text = f"{outages} took too long, up to {format_length(longest)}."
+    if endless := next((other for other in others if other.until == FOREVER), None):
+        text += f" The one that began at {format_seconds(endless.since)} lasted to the end of the run."
+    return text
 
 
 def _loses_only_requests(e: BoundExpectation, service: str, at: Micros, history: History) -> bool:
     is_losing = view_of(e) is View.REACHABLE and loses_requests(service, at, history)
     return is_losing and not period_at(outage_periods(history, service, View.REACHABLE), at)
-
-
-def _rank(e: BoundExpectation, late: RecoveryPeriod, history: History) -> tuple[float, Micros]:
-    """Put the outages with the fewest replicas first, and of those the longest."""
-    period = Period(late.since, late.until)
-    return lowest_share(history, late.service, period, view_of(e)) if late.service else 0, -period.length
 
 
 def _headline(e: BoundExpectation, late: RecoveryPeriod, history: History) -> str:
@@ -94,14 +88,8 @@ def _headline(e: BoundExpectation, late: RecoveryPeriod, history: History) -> st
     return f"{text}; {'it took' if e.after is None else 'the outage lasted'} {length}"
 
 
-def _causes(e: BoundExpectation, answer: Answer, service: str, period: Period, history: History) -> list[str]:
-    view = view_of(e)
-    causes = explain_outage(history, service, period, view)
-    lowest = min(answer.late, key=lambda late: _rank(e, late, history))
-    lowest_period = Period(lowest.since, lowest.until)
-    if lowest_share(history, lowest.service, lowest_period, view) < lowest_share(history, service, period, view):
-        outage = f"The outage of {lowest.service} that began at {format_seconds(lowest.since)} was worse."
-        causes[-1:] = [f"{outage} {describe_worst(history, lowest.service, lowest_period, view)}"]
+def _causes(e: BoundExpectation, service: str, period: Period, failed_at: Micros, history: History) -> list[str]:
+    causes = explain_outage(history, service, period, view_of(e), failed_at=failed_at)
     if e.names and is_late_only_for_absent_nodes(e, service, history):
         causes += _advise_on_absent_nodes(e, service, period, history)
     return causes

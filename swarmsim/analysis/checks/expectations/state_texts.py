@@ -1,29 +1,25 @@
-"""Explains in whole sentences why a service, a node or the leader was in some state at a given time."""
+"""Explains in whole sentences why a service, a node or the leader was in some state at a given time.
+
+An entry is named only if the trace links it to that state, and never if it began after that time.
+"""
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
+from operator import attrgetter
+
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
-from swarmsim.analysis.history.entries import TimelineAction
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, period_at
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.states import NodeState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_run_time, format_seconds
-from swarmsim.trace.events import (
-    HeartbeatExpired,
-    RestartRefused,
-    StepSent,
-    TaskNotPlaced,
-)
-from .. import related
+from swarmsim.trace.events import HeartbeatExpired, RestartRefused, TaskNotPlaced
 from .cause_texts import describe_entry, shorten_error
 from .leader_texts import explain_leaderless
 from .outage_texts import explain_outage, explain_shortage
-
-#: The most timeline entries that are named as possible causes, and how long after its end an entry may still be one.
-MAX_ENTRIES, MAX_ENTRY_AGE = 2, 60_000_000
 
 
 def explain_shortfall(history: History, service: str, at: Micros, view: View) -> list[str]:
@@ -38,7 +34,7 @@ def explain_shortfall(history: History, service: str, at: Micros, view: View) ->
         complete = [Period(since, until) for since, until, (count, desired) in spans if count >= desired]
         since = max((span.until for span in complete if span.until <= at), default=0)
         period = Period(since, min((span.since for span in complete if span.since > at), default=FOREVER))
-    return [] if period is None else explain_outage(history, service, period, view)
+    return [] if period is None else explain_outage(history, service, period, view, failed_at=at)
 
 
 def explain_desired(history: History, name: str, at: Micros) -> list[str]:
@@ -78,7 +74,7 @@ def explain_failed_task(history: History, service: str, at: Micros) -> list[str]
 
 def explain_leader(history: History, at: Micros) -> list[str]:
     period = period_at(history.without_leader, at)
-    return [] if period is None else explain_leaderless(history, period)
+    return [] if period is None else explain_leaderless(history, period, at)
 
 
 def explain_election(history: History, at: Micros) -> list[str]:
@@ -89,8 +85,9 @@ def explain_election(history: History, at: Micros) -> list[str]:
     # The leader that is replaced may have been able to commit again for a moment.
     periods = [period for period in history.without_leader if period.since < elected < period.until + MIN_UPTIME]
     longest = max(periods, key=lambda period: period.length, default=None)
-    causes = explain_leaderless(history, longest)[:1] if longest else last_entries(history, elected)
-    return [*causes, f"{history.nodes.leader.at(elected) or 'A manager'} was elected at {format_seconds(elected)}."]
+    leader = history.nodes.leader.at(elected)
+    causes = explain_leaderless(history, longest, at)[:1] if longest else explain_change(history, leader, elected)
+    return [*causes, f"{leader or 'A manager'} was elected at {format_seconds(elected)}."]
 
 
 def explain_heartbeats(history: History, node: str, since: Micros) -> list[str]:
@@ -109,24 +106,13 @@ def explain_heartbeats(history: History, node: str, since: Micros) -> list[str]:
     return [f"{text} One is due every {format_run_time(history.heartbeat.at(expiry.at))}."]
 
 
-def last_entries(history: History, at: Micros, relation: related.Relation | None = None) -> list[str]:
-    """Name the entries that may explain a state, for when the trace leads to no particular cause.
-
-    That is the last one that has the `relation` to it, or without a relation the last ones that are active or recent.
-    """
-    if relation is not None:
-        disturbance = related.last_related(history, relation, -1, at)
-        return [] if disturbance is None else [_describe_action(disturbance.action)]
-    recent = Period(at - MAX_ENTRY_AGE, at + 1)
-    actions = [action for action in history.entries.actions if action.is_active_in(recent)]
-    return [_describe_action(action) for action in actions[-MAX_ENTRIES:]]
-
-
-def _describe_action(action: TimelineAction) -> str:
-    name, time = describe_entry(action, in_full=True), format_seconds(action.at)
-    if action.error:
-        ended = format_seconds(action.ended_at or action.at)
-        return f"{name} was refused at {ended}" + ("." if ended == time else f", after trying since {time}.")
-    if isinstance(action.event, StepSent):
-        return f"{name} was sent at {time}."
-    return f"{name} began at {time}."
+def explain_change(history: History, name: str, at: Micros) -> list[str]:
+    """Name the entry to which the recorded causes lead from what happened to a node or service at exactly that time."""
+    events = history.trace.events
+    first, last = (search(events, at, key=attrgetter("at")) for search in (bisect_left, bisect_right))
+    for recorded in reversed(events[first:last]):
+        if name and name in (getattr(recorded.event, key, "") for key in ("node", "peer", "service")):
+            entry = history.entry_behind(recorded.seq)
+            if entry is not None and (entry.label or entry.at):  # creating the first services is not an entry
+                return [f"The change at {format_seconds(at)} was due to {describe_entry(entry, in_full=True)}."]
+    return []

@@ -300,7 +300,7 @@ class NoteCollector:
         event: ev.ServiceChanged = recorded.event
         is_outcome = event.update not in (None, UpdateState.UPDATING)
         if is_outcome and event.update != self._updates.get(event.service):
-            self.add_note(recorded, kinds.UpdateChanged(event), event.service)
+            self.add_note(recorded, kinds.UpdateChanged(event), f"{event.service} {event.update}")
         self._updates[event.service] = event.update
 
     def _on_task_changed(self, recorded: Recorded) -> None:
