@@ -1,8 +1,13 @@
 """Reads the record in `replicas` to say which replicas are missing at a time, and how an outage's time was spent.
 
-Time is charged to whatever blocks the next step. While no leader can commit, a replica that waits for the managers is
-waiting for a leader. So is one on a node that is off, cut off or frozen, if a leader could move it to another node. Its
-status still names the state of its node.
+Each period is charged to the obstacle whose end let the recovery go on, which often shows only later:
+
+- A replica on a node that is off, cut off or frozen waits for the managers to notice that only if they then move it.
+  It waits for the node if that returns first, or if no other node takes the replica.
+- While no leader can commit, a replica that needs the managers for its next step is waiting for a leader. One that has
+  no other node to go to is not, unless it needs a restart and its node is a worker that returns before the leader.
+- If the end of a partition brings the old container back, the start of its replacement made no difference.
+- An image is pulled during the restart delay and the wait for the old task. Whichever ends last gets the time.
 """
 
 from __future__ import annotations
@@ -10,29 +15,44 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from itertools import accumulate, pairwise
+from itertools import accumulate, islice, pairwise
 from typing import NamedTuple
 
 from swarmsim.api.grouping import group_pairs
+from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, NodeFailedTask, TaskChanged
 from swarmsim.trace.routes import Obstacle
 from . import History
 from .downtime import MIN_UPTIME, ServiceOutage
-from .reasons import Reason, Status, View
+from .node_faults import NodeFaults
+from .reasons import ON_A_LOST_NODE, Reason, Status, View
 from .services import should_run
 from .step_function import FOREVER, Period, StepFunction, merge_periods, period_at, subtract_periods
 
 #: The maximum number of reasons in a one-line description.
 MAX_REASONS = 3
+#: An outage with more parts than this has only one for each reason.
+MAX_PHASES = 10
+#: A shorter wait, which a report would round to 0.0 s, neither begins a part nor interrupts one.
+MIN_STRETCH: Micros = 50_000
+#: The number of a replica's statuses within which its return is looked for. This limits the work in a crash loop.
+MAX_LOOKAHEAD = 20
 _NEED_A_LEADER = (
     Reason.EXITED, Reason.NO_TASK, Reason.SCHEDULING, Reason.NO_ADDRESS, Reason.PENDING, Reason.RESTART_DELAY,
     Reason.FAILED_START, Reason.OLD_TASK, Reason.FAILED, Reason.REJECTED, Reason.NODE_DOWN,
 )  # fmt: skip
-ON_A_LOST_NODE = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
+#: The states in which a replica's new task may be held back, while its node already pulls the image.
+_HELD_BACK = (Reason.RESTART_DELAY, Reason.OLD_TASK, Reason.EXITED, *ON_A_LOST_NODE)
+_NOTICING = {
+    Reason.NODE_OFF: "noticing that {node} was off",
+    Reason.CUT_OFF: "noticing that a node was cut off",
+    Reason.FROZEN: "noticing that a node was frozen",
+}
 
+Statuses = StepFunction[Status | None]
 #: A period in which a replica was missing, and that replica's status over time.
-Gap = tuple[Period, StepFunction[Status | None]]
+Gap = tuple[Period, Statuses]
 
 
 class MissingReplicas(NamedTuple):
@@ -111,26 +131,48 @@ def final_statuses(history: History, name: str) -> list[Status]:
 
 
 def outage_phases(history: History, name: str, outage: ServiceOutage) -> list[Phase]:
-    """Return the total time for each reason, in the order of their first occurrence. They add up to the outage."""
-    phases: dict[str, Phase] = {}
-    may_move = history.services.by_name[name].mode != "global"
-    for period, status in outage_statuses(history, name, Period(outage.since, outage.until)):
-        label, phrase = status.phase, status.with_names(status.reason.phrase)
-        # A leader replaces the task of a lost node as soon as it notices the loss.
-        if may_move and not _lacks_leader(history, period.since):
-            if status.reason is Reason.NODE_OFF:
-                label, phrase = "detection", f"noticing that {status.event.event.node} was off"
-            elif status.reason is Reason.CUT_OFF:
-                phrase = "noticing that a node was cut off"
-        phase = phases.get(label) or Phase(label, status.reason, 0, phrase)
-        if phrase != phase.phrase:
-            phrase = "noticing the failures" if label == "detection" else status.reason.phrase
-        phases[label] = phase._replace(length=phase.length + period.length, phrase=phrase)
-    return list(phases.values())
+    """Return the parts of the outage in the order in which they began. They add up to the outage.
+
+    A reason that recurs, as in a crash loop or an update, is one part. But if a node or the leader is lost during the
+    recovery, the parts that follow are listed anew.
+    """
+    rounds: list[list[Phase]] = [[]]
+    for phase in _stretches(history, name, outage):
+        if phase.reason in (*ON_A_LOST_NODE, Reason.NO_LEADER) and phase.length >= MIN_UPTIME:
+            rounds.append([])
+        rounds[-1].append(phase)
+    phases = [phase for stretches in rounds for phase in _totals(stretches)]
+    return phases if sum(phase.length >= MIN_UPTIME for phase in phases) <= MAX_PHASES else _totals(phases)
 
 
 def main_phase(history: History, name: str, outage: ServiceOutage) -> Phase | None:
-    return max(outage_phases(history, name, outage), key=lambda phase: phase.length, default=None)
+    return max(_totals(_stretches(history, name, outage)), key=lambda phase: phase.length, default=None)
+
+
+def _stretches(history: History, name: str, outage: ServiceOutage) -> list[Phase]:
+    """Return a phase for each uninterrupted wait. An interruption of a few milliseconds counts as part of the wait."""
+    phases: list[Phase] = []
+    for period, status in outage_statuses(history, name, Period(outage.since, outage.until)):
+        phase = Phase(status.phase, status.reason, period.length, status.with_names(status.reason.phrase))
+        if status.is_unnoticed:
+            label = "detection" if status.reason is Reason.NODE_OFF else phase.name
+            phase = phase._replace(name=label, phrase=_NOTICING[status.reason].format(node=status.node))
+        if phases and (phase.phrase == phases[-1].phrase or phase.length < MIN_STRETCH):
+            phase = phases[-1]._replace(length=phases[-1].length + phase.length)
+            phases.pop()
+        phases.append(phase)
+    return phases
+
+
+def _totals(phases: list[Phase]) -> list[Phase]:
+    """Add up the phases that have the same name."""
+    totals = []
+    for name, same in group_pairs((phase.name, phase) for phase in phases).items():
+        total = same[0]._replace(length=sum(phase.length for phase in same))
+        if any(phase.phrase != total.phrase for phase in same):
+            total = total._replace(phrase="noticing the failures" if name == "detection" else total.reason.phrase)
+        totals.append(total)
+    return totals
 
 
 def main_obstacle(history: History, name: str, periods: Sequence[Period]) -> str:
@@ -173,9 +215,8 @@ def outage_statuses(
                 until, followed = period.until, statuses
         if until == at:  # no replica with a task is missing
             until = gaps[-1][0].since if gaps else outage.until
-        for since, to, status in followed.spans(at, until):
-            assert status is not None, f"{name} misses a replica at {since} without a reason"
-            yield from _split(history, name, Period(since, to), status, view)
+        for since, to, _ in followed.spans(at, until):
+            yield from _split(history, name, Period(since, to), followed, view)
         at = until
 
 
@@ -188,7 +229,7 @@ def down_statuses(history: History, name: str, down: Period) -> Iterator[tuple[P
                 if status is None:  # this replica was not desired yet
                     yield from outage_statuses(history, name, Period(since, until))
                 else:
-                    yield from _split(history, name, Period(since, until), status, View.AVAILABLE)
+                    yield from _split(history, name, Period(since, until), replica.status, View.AVAILABLE)
             return
     yield from outage_statuses(history, name, down)
 
@@ -204,31 +245,90 @@ def _gaps(history: History, name: str, view: View) -> tuple[list[Gap], list[Micr
     return gaps, list(accumulate((period.until for period, _ in gaps), max))
 
 
-def _split(history: History, name: str, period: Period, status: Status, view: View) -> Iterator[tuple[Period, Status]]:
-    """Split the period where the leader comes or goes, or where all replicas are back for less than a second."""
+def _split(
+    history: History, name: str, period: Period, statuses: Statuses, view: View
+) -> Iterator[tuple[Period, Status]]:
+    """Split a period with one status where its obstacle may change, or where all replicas are back for a moment."""
     count, service = history.replicas.of(name).counts[view], history.services.by_name[name]
+    status = statuses.at(period.since)
+    assert status is not None, f"{name} misses a replica at {period.since} without a reason"
     edges = {at for with_leader in subtract_periods([period], history.without_leader) for at in with_leader}
     if period.since < (failed_at := _start_failed_at(history, status)) < period.until:
         edges.add(failed_at)
-    may_move = status.reason in ON_A_LOST_NODE and service.mode != "global" and bool(history.without_leader)
-    for steps in (count, service.desired):
+    for steps in (count, service.desired, history.hosts_on):
         edges.update(at for at, _, _ in steps.spans(*period))
-    if may_move:
-        edges.update(at for at, _, _ in history.hosts_on.spans(*period))
     for since, until in pairwise(sorted({*edges, period.until})):
         if count.at(since) >= service.desired.at(since):
             actual = Status(Reason.SERVING, status.event)
-        elif may_move and _lacks_leader(history, since) and _has_other_host(history, status, since):
-            actual = Status(Reason.NO_LEADER, status.event)
         else:
-            actual = _in_context(history, status, since)
+            actual = _obstacle(history, name, statuses, status, since)
         yield Period(since, until), actual
 
 
-def _has_other_host(history: History, status: Status, at: Micros) -> bool:
-    """Return whether a host is on, other than that of the replica with this status."""
-    own = 0 if status.reason is Reason.NODE_OFF else 1
-    return history.hosts_on.at(at) > own
+def _obstacle(history: History, name: str, statuses: Statuses, status: Status, at: Micros) -> Status:
+    """Apply the rules in the module's docstring to a replica that has this status at that time."""
+    if status.reason is Reason.PENDING:
+        is_stuck = _lacks_leader(history, at) and not history.derived(NodeFaults).has_node(name, at)
+        return status if is_stuck else _in_context(history, status, at)
+    later = [(since, each) for since, _, each in islice(statuses.spans(at, FOREVER), 1, MAX_LOOKAHEAD) if each]
+    if status.reason not in ON_A_LOST_NODE and (partition := _partition_that_ends_it(history, later, at)):
+        return partition
+    if status.reason in _HELD_BACK and (pull := _longer_pull(history, name, later, at)):
+        return pull if pull.event.at <= at else Status(Reason.PULLING, status.event)
+    if status.reason in ON_A_LOST_NODE:
+        return _obstacle_on_lost_node(history, name, statuses, status, at)
+    return _in_context(history, status, at)
+
+
+def _partition_that_ends_it(history: History, later: list[tuple[Micros, Status]], at: Micros) -> Status | None:
+    """Return the status for a partition that has begun, and whose end makes the replica available again."""
+    for since, status in later:
+        if status.reason in View.AVAILABLE.value:
+            partition = history.partitions.at(since - 1).cut_off.get(status.node)
+            event = history.trace[partition.seq] if partition else None
+            return Status(Reason.CUT_OFF, event, node=status.node) if event and event.at <= at else None
+    return None
+
+
+def _longer_pull(history: History, name: str, later: list[tuple[Micros, Status]], at: Micros) -> Status | None:
+    """Return the status of a pull that is not over when the task that is held back at that time is released."""
+    since, status = next((step for step in later if step[1].reason not in _HELD_BACK), (at, None))
+    if status is None or status.reason not in (Reason.PULLING, Reason.NO_REGISTRY):
+        return None
+    tasks = (
+        history.tasks.by_id[task.id] for task in history.replicas.of(name).tasks if task.status.at(since) == status
+    )
+    versions = (task.at(since - 1) for task in tasks if task.created_at <= at)
+    return status if any(version and version.now is TaskState.PREPARING for version in versions) else None
+
+
+def _obstacle_on_lost_node(history: History, name: str, statuses: Statuses, status: Status, at: Micros) -> Status:
+    node, leaderless = history.nodes.by_name[status.node], period_at(history.without_leader, at)
+    _, ends_at, _ = next(statuses.spans(at, FOREVER))
+    may_move = history.services.by_name[name].mode != "global" and _is_moved(history, statuses, node.name, at)
+    is_unnoticed = bool(may_move) and node.state.at(at) is not NodeState.DOWN
+    if may_move is None:
+        may_move = history.derived(NodeFaults).has_node(name, at, other_than=node.name)
+        is_unnoticed = may_move and ends_at == FOREVER and node.name != history.nodes.leader.at(at)
+    needs_restart = status.reason is Reason.NODE_OFF and not node.has_manager_status.at(at)
+    if leaderless and (may_move or (needs_restart and ends_at < leaderless.until)):
+        return Status(Reason.NO_LEADER, status.event)
+    return status._replace(is_unnoticed=is_unnoticed)
+
+
+def _is_moved(history: History, statuses: Statuses, node: str, at: Micros) -> bool | None:
+    """Return whether another node takes the replica, or None if its node returns or the run ends before it is DOWN."""
+    states = history.nodes.by_name[node].state.spans(at, FOREVER)
+    down_at = next((since for since, _, state in states if state in (NodeState.DOWN, None)), FOREVER)
+    before = statuses.at(max(at, down_at - 1))
+    if down_at == FOREVER or before is None or before.node != node or before.reason not in ON_A_LOST_NODE:
+        return None
+    for _, _, later in statuses.spans(down_at, FOREVER):
+        if later is None or (later.node and later.node != node):
+            break
+        if later.reason in (Reason.PENDING, *View.AVAILABLE.value):
+            return False
+    return True
 
 
 def _in_context(history: History, status: Status, at: Micros) -> Status:

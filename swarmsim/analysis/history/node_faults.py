@@ -52,13 +52,13 @@ class NodeFaults:
         """Return the start of the period, and each time in it at which a fault starts or ends, or a node changes."""
         return [at for at, _, _ in joint_spans(*period, self._active, self._history.hosts_on, self._node_writes)]
 
-    def has_node(self, service: str, at: Micros) -> bool:
+    def has_node(self, service: str, at: Micros, other_than: str = "") -> bool:
         """Return whether a node that the service may use is working, whatever the managers have noticed."""
         nodes, cut_off = self._history.nodes.by_name, self._history.reachability.partitions.at(at).cut_off
         for name, steps in self._nodes_of(service, at).items():
             node, state = nodes[name], steps.at(at)
             is_suitable = state is None or (state.state in _AWAY and node.availability.at(at) is Availability.ACTIVE)
-            if is_suitable and node.on.at(at) and node.state.at(at) is not None and name not in cut_off:
+            if is_suitable and node.on.at(at) and node.state.at(at) is not None and name not in (*cut_off, other_than):
                 return True
         return False
 

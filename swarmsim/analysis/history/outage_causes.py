@@ -22,12 +22,12 @@ from .crash_loops import has_reached_run_time
 from .downtime import MIN_UPTIME, first_loss
 from .entries import TimelineAction
 from .leaderless import faults_behind
-from .missing import ON_A_LOST_NODE, outage_statuses, shortfall
+from .missing import outage_statuses, shortfall
 from .node_faults import NodeFaults, faults_between_node_and_leader
-from .reasons import Reason, Status, View
+from .reasons import ON_A_LOST_NODE, Reason, Status, View
 from .replicas import Loss
 from .starts import MAX_DISPATCH_TIME
-from .step_function import Period, period_at
+from .step_function import Period
 from .unsuitable import UnsuitableNode, unsuitable_nodes
 
 _LASTING = (
@@ -213,8 +213,8 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
     if unsuitable or status.reason in (*ON_A_LOST_NODE, Reason.NODE_DOWN):
         entries = [*entries, *_faults_that_leave_no_node(history, name, parts)]
     # A replacement may be placed on another lost node, and wait there even after that is marked DOWN.
-    middles = ((each, part.since + part.length // 2) for part, each in parts if part.length >= min(length, MIN_UPTIME))
-    unnoticed = tuple(_unnoticed_node(history, name, each, middle) for each, middle in middles)
+    longer = (each for part, each in parts if part.length >= min(length, MIN_UPTIME))
+    unnoticed = tuple(each.node if each.is_unnoticed else "" for each in longer)
     return Blocker(
         status=status,
         length=length,
@@ -235,17 +235,6 @@ def _faults_that_leave_no_node(
         for at in faults.change_times(part):
             if status.reason is Reason.PENDING or not faults.has_node(name, at):
                 yield faults.on_nodes_of(name, at)
-
-
-def _unnoticed_node(history: History, name: str, status: Status, at: Micros) -> str:
-    if status.reason not in ON_A_LOST_NODE or period_at(history.without_leader, at):
-        return ""
-    if history.services.by_name[name].mode == "global":
-        return ""  # its replica waits for the node, whether or not the managers have noticed
-    tasks = (task for task in history.replicas.of(name).tasks if task.status.at(at) == status)
-    names = (task.stored.node for task in tasks if task.stored is not None)
-    nodes = (history.nodes.by_name[name] for name in names if name in history.nodes.by_name)
-    return next((node.name for node in nodes if node.state.at(at) is not NodeState.DOWN), "")
 
 
 def _faults_that_slow_the_leader(history: History, at: Micros) -> Iterator[TimelineAction]:

@@ -69,6 +69,9 @@ class Reason(Enum):
         self.phrase = phrase or text
 
 
+ON_A_LOST_NODE = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
+
+
 class View(Enum):
     """The ways to count a service's tasks. Each value has the reasons that count."""
 
@@ -84,6 +87,8 @@ class Status(NamedTuple):
     event: Recorded
     detail: str = ""
     obstacle: Obstacle | None = None  # for a missing route
+    node: str = ""  # the node on which the replica answers, or the one that is off, cut off or frozen
+    is_unnoticed: bool = False  # in a part of an outage: the recovery waits for the managers to mark `node` DOWN
 
     @property
     def text(self) -> str:

@@ -13,7 +13,10 @@ its successor is overdue. That is the case if the successor's container does not
 longest time for the pull, the start and the first health check, and one more second.
 
 A replica is a slot, or a node of a global service. Its status is that of its best available task, or else that of its
-newest task that should run. A service's available and reachable replicas are counted one by one, so a second container
+newest task that should run. If that waits for an old task whose node is lost or whose container has died, the old task
+gives the status, because nothing is being stopped.
+
+A service's available and reachable replicas are counted one by one, so a second container
 of one replica does not make up for another replica. Nor does a container in a slot that was scaled down, or on a node
 that a global service no longer needs (see `needed_nodes`), unless the service needs no node at all. When a node
 comes back from DOWN, or is needed again while it is DOWN, its replica of a global service counts as lost again.
@@ -30,7 +33,7 @@ from swarmsim.api.states import Availability, Component, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
-from .reasons import Reason, Status, TaskRecord, View, why_no_answer
+from .reasons import ON_A_LOST_NODE, Reason, Status, TaskRecord, View, why_no_answer
 from .routes import ClientRoutes, Destination
 from .services import CountChange, should_run
 from .step_function import FOREVER, StepFunction
@@ -72,6 +75,7 @@ class Replica:
         self.available: dict[str, Status] = {}  # by task
         self.desired: dict[str, TaskRecord] = {}  # the tasks that should run, oldest first
         self.newest: TaskRecord | None = None
+        self.outgoing: TaskRecord | None = None  # the task that was last told to stop, until it has ended in the store
         self.best: TaskRecord | None = None  # the available task that last gave the replica its status
         self.node_change: Recorded | None = None  # for a global service: the last write of its node
         self.finished: TaskRecord | None = None
@@ -222,16 +226,16 @@ class Replicas:
 
     def _cut_off_status(self, node: str) -> Status | None:
         partition = self._clients.routes.partitions.now.cut_off.get(node)
-        return None if partition is None else Status(Reason.CUT_OFF, self._history.trace[partition.seq])
+        return None if partition is None else Status(Reason.CUT_OFF, self._history.trace[partition.seq], node=node)
 
     def _node_status(self, node: str) -> Status | None:
         """Return the status of a node that is off, cut off or frozen."""
         off = self._history.nodes.off
         if node in off.by_node and (period := off.at(node, self._at)):
-            return Status(Reason.NODE_OFF, period.crash)
+            return Status(Reason.NODE_OFF, period.crash, node=node)
         status = self._cut_off_status(node)
         if status is None and (freezes := self._faults.get((node, "freeze"))):
-            return Status(Reason.FROZEN, min(freezes.values()))
+            return Status(Reason.FROZEN, min(freezes.values()), node=node)
         return status
 
     def _answers(self, task: TaskRecord) -> bool:
@@ -247,9 +251,9 @@ class Replicas:
     def _route_status(self, task: TaskRecord) -> Status:
         missing = self._clients.missing_route(task.id, task.node, self.is_direct(task))
         if missing is None:
-            return Status(Reason.SERVING, task.latest[ev.ContainerStarted])
+            return Status(Reason.SERVING, task.latest[ev.ContainerStarted], node=task.node)
         reason, route = Reason.SOME_ROUTES if missing.is_partial else Reason.NO_ROUTE, missing.route
-        return Status(reason, self._history.trace[route.seq], route.reason, route.obstacle)
+        return Status(reason, self._history.trace[route.seq], route.reason, route.obstacle, task.node)
 
     def _set(self, task: TaskRecord, status: Status | None, at: Micros) -> None:
         """Record the task's status. Its replica is updated after all tasks of this microsecond."""
@@ -271,7 +275,7 @@ class Replicas:
         elif task.service in self._unrouted:
             self._unrouted[task.service].pop(task.id, None)
         awaits_its_node = replica.newest is task and task.service in self._global
-        if not task.is_running and not should_run(task.stored) and not awaits_its_node:
+        if not task.is_running and not should_run(task.stored) and not awaits_its_node and replica.outgoing is not task:
             self._on_node.get(task.node, {}).pop(task.id, None)
         self._changed_replicas[replica] = task.latest.get(ev.TaskChanged) or task.latest[ev.ContainerStarted]
 
@@ -361,6 +365,9 @@ class Replicas:
         if task is None or task.stored is None or task.status.now is None:
             return None
         status = task.status.now
+        old = replica.outgoing.status.now if replica.outgoing else None
+        if status.reason is Reason.OLD_TASK and old and old.reason in (*ON_A_LOST_NODE, Reason.EXITED):
+            return old
         if replica.desired or replica.service not in self._global or status.reason is Reason.NOT_RESTARTED:
             return status
         node_change = replica.node_change
@@ -476,8 +483,10 @@ class Replicas:
                 replica.finished = task
         if should_run(e):
             replica.desired[task.id] = task
-        else:
-            replica.desired.pop(task.id, None)
+        elif replica.desired.pop(task.id, None) and e.node:
+            replica.outgoing = task
+        if replica.outgoing is task and (e.now > TaskState.RUNNING or e.action == "REMOVE"):
+            replica.outgoing = None
         if replica.newest is task and _is_scaled_down(e):
             self._end_finished(replica)
         if e.node and not task.node:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from math import ceil
 
-from swarmsim.api.specs import ContainerSpec
+from swarmsim.api.health import DEFAULT_START_INTERVAL
+from swarmsim.api.specs import ContainerSpec, HealthConfig
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.text import format_length, format_run_time
 from swarmsim.trace.events import ContainerBoots
@@ -42,11 +44,11 @@ def round_phases(phases: list[tuple[str, Micros]], total: Micros) -> list[tuple[
         unit, total_units = 100_000, round(round(total / 1e6, 1) * 10)
     else:
         unit, total_units = 1_000_000, total // 1_000_000
-    units = {name: length // unit for name, length in phases}
-    by_remainder = sorted(phases, key=lambda part: -(part[1] % unit))
-    for name, _ in by_remainder[: max(0, total_units - sum(units.values()))]:
-        units[name] += 1
-    return [(name, count * unit) for name, count in units.items() if count]
+    units = [length // unit for _, length in phases]
+    by_remainder = sorted(range(len(phases)), key=lambda index: -(phases[index][1] % unit))
+    for index in by_remainder[: max(0, total_units - sum(units))]:
+        units[index] += 1
+    return [(name, count * unit) for (name, _), count in zip(phases, units, strict=True) if count]
 
 
 def slowest_growth(history: History, name: str) -> ServiceOutage | None:
@@ -73,12 +75,23 @@ def explain_probe_wait(history: History, name: str, specs: Mapping[str, Containe
             if status.reason is not Reason.NOT_HEALTHY or event.health != "starting" or event.task not in specs:
                 continue
             spec, latest = specs[event.task], history.replicas.tasks[event.task].latest
-            interval = spec.healthcheck.interval if spec.healthcheck else None
+            key, interval = _last_probe_interval(spec.healthcheck, period.until - status.event.at)
             ready = latest[ContainerBoots].event.takes if ContainerBoots in latest else 0
             if spec.behaviour.health:
                 ready = max(ready, spec.behaviour.health[1])
             if interval and MIN_PROBE_WAIT <= period.until - status.event.at - ready <= interval:
                 when = f"after {format_run_time(ready)}" if ready else "at once"
-                cause = f"waited for the next health probe, because of `interval: {format_duration(interval)}`"
+                cause = f"waited for the next health probe, because of `{key}: {format_duration(interval)}`"
                 return [f"The container of {event.name} was ready {when}, and {cause}."]
     return []
+
+
+def _last_probe_interval(check: HealthConfig | None, probed_after: Micros) -> tuple[str, Micros | None]:
+    """Return the key and the value that timed a starting container's probe (moby daemon/health.go `monitor`)."""
+    if check is None:
+        return "interval", None
+    # A probe follows after `start_interval` if the one before it was within the start period.
+    step = check.start_interval or DEFAULT_START_INTERVAL
+    if probed_after <= ceil((check.start_period or 0) / step) * step:
+        return "start_interval", check.start_interval
+    return "interval", check.interval
