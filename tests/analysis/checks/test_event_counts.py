@@ -18,7 +18,6 @@ from tests.support.entries import fault_started
 
 REQUESTS = "{at: 2s, request: web, rate: 1/s}"
 NO_LOSS = "service: web, lost: 0"
-PAUSE = "`pause w2` was sent at 5.0 s."
 
 
 def test_a_count_leaves_out_an_event_at_until() -> None:
@@ -33,12 +32,15 @@ def test_only_a_count_without_until_includes_the_last_instant(period: str, seen:
 
 
 def test_the_first_surplus_container_of_the_service_is_named() -> None:
-    story = WebStory().at(5).step("pause", "w2").at(10).service("db").running("d1", service="db")
+    story = WebStory().at(5).step("update").at(10).service("db").running("d1", service="db")
     story.service(replicas=2).running("t2", "w2", slot=2)
 
     failure = failure_of(story, "service: web, started: 1")
 
-    assert failure.sentences == ("The first one too many was web.2 on w2, at 10.0 s.", PAUSE)
+    assert failure.sentences == (
+        "The first one too many was web.2 on w2, at 10.0 s.",
+        "The change at 10.0 s was due to `update web`.",
+    )
 
 
 def election() -> Story:
@@ -57,9 +59,9 @@ def test_a_period_without_elections_is_described_by_its_leader(period: str, seen
     assert verdict_on(election(), f"leader_changes: ..1, {period}").seen == seen
 
 
-def test_a_wrong_number_of_elections_is_explained_by_them_or_else_by_the_last_entries() -> None:
+def test_a_wrong_number_of_elections_is_explained_only_by_them() -> None:
     assert failure_of(election(), "leader_changes: 0").causes[-1].endswith("m2 was elected at 20.0 s.")
-    assert failure_of(WebStory().at(5).step("pause", "w2"), "leader_changes: 1").causes == (PAUSE,)
+    assert failure_of(WebStory().at(5).step("pause", "w2"), "leader_changes: 1").causes == ()
 
 
 # ---- whether the requests tested anything ----

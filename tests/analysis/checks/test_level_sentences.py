@@ -9,8 +9,7 @@ from swarmsim.trace.events import PortBlocked, SteadyReached
 from tests.analysis.checks.story import S, Story, us
 from tests.analysis.checks.web_story import WebStory, crash, fail, failure_of, outage, verdict_on
 
-PAUSE = "`pause w2` was sent at 5.0 s."
-UPDATE = "`update web` was sent at 5.0 s."
+UPDATE = "The change at 8.0 s was due to `update web`."
 ERROR = 'The last error of a task was "boom", for web.1.'
 DESIRED = "The desired number of replicas was 1 at that time."
 
@@ -134,15 +133,15 @@ def test_an_outage_that_begins_when_the_first_start_is_over_did_not_disturb_it()
         "service: web, update: completed",
     ],
 )
-def test_the_last_entries_are_named_if_none_is_related(expect: str) -> None:
-    assert failure_of(WebStory(image="web:1").at(5).step("pause", "w2"), expect).causes == (PAUSE,)
+def test_an_entry_is_not_named_for_being_the_last(expect: str) -> None:
+    assert failure_of(WebStory(image="web:1").at(5).step("pause", "w2"), expect).causes == ()
 
 
 @pytest.mark.parametrize(
     ("keys", "causes"),
-    [("running: 2", (UPDATE, DESIRED)), ("running: 0", (UPDATE, DESIRED)), ("pending: 1", (UPDATE, ERROR))],
+    [("running: 2", (DESIRED,)), ("running: 0", (UPDATE, DESIRED)), ("pending: 1", (ERROR,))],
 )
-def test_a_wrong_count_without_an_outage_is_explained_by_the_related_entry(keys: str, causes: tuple[str, ...]) -> None:
+def test_a_wrong_count_without_an_outage_names_the_entry_that_made_it_wrong(keys: str, causes: tuple[str, ...]) -> None:
     story = fail(WebStory().at(5).step("update").service(template="t2"), error="boom").at(8).running("t2")
 
     assert failure_of(story, f"service: web, {keys}").causes == causes
@@ -182,17 +181,13 @@ def test_a_paused_update_is_explained_by_the_outage() -> None:
     assert failure.causes == failure_of(story, "service: web, running: 1").causes
 
 
-def test_a_wrong_role_is_explained_by_the_command_and_by_a_fault_that_delays_it() -> None:
+def test_a_wrong_role_says_that_the_node_was_not_running() -> None:
     story = crash(WebStory().at(5), "w2").at(10).step("join", "w2")
 
     failure = failure_of(story, "node: w2, role: manager")
 
     assert failure.headline == "expected w2 to be a manager at the end, but it was a worker"
-    assert failure.causes == (
-        "`crash w2` (until the end) began at 5.0 s.",
-        "`join w2` was sent at 10.0 s.",
-        "w2 was not running at 60.0 s.",
-    )
+    assert failure.causes == ("w2 was not running at 60.0 s.",)
 
 
 def test_gossip_is_explained_by_the_beliefs_and_not_by_the_lack_of_a_leader() -> None:
@@ -209,5 +204,5 @@ def test_a_leader_is_said_to_be_unable_to_commit_only_without_a_majority() -> No
     majority = crash(WebStory().at(5), "m2")
     minority = crash(crash(WebStory().at(5), "m2"), "m3", entry="second")
 
-    assert failure_of(majority, "leader: none").causes == ("`crash m2` (until the end) began at 5.0 s.",)
+    assert failure_of(majority, "leader: none").causes == ()
     assert failure_of(minority, "leader: none").causes[-1] == "m1 still acted as the leader, but could not commit."

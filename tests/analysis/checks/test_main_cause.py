@@ -1,4 +1,4 @@
-"""A FAIL names the cause that `Result.outages` gives its outage."""
+"""A FAIL names the cause that `Result.outages` gives its outage, unless that began after the deadline."""
 
 from __future__ import annotations
 
@@ -16,13 +16,15 @@ MORE_CRASHES = [{"at": f"{at}s", "crash": "w1", "for": "20s"} for at in (71, 92,
 @pytest.mark.parametrize(
     ("later", "verb"),
     [
-        ([{"at": "40s", "partition": "w1", "for": "5m"}], "partition"),
+        ([{"at": "39s", "partition": "w1", "for": "5m"}], "partition"),
         ([*MORE_CRASHES, {"at": "130s", "partition": "w1", "for": "5m"}], "partition"),
         ([{"at": "30s", "partition": "w1", "for": "10s"}], "crash"),
     ],
     ids=["takes over", "last of many", "adds nothing"],
 )
-def test_a_second_fault_is_named_if_it_keeps_the_service_down(mode: str, later: list[Any], verb: str) -> None:
+def test_a_second_fault_is_named_if_it_begins_in_time_and_keeps_the_service_down(
+    mode: str, later: list[Any], verb: str
+) -> None:
     deploy = {"mode": mode, "placement": {"constraints": ["node.hostname == w1"]}}
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 1},
@@ -35,5 +37,6 @@ def test_a_second_fault_is_named_if_it_keeps_the_service_down(mode: str, later: 
 
     (failure,) = (verdict for verdict in result.verdicts if not verdict.passed)
     assert result.outages["web"][0].cause.startswith(verb)
-    assert f"`{verb} w1`" in str(failure.explanation)
-    assert ("partition" in str(failure.explanation)) == (verb == "partition")
+    is_named = verb == "partition" and len(later) == 1  # the last of many begins after the deadline
+    assert "`crash w1`" in str(failure.explanation)
+    assert ("partition" in str(failure.explanation)) == is_named

@@ -28,7 +28,7 @@ def run(timeline: list[Data], **keys: Any) -> swarmsim.Result:
         ({"crash": "m3"}, "m3", "unreachable", "no manager was running on m3"),
         ({"partition": "m3"}, "m3", "unreachable", "the link from the leader m1 to m3 was blocked"),
         ({"freeze": "m3"}, "m3", "unreachable", "m3 was frozen"),
-        ({"promote": "w1"}, "w1", "reachable", "`promote w1`"),
+        ({"promote": "w1"}, "w1", "reachable", "but it was reachable"),
         ({"crash": "w1"}, "w1", None, "not listed as a manager"),
         ({"demote": "m3"}, "m3", None, "not listed as a manager"),
         ({"crash": "m1"}, "m1", None, "no leader answered"),

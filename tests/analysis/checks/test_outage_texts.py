@@ -151,8 +151,9 @@ def test_a_label_has_the_whole_length_only_if_that_differs(seconds: int, label: 
 def test_of_several_outages_the_one_with_the_fewest_replicas_is_the_worst() -> None:
     story = OutageStory(replicas=3).down(10, 30).at(40).dies("web.2").down(40, 45).returns("web.2")
 
-    assert (
-        worst(story) == "The times above are totals of 2 outages. At worst, 1 of 3 replicas was available, for 5.0 s."
+    assert worst(story) == (
+        "The times above are totals of the 2 outages from 10.0 s to 45.0 s. "
+        "At worst, 1 of 3 replicas was available, for 5.0 s, in the outage that began at 40.0 s."
     )
     assert worst(story, 10, 40) == "At worst, 2 of 3 replicas were available, for 20.0 s."
     assert worst(story, 30, 40) == ""
@@ -181,11 +182,7 @@ def test_an_outage_that_ends_without_a_recovery_says_so() -> None:
     assert worst(removed).endswith("The outage ended only because web was removed.")
 
 
-@pytest.mark.parametrize(
-    ("at", "error", "text"),
-    [(21, "", " It ended 29.0 s after `rollback web`."), (20, "", ""), (50, "", ""), (21, "refused", "")],
-)
-def test_an_accepted_command_in_the_last_30_s_is_named_as_the_remedy(at: int, error: str, text: str) -> None:
-    story = OutageStory().at(10).kill().at(at).step("rollback").answered("rollback", error=error).at(50).returns()
+def test_a_command_is_not_named_for_coming_just_before_the_recovery() -> None:
+    story = OutageStory().at(10).kill().at(21).step("rollback").answered("rollback").at(50).returns()
 
-    assert worst(story) == f"No replica of web was available for 40.0 s.{text}"
+    assert worst(story) == "No replica of web was available for 40.0 s."

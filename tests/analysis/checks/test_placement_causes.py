@@ -70,10 +70,9 @@ def test_the_decision_at_fault_comes_after_the_task_that_the_place_lost() -> Non
 def test_a_place_with_some_of_its_containers_was_passed_over_by_the_last_decision() -> None:
     story = place(WebStory().at(10).step("scale").service(replicas=2), "t2", "w2", slot=2)
 
-    entry, *others = failure_of(story, "service: web, running: 2, nodes: w1").causes
+    causes = failure_of(story, "service: web, running: 2, nodes: w1").causes
 
-    assert entry.startswith("`scale web")
-    assert others == ["The scheduler placed web.2 on w2 instead at 10.0 s: fewest tasks."]
+    assert causes == ("The scheduler placed web.2 on w2 instead at 10.0 s: fewest tasks.",)
 
 
 def test_a_replica_without_a_node_explains_a_shortage_in_any_place() -> None:

@@ -53,18 +53,16 @@ def test_an_outage_without_an_end_is_not_said_to_have_ended_late() -> None:
 def test_further_outages_name_their_service_unless_the_expectation_does(names: tuple[str, ...], others: str) -> None:
     story = OutageStory().down(10, 20).down(30, 50)
 
-    assert explain(story, names=names).facts == (f"{others} took too long, up to 10.0 s.",)
+    assert explain(story, names=names).facts == (f"{others} took too long, up to 20.0 s.",)
 
 
-def test_an_outage_without_an_end_comes_before_a_deeper_one() -> None:
+def test_the_first_late_outage_is_explained_although_a_later_one_has_no_end() -> None:
     story = OutageStory(replicas=2).deploy("db").down(10, 50, "db.1").at(80).kill()
 
     explanation = explain(story, names=())
 
-    assert explanation.headline == "web was not restored within 5 s; the run ended 20.0 s into the outage"
-    assert explanation.causes[-1] == (
-        "The outage of db that began at 10.0 s was worse. No replica of db was available for 40.0 s."
-    )
+    assert explanation.headline == "db was not restored within 5 s; it took 40.0 s"
+    assert "80.0 s lasted to the end" in explanation.facts[0]
 
 
 def test_a_leader_that_cannot_commit_is_named() -> None:
@@ -120,11 +118,11 @@ def test_lost_requests_are_named_if_all_replicas_ran_at_the_deadline(killed_at: 
     assert explain(losing_requests().at(killed_at).kill(), property="reachable_within").facts == facts
 
 
-def test_lost_requests_without_an_outage_name_the_last_entry() -> None:
+def test_lost_requests_without_an_outage_name_no_unrelated_entry() -> None:
     explanation = explain(losing_requests().crash("m3"), property="reachable_within")
 
     assert explanation.facts == (ONLY_REQUESTS,)
-    assert "crash m3" in explanation.causes[0]
+    assert "crash m3" not in explanation.text
 
 
 def test_a_crash_loop_that_serves_at_the_deadline_is_not_said_to_lose_requests() -> None:

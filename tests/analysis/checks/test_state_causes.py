@@ -11,11 +11,10 @@ from swarmsim.trace.events import (
     BecameLeader,
     HeartbeatExpired,
     RestartRefused,
-    StepAnswered,
     SteppedDown,
     TaskNotPlaced,
 )
-from tests.analysis.checks.story import S, Story, us
+from tests.analysis.checks.story import S, us
 from tests.analysis.checks.web_story import WebStory, fail, history_of, outage
 
 PACE = "The update replaces 1 task at a time."
@@ -86,9 +85,9 @@ def test_a_stall_explains_an_election_less_than_a_second_after_it(elected: float
     story = WebStory().at(10).fault("freeze", "m1").at(20).fault_ends("freeze", "m1")
     history = history_of(story.at(elected).add(BecameLeader("m2", 3)))
 
-    cause, election = state_texts.explain_election(history, us(elected))
+    *causes, election = state_texts.explain_election(history, us(elected))
 
-    assert (cause in state_texts.explain_leader(history, us(15))) == is_blamed
+    assert (causes == state_texts.explain_leader(history, us(15))[:1]) == is_blamed
     assert election == f"m2 was elected at {elected:.1f} s."
 
 
@@ -109,11 +108,3 @@ def test_missed_heartbeats_explain_only_the_node_that_missed_them() -> None:
         "No leader missed the heartbeats of w1 for long enough to mark it Down."
     ]
     assert state_texts.explain_heartbeats(history, "m3", 0) == []
-
-
-@pytest.mark.parametrize(("at", "ending"), [(0, "0.0 s."), (5, "5.0 s, after trying since 0.0 s.")])
-def test_a_refused_command_says_for_how_long_it_was_tried(at: int, ending: str) -> None:
-    story = Story().step("drain", "w2")
-    story.trace.record(StepAnswered("drain", "drain", "w2", "no leader"), us(at), story.trace.events[-1].seq)
-
-    assert state_texts.last_entries(history_of(story), us(10)) == [f"`drain w2` was refused at {ending}"]

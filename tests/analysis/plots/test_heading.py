@@ -18,8 +18,6 @@ from swarmsim.analysis.plots.run_figure import STATE_COLORS
 from .story import us, worker_crash
 from .test_every_run import cut_off, overlaps, texts
 
-CAUSE = "`crash w1` (power off, until the end) began at 8.0 s."
-
 
 def result(*states: str, question: str = "are the replicas restored?") -> Any:
     trace = worker_crash()
@@ -58,7 +56,7 @@ def test_heading_lists_verdicts_that_did_not_pass_with_their_messages() -> None:
     heading = make_heading(result("PASS", "FAIL", "UNKNOWN"))
 
     assert heading.state == "FAIL"
-    assert heading.reasons == (f"FAIL: check 1: so. {CAUSE}", "UNKNOWN: `check 2` could not be decided: so.")
+    assert heading.reasons == ("FAIL: check 1: so.", "UNKNOWN: `check 2` could not be decided: so.")
 
 
 def test_heading_lists_the_first_failed_verdicts_and_counts_the_rest() -> None:
@@ -66,7 +64,7 @@ def test_heading_lists_the_first_failed_verdicts_and_counts_the_rest() -> None:
 
     lines = [t.get_text() for t in figure.texts]
 
-    assert lines[-5:] == [*(f"FAIL: check {i}: so. {CAUSE}" for i in range(4)), "and 5 more that did not pass"]
+    assert lines[-5:] == [*(f"FAIL: check {i}: so." for i in range(4)), "and 5 more that did not pass"]
 
 
 def test_failed_verdicts_come_before_unknown_ones() -> None:

@@ -230,13 +230,13 @@ def test_an_outage_that_a_removal_ends_says_so() -> None:
     assert "The outage ended only because web was removed." in text
 
 
-def test_a_paused_update_and_the_rollback_that_ends_its_outage_are_named() -> None:
+def test_a_paused_update_is_named_but_not_a_rollback_after_the_deadline() -> None:
     update = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "1s", "exit": 1}}
 
     text = main_text(run([update, {"at": "90s", "rollback": "web"}], RESTORED))
 
     assert "The update paused at " in text
-    assert text.endswith(" after `rollback web`.")
+    assert "`rollback web`" not in text
 
 
 def test_every_node_that_failed_an_expectation_is_named() -> None:

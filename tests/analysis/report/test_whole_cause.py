@@ -84,22 +84,22 @@ def test_the_last_lines_name_the_services_and_the_resource_that_they_lack(reserv
 
 
 @pytest.mark.parametrize("expect", [{"running": "6..", "from": "steady"}, {"restored_within": "3s"}], ids=str)
-def test_the_block_explains_the_worst_period_and_not_the_first(expect: Any) -> None:
+def test_the_block_explains_the_first_period_and_not_the_worst(expect: Any) -> None:
     timeline = [{"at": "10s", "kill": "web.2"}, {"at": "40s", "crash": "workers", "for": "1m"}]
     text = block(run({"web": replicas(6)}, timeline, {"service": "web", **expect}))
 
-    assert "`crash w1, w2, w3`" in text
-    assert "No replica of web was available" in text
-    assert "At worst, 5 of 6" not in text
+    assert "`crash w1, w2, w3`" not in text
+    assert "`kill web.2`" in text
+    assert "At worst, 5 of 6" in text
 
 
-def test_an_outage_that_never_ends_comes_first_but_the_lowest_count_covers_all() -> None:
+def test_an_outage_that_never_ends_is_mentioned_after_the_first() -> None:
     service = replicas(3, placement={"max_replicas_per_node": 1})
     timeline = [{"at": "10s", "kill": "web"}, {"at": "40s", "crash": "w1"}]
     text = block(run({"web": service}, timeline, {"service": "web", "restored_within": "3s"}))
 
-    assert "`crash w1`" in text
-    assert "that began at 10.0 s was worse. No replica of web was available" in text
+    assert "`crash w1`" not in text
+    assert "40.0 s lasted to the end of the run" in text
 
 
 def test_the_block_says_that_steady_does_not_wait_for_a_container_with_a_run_time() -> None:

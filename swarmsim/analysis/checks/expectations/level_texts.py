@@ -213,6 +213,8 @@ def _node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> W
 def _reachability_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def causes(_: Micros, at: Micros) -> list[str]:
         sentences = explain_leader(history, at) or explain_onset(q, q.node, history, at)
+        if not sentences and (off := history.nodes.off.at(q.node, at)):  # the leader notices that only later
+            sentences = explain_change(history, q.node, off.since)
         if q.steps.at(at) == "unreachable":
             sentences.append(f"At {format_seconds(at)}, {why_unreachable(history, history.nodes.by_name[q.node], at)}.")
         return sentences

@@ -10,9 +10,8 @@ from swarmsim.analysis.history.constraints import explain_for_service
 from swarmsim.analysis.history.down_causes import causes_in, main_cause
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.entries import TimelineAction
-from swarmsim.analysis.history.missing import ON_A_LOST_NODE
 from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, entry_of_loss, outage_causes
-from swarmsim.analysis.history.reasons import Reason
+from swarmsim.analysis.history.reasons import ON_A_LOST_NODE, Reason
 from swarmsim.analysis.history.rollbacks import explain_useless_rollback
 from swarmsim.analysis.history.services import should_run
 from swarmsim.analysis.history.step_function import FOREVER, Period, clip_periods, period_at
