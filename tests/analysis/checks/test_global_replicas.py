@@ -155,7 +155,7 @@ def test_a_service_that_never_ran_was_not_restored(expect: Any) -> None:
 
     assert result.state == "UNKNOWN"
     assert "node.labels.egde == y" in result.verdicts[0].seen
-    assert result.unused == ()
+    assert [warning.kind for warning in result.unused] == ["scenario"]  # about the constraint
 
 
 def test_the_expectations_that_the_block_suggests_pass() -> None:
