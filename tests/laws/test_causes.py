@@ -1,0 +1,210 @@
+"""A cause can be checked: a failure names its culprit, a stated removal helps, and no late entry is named.
+
+The test edits the scenario's keys itself, as a user would edit the file, without the code that finds the causes.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+from functools import cache
+from itertools import islice
+from typing import NamedTuple
+
+import pytest
+
+import swarmsim
+from swarmsim.analysis.report.failures import find_failures
+from swarmsim.scenario.language.properties import PROPERTIES
+from tests.support import nightly
+from . import runbooks
+from .failures import RECIPES, failing_scenario, verbs_of
+from .runbooks import Data
+
+CASES = runbooks.seeds(300)
+#: With this size, the cases in CI include `after`, `when`, `recover` and a runbook.
+SAMPLE_SIZE = 7
+#: Further seeds are this far from the run's own, so that they are not among those with which the cause was tested.
+FURTHER_SEEDS = range(1001, 1006)
+
+
+class Run(NamedTuple):
+    states: dict[str, str]  # by the name of the verdict
+    began: dict[str, int]  # by the name of the entry
+    not_fired: set[str]
+    refused: set[str]
+
+    @property
+    def left_out(self) -> set[str]:
+        return self.not_fired | self.refused
+
+
+class Statement(NamedTuple):
+    """What swarmsim says about one failed verdict."""
+
+    verdict: str
+    passes_without: list[list[str]] | None
+    in_sentences: list[str]  # the entries that the other sentences name
+
+
+class Case:
+    """A failing scenario, and the experiments with it. Each experiment runs only once."""
+
+    def __init__(self, data: Data) -> None:
+        self.data, self.seed = data, data["seed"]
+        self.entries: dict[str, Data] = {entry["name"]: entry for entry in data["timeline"]}
+        self._runs: dict[str, Run] = {}
+        result = runbooks.run(data)
+        self.expectation = result.verdicts[0].name
+        self.statements = list(statements(result, data["timeline"]))
+
+    def __repr__(self) -> str:
+        return f"{self.data}: {self.statements}"
+
+    def run(self, **keys: object) -> Run:
+        data = self.data | keys
+        if repr(data) not in self._runs:
+            result = runbooks.run(data)
+            entries = result.history.entries
+            began = dict(entries.began)
+            for entry in data["timeline"]:
+                if "do" in entry:  # a runbook's steps have other labels, but no other entry has their verbs
+                    steps = [action.at for action in entries.actions if action.verb in verbs_of(entry)]
+                    began |= {entry["name"]: min(steps)} if steps else {}
+            refused = {action.label for action in entries.actions if action.error}
+            states = {verdict.name: str(verdict.state) for verdict in result.verdicts}
+            self._runs[repr(data)] = Run(states, began, set(entries.not_fired), refused)
+        return self._runs[repr(data)]
+
+    def with_repairs(self, names: Collection[str]) -> set[str]:
+        """Add the `recover` entries that would have nothing left to end."""
+        left = [entry for name, entry in self.entries.items() if name not in names and "for" not in entry]
+        stopped = [entry.get(verb) for entry in left for verb in ("crash", "stop_engine", "freeze")]
+        repairs = {name: entry["recover"] for name, entry in self.entries.items() if "recover" in entry}
+        return {*names, *(name for name, node in repairs.items() if node not in stopped)}
+
+    def is_premise(self, names: Collection[str]) -> bool:
+        """Return whether the expectation names an entry that would go."""
+        times = (self.data["expect"][0].get(key, "") for key in ("after", "from"))
+        return not self.with_repairs(names).isdisjoint(times)
+
+    def run_without(self, names: Collection[str], seed: int) -> Run:
+        """Delete the entries. An entry whose time depended on one of them keeps the time that it had with this seed."""
+        removed = self.with_repairs(names)
+
+        def at_its_old_time(entry: Data) -> Data:
+            began = self.run(seed=seed).began.get(entry["name"])
+            if began is None:
+                return entry
+            return {key: value for key, value in entry.items() if key not in ("when", "wait")} | {"at": f"{began}us"}
+
+        timeline = [entry for name, entry in self.entries.items() if name not in removed]
+        timeline = [at_its_old_time(entry) if anchor_of(entry) in removed else entry for entry in timeline]
+        expect = [] if self.is_premise(names) else self.data["expect"]
+        not_fired = self.run(seed=seed, timeline=timeline, expect=expect).not_fired
+        timeline = [at_its_old_time(entry) if entry["name"] in not_fired else entry for entry in timeline]
+        return self.run(seed=seed, timeline=timeline, expect=expect)
+
+    def passes_without(self, verdict: str, names: Collection[str], seed: int) -> bool:
+        """A removal counts only if the other entries take place, as far as they do in the whole scenario."""
+        run = self.run_without(names, seed)
+        if run.left_out and not run.left_out <= self.run(seed=seed).left_out:
+            return False
+        return run.states.get(verdict, "PASS") == "PASS"
+
+    def failing_seeds(self, verdict: str) -> list[int]:
+        """Return the run's own seed, and up to two of the next ten with which the verdict fails too."""
+        seeds = range(self.seed, self.seed + 11)
+        return list(islice((seed for seed in seeds if self.run(seed=seed).states.get(verdict) == "FAIL"), 3))
+
+    def culprits(self, verdict: str) -> list[str]:
+        """Return the entries without which the verdict passes with three seeds with which it otherwise fails."""
+        seeds = self.failing_seeds(verdict)
+        if len(seeds) < 3:
+            return []
+        names = [name for name in self.entries if verdict != self.expectation or not self.is_premise([name])]
+        return [name for name in names if all(self.passes_without(verdict, [name], seed) for seed in seeds)]
+
+    def holds(self, verdict: str, names: Collection[str]) -> bool:
+        """Return whether the verdict passes without the entries with four of five further seeds."""
+        passes = (offset for offset in FURTHER_SEEDS if self.passes_without(verdict, names, self.seed + offset))
+        return len(list(islice(passes, 4))) == 4
+
+    def is_late(self, name: str) -> bool:
+        """Return whether the expectation has already failed in a run that stops just before the entry begins."""
+        expectation, began = self.data["expect"][0], self.run().began[name]
+        if "uptime" in expectation:  # a shorter run would measure another period
+            return began > int(expectation["until"].removesuffix("s")) * runbooks.SECOND
+        if not expectation.keys() & {"at", "from", "after", "lost", "restored_within", "reachable_within"}:
+            return False  # only the end of the run counts
+        return self.run(stop_at=f"{began - 1}us").states[self.expectation] == "FAIL"
+
+
+def anchor_of(entry: Data) -> str:
+    return re.split(r"[. ]", entry["at"])[0]
+
+
+def statements(result: swarmsim.Result, timeline: list[Data]) -> Iterator[Statement]:
+    causes = result.find_causes()
+    for failure in find_failures(result):
+        if failure.verdict.state == "FAIL":
+            named = named_in(failure.to_json()["sentences"], timeline)
+            yield Statement(failure.verdict.name, causes[failure.verdict.name].passes_without, named)
+
+
+def named_in(sentences: Sequence[str], timeline: list[Data]) -> list[str]:
+    """Return the entries that the sentences quote, by name as in `e1`, or by verb as in `crash w1`."""
+    quoted = {word for text in re.findall(r"`([^`]+)`", " ".join(sentences)) for word in re.findall(r"^\w+", text)}
+    return [entry["name"] for entry in timeline if quoted & {entry["name"], *verbs_of(entry)}]
+
+
+@cache
+def case_of(number: int) -> Case:
+    return Case(failing_scenario(number))
+
+
+def test_the_cases_cover_every_property() -> None:
+    assert set(RECIPES) == {(subject, key) for subject, rows in PROPERTIES.items() for key in rows}
+
+
+@pytest.mark.parametrize("number", nightly.sample(SAMPLE_SIZE, CASES))
+def test_every_sole_culprit_is_named(number: int) -> None:
+    case = case_of(number)
+
+    for verdict, alternatives, _ in case.statements:
+        assert alternatives is not None, f"`{verdict}` was not tested: {case}"
+        for culprit in case.culprits(verdict):
+            assert [culprit] in alternatives, f"`{verdict}` passes without {culprit}: {case}"
+
+
+@pytest.mark.parametrize("count", nightly.first(1, [SAMPLE_SIZE, len(CASES)]))
+def test_98_percent_of_the_stated_removals_hold_with_further_seeds(count: int) -> None:
+    removals = [
+        (number, statement.verdict, names)
+        for number in nightly.evenly_spaced(count, CASES)
+        for statement in case_of(number).statements
+        for names in statement.passes_without or []
+    ]
+
+    wrong = [
+        (number, verdict, names) for number, verdict, names in removals if not case_of(number).holds(verdict, names)
+    ]
+
+    assert len(removals) >= count / 2
+    assert len(wrong) <= 0.02 * len(removals), wrong
+
+
+@pytest.mark.parametrize("number", nightly.sample(SAMPLE_SIZE, CASES))
+def test_no_entry_is_named_that_began_after_the_verdict_was_certain(number: int) -> None:
+    """There is one exception: if the condition broke twice, it passes only without an early and a late entry."""
+    case = case_of(number)
+
+    [statement] = [each for each in case.statements if each.verdict == case.expectation]
+
+    assert not [name for name in statement.in_sentences if case.is_late(name)], case
+    for names in statement.passes_without or []:
+        early = [name for name in names if not case.is_late(name)]
+        assert early, case
+        if early != names:
+            seeds = case.failing_seeds(case.expectation)
+            assert not all(case.passes_without(case.expectation, early, seed) for seed in seeds), case
