@@ -160,9 +160,11 @@ def test_a_single_period_of_losses_is_given_with_the_results_of_the_lost_request
 def test_the_first_loss_is_given_if_it_is_not_in_the_longest_period() -> None:
     story = WebStory().at(2).add(client()).at(5).add(learned()).at(50).add(dropped())
 
-    [fact] = failure_of(story, NO_LOSS, REQUESTS).facts
+    [some_allowed] = failure_of(story, "service: web, lost: ..1", REQUESTS).facts
+    [none_allowed] = failure_of(story, NO_LOSS, REQUESTS).facts
 
-    assert "for 10.0 s from 50.0 s, and in 1 shorter period. The first was lost at 2.0 s." in fact
+    assert "for 10.0 s from 50.0 s, and in 1 shorter period. The first was lost at 2.0 s." in some_allowed
+    assert "for 3.0 s from 2.0 s, and in 1 later period." in none_allowed
 
 
 def test_an_outage_does_not_explain_the_losses_after_its_end() -> None:

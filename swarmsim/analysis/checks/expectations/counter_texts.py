@@ -27,21 +27,23 @@ def explain_lost_requests(e: BoundExpectation, history: History) -> Explanation:
     periods = [period for client in clients for period in client.lost]
     if not periods:
         return Explanation(headline)
-    longest = max(periods, key=lambda period: period.length)
-    time = f"Requests were lost for {format_length(longest.length)} from {format_seconds(longest.since)}"
-    time += f", and in {count_of(len(periods) - 1, 'shorter period')}." if len(periods) > 1 else "."
-    if (first := min(periods)).since < longest.since:
+    # If no loss is allowed, the first one decides. Otherwise, the longest period is the best account of the total.
+    allows_none = counts_of(e)[1] == 0
+    shown = min(periods) if allows_none else max(periods, key=lambda period: period.length)
+    time = f"Requests were lost for {format_length(shown.length)} from {format_seconds(shown.since)}"
+    others = count_of(len(periods) - 1, "later period" if allows_none else "shorter period")
+    time += f", and in {others}." if len(periods) > 1 else "."
+    if (first := min(periods)).since < shown.since:
         time += f" The first was lost at {format_seconds(first.since)}."
     results = dict.fromkeys(kind for client in clients for kind, n in client.counts.items() if n and kind is not SERVED)
     time += f" They were counted as {join_and([f'`{result}`' for result in results], 4)}."
     outages = outage_periods(history, name, View.REACHABLE)
-    outage = next(
-        (outage for outage in outages if outage.since <= longest.until and longest.since < outage.until), None
-    )
-    causes = explain_outage(history, name, outage, View.REACHABLE) if outage else []
-    drops = (r for r in history.trace.of(EndpointDropped) if abs(r.at - longest.until) < MIN_UPTIME)
+    outage = next((outage for outage in outages if outage.since <= shown.until and shown.since < outage.until), None)
+    failed_at = shown.since if allows_none else FOREVER
+    causes = explain_outage(history, name, outage, View.REACHABLE, failed_at=failed_at) if outage else []
+    drops = (r for r in history.trace.of(EndpointDropped) if abs(r.at - shown.until) < MIN_UPTIME)
     drop = next((r for r in drops if service_of(r.event.name) == name), None)
-    if outage and drop and outage.until > longest.until + MIN_UPTIME:  # the rest of the outage lost no requests
+    if outage and drop and outage.until > shown.until + MIN_UPTIME:  # the rest of the outage lost no requests
         causes[1:] = [f"The load balancers sent requests to a lost replica until {format_seconds(drop.at)}."]
     if misdirected := sum(client.misdirected for client in clients):
         causes.append(f"Clients sent {misdirected} of the lost requests to a node that had failed.")
