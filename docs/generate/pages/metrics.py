@@ -89,11 +89,16 @@ def page() -> Iterator[str]:
             reasons.setdefault(reason.phase.format(needs="SERVICE", peer="NODE"), {})[phrase] = None
     yield table(("phase", "in reports"), ((f"`{phase}`", ", or ".join(texts)) for phase, texts in reasons.items()))
     yield (
-        "A task keeps the phase of its failed node until it is replaced, except for the time in which only a leader is "
-        "missing to move it. A replacement that is pinned to that node is then `pending`. `after failed starts` means "
-        "that the last task never served, and `brief recoveries` are the times of less than a second in which all "
-        "replicas were back. While a leader has yet to notice a lost node and replace the task, a report says "
-        "`noticing that w1 was off` or `noticing that a node was cut off`."
+        "Each period is charged to the obstacle whose end let the recovery go on. A report says `noticing that w1 was "
+        "off` (`detection`), `noticing that a node was cut off` or `frozen` only if the managers then move the "
+        "replica. If it cannot move, or its node returns first, it waits for the node, and a replacement that is "
+        "pinned to that node is `pending`. `no leader` is the time in which only a leader is missing. An image is "
+        "pulled while its task is held back, and whichever ends last gets the time."
+    )
+    yield (
+        "The parts are listed in the order in which they began. A phase that recurs is one part, unless a node or the "
+        "leader is lost in between. `after failed starts` means that the last task never served, and `brief "
+        "recoveries` are the times of less than a second in which all replicas were back."
     )
 
     yield DOWNTIME_RULES

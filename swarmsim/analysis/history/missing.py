@@ -28,7 +28,7 @@ from .downtime import MIN_UPTIME, ServiceOutage
 from .node_faults import NodeFaults
 from .reasons import ON_A_LOST_NODE, Reason, Status, View
 from .services import should_run
-from .step_function import FOREVER, Period, StepFunction, merge_periods, period_at, subtract_periods
+from .step_function import FOREVER, Period, StepFunction, merge_periods, period_at, running_total, subtract_periods
 
 #: The maximum number of reasons in a one-line description.
 MAX_REASONS = 3
@@ -255,7 +255,7 @@ def _split(
     edges = {at for with_leader in subtract_periods([period], history.without_leader) for at in with_leader}
     if period.since < (failed_at := _start_failed_at(history, status)) < period.until:
         edges.add(failed_at)
-    for steps in (count, service.desired, history.hosts_on):
+    for steps in (count, service.desired, history.hosts_on, history.derived(_tasks_created, name)):
         edges.update(at for at, _, _ in steps.spans(*period))
     for since, until in pairwise(sorted({*edges, period.until})):
         if count.at(since) >= service.desired.at(since):
@@ -263,6 +263,11 @@ def _split(
         else:
             actual = _obstacle(history, name, statuses, status, since)
         yield Period(since, until), actual
+
+
+def _tasks_created(history: History, name: str) -> StepFunction[int]:
+    stored = (task for task in history.replicas.of(name).tasks if task.stored)
+    return running_total({history.tasks.by_id[task.id].created_at: 1 for task in stored})
 
 
 def _obstacle(history: History, name: str, statuses: Statuses, status: Status, at: Micros) -> Status:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from swarmsim.analysis.checks.expectations.outage_texts import bare_durations
-from swarmsim.api.states import Availability
+from swarmsim.api.states import Availability, NodeState
 from swarmsim.trace import events as ev
 from .outage_story import OutageStory
 from .story import S, us
@@ -32,7 +32,8 @@ def test_a_usual_phase_is_named_from_15_percent_of_the_outage_on(at: float, text
 
 
 def test_only_the_normal_phases_count_as_bare_durations() -> None:
-    history = OutageStory().at(10).crash("w1", "web.1").at(70).restart().at(90).pending().history()
+    story = OutageStory().at(10).crash("w1", "web.1").at(70).node("w1", state=NodeState.DOWN)
+    history = story.restart().at(90).give_up().history()
 
     assert list(bare_durations(history, "web", history.downtime["web"].outages[0])) == [
         "For 60.0 s the managers had not noticed that w1 was off.",
@@ -162,7 +163,7 @@ def test_dockers_error_is_quoted_for_a_full_node_but_not_for_a_drained_one() -> 
     drained = killed().step("drain", "m1").node("m1", availability=Availability.DRAIN).pending()
 
     assert phases(full) == ['For 90.0 s no node was suitable: m1 is full. Docker says "no suitable node".']
-    assert phases(drained) == ["For 90.0 s no node was suitable: m1 is drained. That was due to `drain m1`."]
+    assert phases(drained) == ["For 90.0 s no node was suitable: m1 is drained. Fewer nodes were available because of `drain m1`."]
 
 
 @pytest.mark.parametrize(
