@@ -111,7 +111,7 @@ class NodeHistory:
         self.event: events.NodeChanged | None = None  # the latest write; None while not in the store
         self.events: list[Recorded] = []  # the writes of its current node object at each time
         self.has_empty_log: StepFunction[bool] = StepFunction(False)  # its manager runs but knows no members
-        self.was_unavailable = False  # whether it was ever off, DOWN or drained
+        self.last_unavailable_at: Micros = -1  # when it last went off, or was written as DOWN or drained
 
     @property
     def is_manager(self) -> bool:
@@ -126,6 +126,7 @@ class NodeHistories:
         self.by_name: dict[str, NodeHistory] = {}
         self.off = OffPeriods()
         self.former: dict[str, events.NodeChanged] = {}  # by id: the old node objects of hosts that joined again
+        self.former_writes: set[int] = set()  # the `seq` of each write of such an object
         self.leader: StepFunction[str] = StepFunction("")  # the running leader with the highest term, or ""
         self.group = RaftMemberIds()  # the node ids of the Raft members
         self.elected: list[Micros] = []  # the times at which a server became leader
@@ -189,7 +190,7 @@ class NodeHistories:
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
         node = self._update_on(recorded)
-        node.was_unavailable = True
+        node.last_unavailable_at = recorded.at
         node.has_empty_log.put(recorded.at, False)
         self._set_role(node, RaftRole.NONE, recorded.at)
 
@@ -299,6 +300,7 @@ class NodeHistories:
         if self._ids.get(e.node, e.id) != e.id:  # the host has had more than one node id
             if e.state is not NodeState.READY and node.event is not None:
                 self._update_former(e)  # the host's old node, from before it left or lost its disk
+                self.former_writes.add(recorded.seq)
                 return
             if node.event is not None:
                 self.former[node.event.id] = node.event
@@ -313,7 +315,8 @@ class NodeHistories:
         node.state.put(at, None if removed else e.state)
         node.has_manager_status.put(at, not removed and e.id in self.group)
         node.availability.put(at, e.availability)
-        node.was_unavailable = node.was_unavailable or e.state is NodeState.DOWN or e.availability is Availability.DRAIN
+        if e.state is NodeState.DOWN or e.availability is Availability.DRAIN:
+            node.last_unavailable_at = at
         if e.role is NodeRole.WORKER and node.role.now is RaftRole.FOLLOWER:
             self._leave_raft(node, at)
 

@@ -264,6 +264,7 @@ def _find_node_event(history: History, name: str, at: Micros) -> Recorded | None
     """Return the last event that visibly changed the node, or else the node's first event."""
     kinds = (*NODE_EVENTS, *RAFT_SERVER_EVENTS) if history.is_raft_only else NODE_EVENTS
     events = [r for r in history.trace.of(*kinds) if r.at <= at and r.event.node == name]
+    events = [r for r in events if r.seq not in history.nodes.former_writes]  # from before it joined again
     # `Stage.STORE` marks a write that changed nothing visible.
     changes = [r for r in events if r.seq not in history.actions or history.actions[r.seq].stage is not Stage.STORE]
     if changes:

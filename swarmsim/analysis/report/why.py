@@ -24,6 +24,7 @@ from ..history.constraints import explain_for_service, explain_for_task
 from ..history.missing import shortfall
 from .causes import explain_causes, outage_lines
 from .columns import wrap_each
+from .timeline.notes import with_readable_name
 
 #: One rank of equally good nodes: recent failures, tasks of the service, all tasks, and the number of nodes.
 Rank = tuple[int, int, int, int]
@@ -98,12 +99,22 @@ def placement_or_causes(history: History, verdicts: Iterable[Verdict], stack: st
 
 def full_name(history: History, stack: str, name: str) -> str:
     """Add the stack prefix if a service or task name lacks it: `web.1` in the stack shop becomes `shop_web.1`."""
+    name = _as_in_trace(history, name)
     known = {*history.services.by_name, *(task.last.name for task in history.tasks.by_id.values())}
     prefixed = f"{stack}_{name}"
     if name in known or prefixed in known:
         return name if name in known else prefixed
     matches = [full for full in known if full.endswith(f"_{name}")]  # in another stack of the cluster
     return matches[0] if len(matches) == 1 and name not in history.nodes.by_name else name
+
+
+def _as_in_trace(history: History, name: str) -> str:
+    """Return the host for a node's ID such as `w1~2`, and the ID of the newest task for slot 0 of a replicated job."""
+    for node in history.nodes.by_name.values():
+        if node.event is not None and node.event.id == name and "~" in name:
+            return node.name
+    tasks = (task.last for task in reversed(history.tasks.by_id.values()) if name.endswith(".0"))
+    return next((task.task for task in tasks if with_readable_name(task, history).name == name), name)
 
 
 def _is_task(history: History, name: str) -> bool:

@@ -30,8 +30,8 @@ def test_a_row_ends_before_the_next_episode(entry: dict[str, Any]) -> None:
     scenario = swarmsim.Scenario(cluster={"managers": 3, "workers": 3}, services=services, timeline=[entry])
     result = swarmsim.run(scenario, gossip=False)
 
-    for row in group_notes(collect_notes(result.history)):
+    for row in group_notes(collect_notes(result.history), result.trace):
         starts = list(result.trace.of(FaultStarted, StepSent))
         if issubclass(row.kind, NodeNote):
             starts += result.trace.of(BecameLeader)
-        assert not [start for start in starts if row.notes[0].at + DEFAULT_WINDOW < start.at < row.at], row.kind
+        assert not [start for start in starts if row.at + DEFAULT_WINDOW < start.at < row.until], row.kind

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
+from bisect import bisect_left
 from itertools import pairwise
 from pathlib import Path
 from typing import Any
@@ -14,7 +15,8 @@ import swarmsim
 from swarmsim.analysis.history import View
 from swarmsim.analysis.report.lost_data import find_missing_data
 from swarmsim.analysis.report.page import report_lines
-from swarmsim.analysis.report.timeline.notes import MissedDeadline, NotFired
+from swarmsim.analysis.report.timeline.lines import NoteGroup
+from swarmsim.analysis.report.timeline.notes import AvailabilityChanged, MissedDeadline, NotFired
 from swarmsim.analysis.report.timeline.table import _most_affected, timeline_lines
 from swarmsim.analysis.report.timeline.wording import group_actor, timeline_rows
 from swarmsim.text import format_timestamp
@@ -23,6 +25,7 @@ from swarmsim.trace import events as ev
 from tests.support import nightly
 from tests.support.rows import rows
 
+SECOND = 1_000_000
 FILES = sorted((Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
 WITHOUT_ACTOR = (ev.SwarmReady, ev.HostsReady, ev.SteadyReached, ev.EndlessLoopFound, ev.RunEnded, NotFired)
 WEB = {"image": "web:1", "ports": ["80:80"], "deploy": {"replicas": 6}}
@@ -39,15 +42,39 @@ def actors(result: swarmsim.Result) -> list[str]:
     return [row.partition(":")[0] for row in rows(result, everything=False)]
 
 
+def check_causes_come_first(result: swarmsim.Result, table: list[NoteGroup[Any]]) -> None:
+    held = [[note.seq for note in row.all_notes if note.is_about_its_event(result.trace)] for row in table]
+    first_row = {seq: position for position, seqs in reversed(list(enumerate(held))) for seq in seqs}
+    last_row_of_causes = {0: -1}
+    for recorded in result.trace:
+        last_row_of_causes[recorded.seq] = max(last_row_of_causes[recorded.cause], first_row.get(recorded.cause, -1))
+    for position, seqs in enumerate(held):
+        assert all(last_row_of_causes[seq] <= position for seq in seqs), table[position]
+
+
+def check_lasting_changes_have_rows(result: swarmsim.Result, table: list[NoteGroup[Any]]) -> None:
+    """A count that lasts a second has an event of some row in that second, unless the desired count changed with it."""
+    history, times = result.history, sorted(note.at for row in table for note in row.all_notes)
+    for name in _most_affected(history):
+        available, desired = history.replicas.of(name).counts[View.AVAILABLE], history.services.by_name[name].desired
+        for since, until, _ in available.spans(history.entries.steady_at or history.end, history.end):
+            if until - since >= SECOND and not any(0 <= since - at < SECOND for at in desired.times):
+                assert bisect_left(times, since) < bisect_left(times, since + SECOND), (name, since)
+
+
 def check_rows(result: swarmsim.Result) -> None:
     history, missing_data = result.history, find_missing_data(result)
+    for with_details in (True, False):
+        table = timeline_rows(history, result.verdicts, missing_data, with_details)
+        check_causes_come_first(result, table)
+        check_lasting_changes_have_rows(result, table)
     services = _most_affected(history)
     for room in (None, 10**6):
         is_exact = room is None or history.is_raft_only
         expected = []
         for row in timeline_rows(history, result.verdicts, missing_data, room is None):
-            if row.kind is not MissedDeadline:
-                assert row.at == max(result.trace[note.seq].at for note in row.notes), row
+            assert row.at == min(note.at for note in row.all_notes), row
+            if row.kind not in (MissedDeadline, AvailabilityChanged):
                 assert len(set(map(type, row.events(history)))) == 1, row
             assert group_actor(row, history) or row.kind in WITHOUT_ACTOR, row
             cells = [format_timestamp(row.at, " s") if is_exact or row.at >= 3600e6 else f"{row.at / 1e6:.1f} s"]
@@ -65,12 +92,12 @@ def check_rows(result: swarmsim.Result) -> None:
 
 
 @pytest.mark.parametrize("file", nightly.sample(4, FILES), ids=lambda file: file.stem)
-def test_rows_of_shipped_scenarios_have_the_time_and_counts_of_their_last_event(file: Path) -> None:
+def test_rows_of_shipped_scenarios_have_the_time_and_counts_of_their_first_event(file: Path) -> None:
     check_rows(swarmsim.run(file))
 
 
-@pytest.mark.parametrize("seed", nightly.first(3, list(range(1, 201))))
-def test_rows_of_generated_scenarios_have_the_time_and_counts_of_their_last_event(seed: int) -> None:
+@pytest.mark.parametrize("seed", nightly.first(3, list(range(1, 301))))
+def test_rows_of_generated_scenarios_have_the_time_and_counts_of_their_first_event(seed: int) -> None:
     data = generate_scenario(seed, raft_only=seed % 10 == 3)
 
     check_rows(swarmsim.run(swarmsim.Scenario.from_data(data, "generated"), seed))

@@ -24,7 +24,14 @@ from ..lost_data import MissingData
 from . import notes as kinds
 from . import text_applications
 from .notes import ANY_ROOT, Note
-from .task_notes import container_notes, first_created_tasks, has_ended_itself, is_initial_start, stage_notes
+from .task_notes import (
+    container_notes,
+    first_created_tasks,
+    has_ended_itself,
+    is_initial_start,
+    stage_notes,
+    waits_for_old_task,
+)
 
 #: If more objects than this are created at 0 s, they are summarized in one line.
 MAX_SEPARATE_CREATES = 4
@@ -140,7 +147,7 @@ class NoteCollector:
     def add_note(self, recorded: Recorded, fact: object, key: str = "", any_root: bool = False) -> None:
         """Record a note. With `any_root`, it can share a line with notes that have other causes."""
         root = ANY_ROOT if any_root else self.history.roots[recorded.seq]
-        self.notes.append(Note(recorded.at, recorded.seq, fact, root, key))
+        self.notes.append(Note(recorded.at, recorded.seq, kinds.with_readable_name(fact, self.history), root, key))
 
     def _add_event(self, recorded: Recorded) -> None:
         """Record an event that needs no further context as its own note."""
@@ -215,6 +222,8 @@ class NoteCollector:
     def _add_node_state(self, recorded: Recorded, old_state: NodeState) -> None:
         event: ev.NodeChanged = recorded.event
         fact = _NODE_STATE_NOTES[event.state](event)
+        if event.state is NodeState.DOWN and recorded.seq in self.history.nodes.former_writes:
+            fact = kinds.OldEntryDown(event)
         if event.id in self._joining:
             del self._joining[event.id]
             self.add_note(recorded, fact, "first")
@@ -248,7 +257,8 @@ class NoteCollector:
         if has_ended_itself(event):
             self.add_note(recorded, event, f"{event.delay} {service_of(event.name)} {event.reason}", any_root=True)
         else:
-            self.add_note(recorded, event, str(event.delay))
+            waits = not event.delay and waits_for_old_task(event, recorded.at, self.history)
+            self.add_note(recorded, event, f"{event.delay} {waits}")
 
     def _on_restart_refused(self, recorded: Recorded) -> None:
         event: ev.RestartRefused = recorded.event
@@ -261,15 +271,14 @@ class NoteCollector:
         cause = self.history.root(recorded.seq).event
         is_from_timeline = type(cause) in (ev.StepSent, ev.ComponentCommand, ev.FaultStarted, ev.FaultEnded)
         is_deployed = isinstance(cause, ev.StepSent | ev.ComponentCommand) and (cause.updates or cause.verb == "create")
-        is_global = event.name.endswith(f".{event.node}")  # its node was not a choice
-        is_routine = is_deployed or is_global or self._exits_on_its_own(event.name)
+        service = self.history.services.by_name.get(service_of(event.name))
+        spec = service.spec_at(recorded.seq) if service else None
+        is_global = spec is not None and spec.mode.startswith("global")  # its node was not a choice
+        is_looping = spec is not None and spec.ends_alone and not spec.mode.endswith("job")
+        is_routine = is_deployed or is_global or is_looping
         if had_to_wait or event.task in self.staged_tasks or (is_from_timeline and not is_routine):
-            self._add_event(recorded)
-
-    def _exits_on_its_own(self, name: str) -> bool:
-        """Return whether the task's service has containers that are expected to exit on their own."""
-        service = self.history.services.by_name.get(service_of(name))
-        return service is not None and service.event is not None and service.event.ends_alone
+            restart = self.history.tasks.restarts.get(event.task)
+            self.add_note(recorded, event, any_root=restart is not None and has_ended_itself(restart))
 
     def _on_not_placed(self, recorded: Recorded) -> None:
         event: ev.TaskNotPlaced | ev.TaskNotAllocated = recorded.event
@@ -307,7 +316,7 @@ class NoteCollector:
         event: ev.TaskChanged = recorded.event
         service = self.history.services.by_name[event.service]
         if event.now is TaskState.COMPLETE and event.was is not event.now and service.is_job:
-            self.add_note(recorded, kinds.TaskCompleted(event), event.service)
+            self.add_note(recorded, kinds.TaskCompleted(kinds.with_readable_name(event, self.history)), event.service)
         elif event.was is not event.now and TaskState.RUNNING in (event.was, event.now):
             listed = max(service.listed.at(recorded.at - 1), service.listed.at(recorded.at))
             if listed > service.at(recorded.at).desired > 0 and not service.is_updating(recorded.seq):

@@ -1,21 +1,27 @@
 """Groups notes, the facts to report, into the lines of the printed timeline.
 
-Notes of the same kind, root cause and key go on one line if they occur within 100 ms. While the timeline has too many
-lines, the time window is widened for the combination that has the most. A line never reaches into the next *episode*,
-which begins with a fault, its end, a command or a deadline, and for the states of nodes also with an election.
+A line stands at the time of its first note. Notes of the same kind, root cause and key go on one line if they occur
+within a short time, and no line between them is their cause or their effect. A line never reaches into the next
+*episode*, which begins with a fault, its end, a command or a deadline, and for the states of nodes also with an
+election.
+
+In an update or a loop, causes and effects alternate. The first occurrence is then shown in full, and a long series of
+repetitions becomes a single line that holds all of their kinds. So no line comes before one of its causes.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
+from itertools import groupby
 from typing import Any, Generic, TypeVar
 
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.long_runs import LONG_RUN
+from swarmsim.api.grouping import group_by
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, natural_key
 from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Trace
 from ..sentences import describe_all
 from .notes import (
     AddressSpread,
@@ -29,6 +35,7 @@ from .notes import (
     StepNote,
     TaskStarted,
     TaskStopped,
+    with_readable_name,
 )
 
 T = TypeVar("T")
@@ -36,8 +43,8 @@ GroupKey = tuple[type, int, str]  # note kind, root cause, note key
 
 #: Similar notes within this time go on one line.
 DEFAULT_WINDOW: Micros = 100_000
-#: A window is widened if one `GroupKey` has more than `MAX_SIMILAR_LINES` lines, or if the whole timeline has more than
-#: `MAX_LINES`.
+#: Repetitions are summed up if their `GroupKey` has more than `MAX_SIMILAR_LINES` lines, or if it has three and the
+#: whole timeline has more than `MAX_LINES`.
 MAX_SIMILAR_LINES, MAX_LINES = 4, 40
 #: Wider default windows for notes that trickle in from many nodes.
 WINDOW_BY_KIND: dict[type, Micros] = {
@@ -55,8 +62,7 @@ REPEAT_WINDOW_BY_KIND: dict[type, Micros] = {
     ev.ProcessPanicked: 3_600_000_000,
     ev.TaskNotPlaced: 10_000_000,
 }
-#: The smallest window after widening.
-WIDE_WINDOW: Micros = 100_000_000
+_BEGIN_AN_EPISODE = (FaultNote, StepNote, ev.FaultEnded, MissedDeadline)
 
 
 @dataclass(eq=False)
@@ -66,6 +72,11 @@ class NoteGroup(Generic[T]):
     notes: list[Note[T]]
     is_repeat: bool = False  # an earlier line has the same `GroupKey`
     episode: Micros = 0  # the time at which the line's episode began
+    position: int = 0  # among the lines, before repetitions are summed up
+    has_effects: bool = False  # a later line depends on one of its notes
+    #: If it sums up repetitions: the notes of other kinds that came in between.
+    between: list[NoteGroup[Any]] = field(default_factory=list)
+    is_part: bool = False  # it is in the `between` of a line
 
     @property
     def kind(self) -> type[T]:
@@ -85,72 +96,108 @@ class NoteGroup(Generic[T]):
 
     @property
     def at(self) -> Micros:
-        """The time of the line, which is that of its last note."""
-        return self.notes[-1].at
+        """The time of the line, which is that of its first note."""
+        return self.notes[0].at
+
+    @property
+    def until(self) -> Micros:
+        return max(group.notes[-1].at for group in (self, *self.between))
 
     @property
     def seq(self) -> int:
-        return self.notes[-1].seq
+        return self.notes[0].seq
+
+    @property
+    def all_notes(self) -> list[Note[Any]]:
+        notes = (note for group in (self, *self.between) for note in group.notes)
+        return sorted(notes, key=lambda note: (note.at, note.seq))
 
     def events(self, history: History) -> list[Any]:
-        return [history.trace[note.seq].event for note in self.notes]
+        return [with_readable_name(history.trace[note.seq].event, history) for note in self.notes]
 
     @property
     def facts(self) -> list[T]:
         return [note.fact for note in self.notes]
 
 
-def group_notes(notes: list[Note[Any]]) -> list[NoteGroup[Any]]:
+def group_notes(notes: list[Note[Any]], trace: Trace) -> list[NoteGroup[Any]]:
     """Return one group for each line, in order of time."""
-    notes.sort(key=lambda note: (note.at, note.seq))
-    windows: dict[GroupKey, Micros] = {}
-    while True:
-        groups = _group_by_window(notes, windows)
-        keys = ((group.kind, group.root, group.key) for group in groups)
-        line_counts = Counter(key for key in keys if windows.get(key, 0) <= notes[-1].at)  # wider would merge no more
-        if not line_counts:
-            return groups
-        [(busiest, count)] = line_counts.most_common(1)
-        is_short_enough = count <= MAX_SIMILAR_LINES and len(groups) <= MAX_LINES
-        if is_short_enough or count < 3:  # widening never affects the first line, so it needs two more to merge
-            return groups
-        # Each fault has its own keys, so a pass for each key would take a long run quadratic time.
-        widens_all = notes[-1].at >= LONG_RUN and len(groups) > MAX_LINES
-        if widens_all:
-            widened = [key for key in line_counts if line_counts[key] >= 3]
-        else:
-            widened = [busiest]
-        for key in widened:
-            windows[key] = max(WIDE_WINDOW, windows.get(key, 0) * 10)
+    groups = _group_by_window(sorted(notes, key=lambda note: (note.at, note.seq)), trace)
+    line_counts = Counter(map(_key_of, groups))
+    most = MAX_SIMILAR_LINES if len(groups) <= MAX_LINES else 2
+
+    def is_frequent(group: NoteGroup[Any]) -> bool:
+        return group.is_repeat and line_counts[_key_of(group)] > most and group.kind not in _BEGIN_AN_EPISODE
+
+    lines = []
+    for are_frequent, series in groupby(groups, is_frequent):
+        consecutive = list(series)
+        lines += _summed_up(consecutive) if are_frequent else consecutive
+    return lines
 
 
-def _group_by_window(notes: list[Note[Any]], windows: dict[GroupKey, Micros]) -> list[NoteGroup[Any]]:
-    """Group the notes. The first line for each key keeps the default window, so one occurrence is shown in full."""
+def _key_of(group: NoteGroup[Any]) -> GroupKey:
+    return group.kind, group.root, group.key
+
+
+def _summed_up(series: list[NoteGroup[Any]]) -> list[NoteGroup[Any]]:
+    """Return one line for consecutive lines, if each of their kinds occurs twice on average."""
+    by_key = group_by(series, _key_of)
+    if len(series) < 2 * len(by_key):
+        return series
+    first, *others = (
+        NoteGroup([note for group in groups for note in group.notes], is_repeat=True) for groups in by_key.values()
+    )
+    first.between = [replace(other, is_part=True) for other in others]
+    return [first]
+
+
+def _group_by_window(notes: list[Note[Any]], trace: Trace) -> list[NoteGroup[Any]]:
     open_groups: dict[GroupKey, NoteGroup[Any]] = {}
     groups: list[NoteGroup[Any]] = []
+    holders: dict[int, NoteGroup[Any] | None] = {0: None}
     entry_at = election_at = 0
     for note in notes:
         kind = type(note.fact)
-        if kind in (FaultNote, StepNote, ev.FaultEnded, MissedDeadline):
+        if kind in _BEGIN_AN_EPISODE:
             entry_at = note.at
         elif kind is ev.BecameLeader:
             election_at = note.at
         episode = max(entry_at, election_at) if issubclass(kind, NodeNote) else entry_at
         key = (kind, note.root, note.key)
         group = open_groups.get(key)
-        window = WINDOW_BY_KIND.get(kind, DEFAULT_WINDOW)
-        if kind in (TaskStarted, TaskStopped) and (note.root or note.key):
-            window = DEFAULT_WINDOW  # in an update or a loop, starts alternate with stops
-        if group is not None and group.episode != episode:
-            window = DEFAULT_WINDOW
-        elif group is not None and group.is_repeat:
-            window = max(windows.get(key, window), REPEAT_WINDOW_BY_KIND.get(kind, 0))
-        if group is not None and note.at - group.notes[0].at <= window:
+        cause = None if kind is MissedDeadline else _holder_of(note.seq, trace, holders)
+        is_after_its_cause = group is not None and (cause is None or cause.position <= group.position)
+        if group is not None and is_after_its_cause and note.at - group.at <= _window(group, episode):
             group.notes.append(note)
-            continue
-        group = open_groups[key] = NoteGroup([note], is_repeat=group is not None, episode=episode)
-        groups.append(group)
-    return sorted(groups, key=lambda group: (group.at, group.seq))
+        else:
+            group = NoteGroup([note], is_repeat=group is not None, episode=episode, position=len(groups))
+            open_groups[key] = group
+            groups.append(group)
+        if cause is not None and cause is not group:
+            cause.has_effects = True
+        if note.is_about_its_event(trace):
+            holders[note.seq] = group
+    return groups
+
+
+def _holder_of(seq: int, trace: Trace, holders: dict[int, NoteGroup[Any] | None]) -> NoteGroup[Any] | None:
+    """Return the line that holds this event, or else its nearest cause. `holders` remembers the answers."""
+    visited = []
+    while seq not in holders:
+        visited.append(seq)
+        seq = trace[seq].cause
+    holders.update(dict.fromkeys(visited, holders[seq]))
+    return holders[seq]
+
+
+def _window(group: NoteGroup[Any], episode: Micros) -> Micros:
+    """Return how long after its first note a line takes further ones."""
+    is_in_update_or_loop = group.kind in (TaskStarted, TaskStopped) and (group.root or group.key)
+    if group.has_effects or group.episode != episode or is_in_update_or_loop:
+        return DEFAULT_WINDOW
+    window = WINDOW_BY_KIND.get(group.kind, DEFAULT_WINDOW)
+    return max(window, REPEAT_WINDOW_BY_KIND.get(group.kind, 0)) if group.is_repeat else window
 
 
 class Detail(str):

@@ -7,11 +7,13 @@ fact; all other kinds are defined here. `collect` and `task_notes` create the no
 
 from __future__ import annotations
 
-from typing import Generic, NamedTuple, TypeVar
+from collections.abc import Sequence
+from typing import Any, Generic, NamedTuple, TypeVar
 
+from swarmsim.analysis.history import History
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
-from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.recorder import Recorded, Trace
 
 T_co = TypeVar("T_co", covariant=True)
 
@@ -28,6 +30,19 @@ class Note(NamedTuple, Generic[T_co]):
     #: The sequence number of the root cause: the event at the start of the chain of causes.
     root: int = ANY_ROOT
     key: str = ""
+
+    def is_about_its_event(self, trace: Trace) -> bool:
+        """Return False if `seq` only places the note in the trace, or points to an earlier reason."""
+        return type(self.fact) is not MissedDeadline and trace[self.seq].at == self.at
+
+
+def with_readable_name(fact: Any, history: History) -> Any:
+    """Name the task in slot 0 of a replicated job `job.0`. Docker names it after its node, which can change."""
+    task = history.tasks.by_id.get(getattr(fact, "task", ""))
+    if task is None or task.last.slot or not hasattr(fact, "name"):
+        return fact
+    is_replicated = history.services.by_name[task.last.service].mode == "replicated-job"
+    return fact._replace(name=f"{task.last.service}.0") if is_replicated else fact
 
 
 # ---- timeline entries ------------------------------------------------------------------------------------
@@ -79,6 +94,10 @@ class NodeDown(NodeNote):
     """The managers marked the node DOWN."""
 
 
+class OldEntryDown(NodeNote):
+    """The managers marked the node DOWN as which a host was listed before it joined again."""
+
+
 class NodeUnknown(NodeNote):
     """A new leader has had no contact with the node yet."""
 
@@ -106,9 +125,9 @@ class TaskStarted(NamedTuple):
     #: The node on which an older container of the same replica still runs, or "".
     old_node: str
     boot_time: Micros
-    #: During an update: the spec that is rolled out, and the number of slots that have started with it.
+    #: During an update: the spec that is rolled out, and all containers that start with it.
     spec: ev.ServiceChanged | None = None
-    done: int = 0
+    starts: Sequence[Recorded] = ()
 
 
 class TaskStopped(NamedTuple):
@@ -127,6 +146,14 @@ class CommandCommitted(NamedTuple):
 
 class AddressSpread(NamedTuple):
     """Gossip has brought a new task's address to the nodes that the note's key describes."""
+
+
+class AvailabilityChanged(NamedTuple):
+    """A replica became available or ceased to be, at a time for which there is no other note."""
+
+    name: str
+    service: str
+    reason: str  # "" if it is available
 
 
 class ListedCount(NamedTuple):

@@ -2,18 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from typing import Any
 
-from swarmsim.analysis.history import History
-from swarmsim.api.states import TaskState
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.reasons import Status
+from swarmsim.analysis.history.replicas import Replica
+from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
-from .notes import ANY_ROOT, AddressSpread, CommandCommitted, Note, StagePassed, TaskStarted, TaskStopped
+from .notes import (
+    ANY_ROOT,
+    AddressSpread,
+    AvailabilityChanged,
+    CommandCommitted,
+    Note,
+    StagePassed,
+    TaskStarted,
+    TaskStopped,
+)
 
 #: A node that learns an address later than this after the first one was away, or has joined the network since.
 SPREAD_TIME: Micros = 5_000_000
+#: A number of available replicas that lasts this long gets a row within that time.
+MIN_LASTING_TIME: Micros = 1_000_000
 
 
 def first_created_tasks(history: History) -> dict[str, int]:
@@ -51,7 +66,7 @@ def container_notes(history: History) -> Iterator[Note[Any]]:
     """Yield the starts and stops of containers, except for the first starts, which the `steady` row sums up."""
     boot_times = {r.event.task: r.event.takes for r in history.trace.of(ev.ContainerBoots)}
     running: dict[str, dict[str, str]] = {}  # replica -> task -> node
-    updated: dict[int, set[str]] = {}  # the write of a spec -> the replicas that have started with it
+    updated: dict[int, list[Recorded]] = {}  # the write of a spec -> the containers that start with it
     announced: set[str] = set()  # the tasks whose address gets a row. Those of updates and loops would only repeat it
     for recorded in history.trace.of(ev.ContainerStarted, ev.ContainerExited):
         at, seq, event = recorded.at, recorded.seq, recorded.event
@@ -66,15 +81,53 @@ def container_notes(history: History) -> Iterator[Note[Any]]:
         containers[event.task] = event.node
         restart = history.tasks.restarts.get(event.task)
         if spec := _spec_rolled_out(history, recorded):
-            replicas = updated.setdefault(spec.seq, set())
-            replicas.add(event.name)
-            yield Note(at, seq, fact._replace(spec=spec.event, done=len(replicas)), spec.seq)
+            updated.setdefault(spec.seq, []).append(recorded)
+            yield Note(at, seq, fact._replace(spec=spec.event, starts=updated[spec.seq]), spec.seq)
         elif restart is not None and has_ended_itself(restart):
             yield Note(at, seq, fact, ANY_ROOT, event.service)
         elif not is_initial_start(history, recorded):
             announced.add(event.task)
             yield Note(at, seq, fact)
     yield from _address_notes(history, announced)
+
+
+def availability_notes(history: History, other_times: Sequence[Micros]) -> Iterator[Note[Any]]:
+    """Yield the lasting changes of a service's column that no other note shows. `other_times` must be sorted."""
+    for name, service in history.services.by_name.items():
+        if service.is_job:
+            continue  # it has no column
+        record, times = history.replicas.of(name), set()
+        for since, until, _ in record.counts[View.AVAILABLE].spans(history.entries.steady_at or 0, history.end):
+            following = bisect_left(other_times, since)
+            is_shown = following < len(other_times) and other_times[following] < since + MIN_LASTING_TIME
+            if until - since >= MIN_LASTING_TIME and not is_shown:
+                times.add(since)
+        for replica in record.replicas.values() if times else ():
+            steps = zip(replica.status.times, replica.status.values, strict=True)
+            for (_, before), (at, status) in pairwise(steps):
+                if at in times and before and status and _is_available(before) != _is_available(status):
+                    yield _availability_note(replica, at, status)
+
+
+def _availability_note(replica: Replica, at: Micros, status: Status) -> Note[Any]:
+    seq, event = status.event.seq, status.event.event
+    if type(event) is ev.ContainerExited and status.event.at == at:
+        return Note(at, seq, event, ANY_ROOT, f"{event.service} {event.code}")
+    reason = "" if _is_available(status) else status.with_names(status.reason.text)
+    fact = AvailabilityChanged(replica.name, replica.service, reason)
+    return Note(at, seq, fact, ANY_ROOT, f"{replica.service} {reason}")
+
+
+def _is_available(status: Status) -> bool:
+    return status.reason in View.AVAILABLE.value
+
+
+def waits_for_old_task(restart: ev.RestartScheduled, at: Micros, history: History) -> bool:
+    """Return False if the old task has ended or its node is DOWN (restart.go `Restart`)."""
+    old = history.tasks.by_id[restart.task].at(at) if restart.task in history.tasks.by_id else None
+    node = history.nodes.by_name.get(old.node) if old else None
+    is_down = node is not None and node.state.at(at) is NodeState.DOWN
+    return old is not None and old.now <= TaskState.RUNNING and not is_down
 
 
 def has_ended_itself(restart: ev.RestartScheduled) -> bool:

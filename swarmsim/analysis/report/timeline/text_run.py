@@ -5,6 +5,7 @@ Each `format_` function takes a group of notes (the facts on one line), and retu
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from swarmsim.analysis.checks.convergence.verdict_texts import describe_loop
@@ -12,6 +13,7 @@ from swarmsim.analysis.checks.verdict import Broken
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.entries import format_groups, format_step, format_targets
 from swarmsim.analysis.history.members import gone_members
+from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import Availability, NodeState
@@ -27,7 +29,7 @@ from ..phrases import for_count, label_suffix, strip_error, with_short_digests
 from ..requests import describe_client
 from .collect import INITIAL_CREATE_KEY, SLOW_ANSWER_TIME
 from .lines import Detail, NoteGroup, sentence
-from .notes import AnswerNote, FaultNote, MissedDeadline, NotFired, StepNote
+from .notes import AnswerNote, FaultNote, MissedDeadline, NotFired, OldEntryDown, StepNote
 from .text_services import docker_view
 
 # ---- the run ---------------------------------------------------------------------------------------------
@@ -54,7 +56,7 @@ def unavailable_suffix(history: History) -> str:
 
 def format_steady(group: NoteGroup[ev.SteadyReached], history: History) -> list[str]:
     nonempty = [s for s in history.services.by_name.values() if s.at(group.at).desired or s.running.at(group.at)]
-    long_running = [s for s in nonempty if s.event is not None and not s.event.ends_alone]
+    long_running = [s for s in nonempty if (spec := s.spec_at(group.seq)) is not None and not spec.ends_alone]
     if not nonempty:
         return ["steady: no tasks are desired yet"]
     if not long_running:
@@ -80,13 +82,18 @@ def format_end(group: NoteGroup[ev.RunEnded], history: History) -> list[str]:
 
 
 def _nodes_left_empty(history: History) -> list[str]:
-    """Return the nodes that lost their containers and are available again, but run none (Swarm never rebalances)."""
-    names = []
+    """Return the nodes that lost their containers and are available again, but got none (Swarm never rebalances)."""
+    names, last_starts = [], {r.event.node: r.at for r in history.trace.of(ev.ContainerStarted)}
     for node in history.nodes.by_name.values():
         available = node.on.now and node.state.now is NodeState.READY and node.availability.now is Availability.ACTIVE
-        if available and node.was_unavailable and not node.running.now and max(node.running.values):
+        if available and not node.running.now and last_starts.get(node.name, FOREVER) < node.last_unavailable_at:
             names.append(node.name)
     return names
+
+
+def format_old_entry(group: NoteGroup[OldEntryDown], history: History) -> list[str]:
+    nodes = join_and([fact.node for fact in group.facts])
+    return [f"marks the old entry of {nodes} DOWN, which stays listed until `docker node rm`"]
 
 
 def format_violation(group: NoteGroup[Broken], history: History) -> list[str]:
@@ -209,7 +216,10 @@ def format_answer(group: NoteGroup[AnswerNote], history: History) -> list[str]:
 def _lost_replicas(history: History) -> dict[tuple[Micros, int], list[str]]:
     """Return the replicas that became unavailable, by the time and the root cause."""
     losses = (loss for name in history.services.by_name for loss in history.replicas.of(name).losses[View.AVAILABLE])
-    return group_pairs(((loss.at, history.roots[loss.event.seq]), loss.replica) for loss in losses)
+    # A replicated job's task in slot 0 is created without a node, and so has nothing after the dot.
+    return group_pairs(
+        ((loss.at, history.roots[loss.event.seq]), re.sub(r"\.$", ".0", loss.replica)) for loss in losses
+    )
 
 
 def _describe_fault(e: ev.FaultStarted, at: Micros, lost: Sequence[str], history: History) -> str:

@@ -69,8 +69,8 @@ def format_exits(group: NoteGroup[ContainerExited], history: History) -> list[st
 
 def format_completed(group: NoteGroup[TaskCompleted], history: History) -> list[str]:
     service = history.services.by_name[group.first.event.service]
-    done = service.completed.at(group.at)
-    total = service.event.completions if service.event is not None else 0
+    done, spec = service.completed.at(group.notes[-1].at), service.spec_at(group.seq)
+    total = spec.completions if spec is not None else 0
     return [
         f"records that {task_names(group)} completed"
         + (f": {done} of {total}" if total else "")

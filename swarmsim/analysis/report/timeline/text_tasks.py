@@ -23,7 +23,8 @@ from ..lost_data import MissingData
 from ..phrases import ONE_MINUTE_LIMIT, for_count, with_short_digests
 from ..sentences import describe_all
 from .lines import Detail, NoteGroup, sentence, task_count, task_names, times_suffix
-from .notes import TaskStarted, TaskStopped
+from .notes import AvailabilityChanged, TaskStarted, TaskStopped
+from .task_notes import waits_for_old_task
 
 #: How the restart reason starts if a user's orchestrator moved the task (swarm/manager/orchestrator/custom.py).
 MOVED_PREFIX = "moved by "
@@ -37,7 +38,8 @@ def format_replaced(group: NoteGroup[RestartScheduled], history: History) -> lis
     text = sentence(group, history, reason=reason, delay=format_exact(event.delay) if event.delay else "")
     old = for_count(task_count(group), "the old one has", "the old ones have")
     if not event.delay:
-        text += f", to start once {old} stopped"
+        waits = waits_for_old_task(event, group.at, history)
+        text += f", to start once {old} stopped" if waits else ", to start at once"
     is_new: dict[str, bool] = {}  # for each way in which an old task ended: whether it differs from the time before
     for note in group.notes:
         end, earlier = _describe_end(note.fact, history, note.at), history.tasks.restarts.get(note.fact.task)
@@ -92,9 +94,12 @@ def format_started(group: NoteGroup[TaskStarted], history: History) -> list[str]
     one_per_agent = [event._replace(name=event.node) for event in events]  # the verb agrees with the agents
     text = describe_all(one_per_agent, None, name=_agents_tasks(events), node="")
     if last.spec is not None:
-        desired = history.as_desired.services.by_name[last.spec.service].at(group.at).desired
+        at = group.notes[-1].at
+        desired = history.as_desired.services.by_name[last.spec.service].at(at).desired
         age = "previous" if last.spec.update is UpdateState.ROLLBACK_STARTED else "new"
-        text += f" with the {age} spec" + (f": {last.done} of {desired}" if age == "new" else "")
+        text += f" with the {age} spec" + (
+            f": {_count_updated(last, at, history)} of {desired}" if age == "new" else ""
+        )
     lines = [text + times_suffix(group, history)]
     if boot_time := max(fact.boot_time for fact in group.facts):
         lines.append(f"booting takes {'up to ' if len(events) > 1 else ''}{format_seconds(boot_time)}")
@@ -102,6 +107,17 @@ def format_started(group: NoteGroup[TaskStarted], history: History) -> list[str]
     if old:
         lines.append(f"still running as well: the old {_with_nodes(old, 'on')}")
     return lines
+
+
+def _count_updated(started: TaskStarted, at: Micros, history: History) -> int:
+    """Count the replicas that have started with the spec, and whose tasks should still run."""
+    tasks = (history.tasks.by_id[start.event.task].at(at) for start in started.starts if start.at <= at)
+    return len({task.name for task in tasks if task is not None and task.desired <= TaskState.RUNNING})
+
+
+def format_availability(group: NoteGroup[AvailabilityChanged], history: History) -> list[str]:
+    subject = f"{task_names(group)} {for_count(task_count(group), 'is', 'are')}"
+    return [f"{subject} no longer available: {group.first.reason}" if group.first.reason else f"{subject} available"]
 
 
 def format_stopped(group: NoteGroup[TaskStopped], history: History) -> list[str]:

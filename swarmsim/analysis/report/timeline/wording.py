@@ -8,26 +8,35 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from itertools import groupby
 from typing import Any
 
 from swarmsim.analysis.checks.verdict import Broken, Verdict
-from swarmsim.analysis.history import History
+from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.expired_waits import ExpiredWait
 from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
+from swarmsim.api.values import Micros
+from swarmsim.text import format_seconds, join_commas
 from swarmsim.trace import events as ev
 from ..lost_data import MissingData
 from ..sentences import actor
 from . import notes, text_applications, text_cluster, text_run, text_services, text_tasks
 from .collect import collect_notes, verdict_notes
-from .lines import Detail, NoteGroup, format_plain, group_notes
+from .gossip_notes import GossipNote, format_gossip, gossip_notes
+from .lines import DEFAULT_WINDOW, Detail, NoteGroup, format_plain, group_notes
+from .task_notes import availability_notes
 
+#: A row that covers a longer time says when it ends.
+MAX_UNMARKED_SPAN: Micros = 3_000_000
 #: The kinds of rows that only `--all` and the viewer show.
 _DETAILS = (ev.ConnectionDelayed, notes.ListedCount)
 #: The rows that are not about the action of their event's actor.
 _OTHER_ACTORS: dict[type, str] = {
     notes.MissedDeadline: "DEADLINE",
     Broken: "VIOLATION",
+    GossipNote: "gossip",
+    notes.AvailabilityChanged: "service",
     **dict.fromkeys((notes.CommandCommitted, CommittedEntry, LogOverwrite), "Raft"),
 }
 
@@ -35,8 +44,12 @@ _OTHER_ACTORS: dict[type, str] = {
 def timeline_rows(
     history: History, verdicts: Sequence[Verdict], missing_data: Sequence[MissingData], with_details: bool = True
 ) -> list[NoteGroup[Any]]:
-    all_notes = [*verdict_notes(history, verdicts), *collect_notes(history, missing_data)]
-    groups = group_notes([note for note in all_notes if with_details or not isinstance(note.fact, _DETAILS)])
+    all_notes = [*collect_notes(history, missing_data), *verdict_notes(history, verdicts)]
+    shown = [note for note in all_notes if not isinstance(note.fact, _DETAILS)]
+    changes = availability_notes(history, sorted(note.at for note in shown))
+    if with_details or history.asks_about("gossip"):
+        changes = [*changes, *gossip_notes(history)]
+    groups = group_notes([*(all_notes if with_details else shown), *changes], history.trace)
     return [group for group in groups if with_details or not _is_plain_setup(group, history)]
 
 
@@ -63,7 +76,34 @@ def format_group(group: NoteGroup[Any], history: History, with_details: bool = T
     who = group_actor(group, history)
     for subject in (f"{who}: ", f"the {who} of ", f"the {who}s of ", f"the {who} "):  # the actor has its own column
         text = text.removeprefix(subject)
-    return [text, *(line for line in more if with_details or not isinstance(line, Detail))]
+    lines = [text + _span_suffix(group, history), *more]
+    for other in group.between:
+        other_text, *other_lines = format_group(other, history)
+        who = group_actor(other, history)
+        subject = f"{who} " if who.islower() and who not in ("gossip", "service") else ""  # others are no subjects
+        lines += [f"in between, {subject}{other_text}", *other_lines]
+    return [line for line in lines if with_details or not isinstance(line, Detail)]
+
+
+def _span_suffix(group: NoteGroup[Any], history: History) -> str:
+    """Say when a row ends, if that is much later, or if its events change the number of available replicas."""
+    if group.is_part or group.until == group.at:
+        return ""
+    events = [history.trace[note.seq].event for note in group.all_notes]
+    counts = []
+    for name in dict.fromkeys(getattr(event, "service", "") for event in events):
+        service = history.services.by_name.get(name)
+        if service is not None and not service.is_job:
+            available = history.replicas.of(name).counts[View.AVAILABLE]
+            if available.at(group.until) != available.at(group.at):
+                count = f"{available.at(group.until)}/{service.desired.at(group.until)}"
+                counts.append(f"{name} {count}" if len(history.services.by_name) > 1 else count)
+    if not counts and group.until - group.at <= MAX_UNMARKED_SPAN:
+        return ""
+    turns = [name for name, _ in groupby(getattr(event, "name", "") for event in events)]
+    pace = ", one at a time" if group.between and len(turns) == len(set(turns)) > 1 else ""
+    until = f", until {format_seconds(group.until)}" if group.until - group.at > DEFAULT_WINDOW else ""
+    return f"{pace}{until}" + (f" (then {join_commas(counts, 2)})" if counts else "")
 
 
 FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
@@ -80,6 +120,7 @@ FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     notes.NotFired: text_run.format_not_fired,
     Broken: text_run.format_violation,
     notes.NodeDown: text_cluster.format_down,
+    notes.OldEntryDown: text_run.format_old_entry,
     notes.NodeUnknown: text_cluster.format_unknown,
     notes.NodeReady: text_cluster.format_ready,
     notes.NodeRemoved: text_cluster.format_removed,
@@ -96,6 +137,7 @@ FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     ev.NewClusterForced: text_cluster.format_forced_cluster,
     ev.ConnectionDelayed: text_cluster.format_backoff,
     ev.ConnectionRefused: text_cluster.format_refused,
+    GossipNote: format_gossip,
     ev.GossipKeysOutdated: text_cluster.format_keys_outdated,
     ev.RestartScheduled: text_tasks.format_replaced,
     ev.TaskPlaced: text_tasks.format_placed,
@@ -109,6 +151,7 @@ FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     notes.MissedDeadline: text_run.format_deadline,
     notes.TaskStarted: text_tasks.format_started,
     notes.TaskStopped: text_tasks.format_stopped,
+    notes.AvailabilityChanged: text_tasks.format_availability,
     notes.StagePassed: text_services.format_stage,
     notes.CommandCommitted: text_services.format_commit,
     notes.AddressSpread: text_services.format_address,
