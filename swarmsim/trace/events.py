@@ -30,6 +30,7 @@ class SwarmReady(NamedTuple):
     heartbeat_period: Micros = 5_000_000
     election_tick: int = 10
     has_gossip: bool = False  # the run simulates gossip
+    asks_about: tuple[str, ...] = ()  # `gossip` and `caught_up`, if an expectation or a `when` uses them
 
 
 class HostsReady(NamedTuple):
@@ -38,6 +39,7 @@ class HostsReady(NamedTuple):
     hosts: tuple[str, ...]
     heartbeat_period: Micros
     election_tick: int
+    asks_about: tuple[str, ...] = ()
 
 
 class SteadyReached(NamedTuple):
@@ -467,6 +469,10 @@ class BecameCandidate(NamedTuple):
 
     node: str
     term: int
+    asked_by: str = ""  # the leader that hands over to it, in which case no timeout expired (Raft thesis 3.10)
+    check_quorum: bool = False  # whether servers that have a leader ignore the request (Raft thesis 4.2.3)
+    #: The candidate and term of each request that it dropped since its last election, as the health check failed.
+    dropped_requests: tuple[tuple[str, int], ...] = ()
 
 
 class BecamePreCandidate(NamedTuple):
@@ -497,6 +503,8 @@ class SteppedDown(NamedTuple):
     node: str
     term: int
     why: str
+    peer: str = ""  # the server whose message had a higher term
+    peer_term: int = 0
 
 
 class VoteGranted(NamedTuple):
@@ -1038,6 +1046,7 @@ class ContainerExited(NamedTuple):
     service: str
     code: int
     why: str
+    signalled_at: Micros | None = None  # when the engine sent it SIGTERM, if it did
 
 
 class ContainerNotKilled(NamedTuple):
@@ -1140,6 +1149,23 @@ class PeerRecovered(NamedTuple):
     peer: str
 
 
+class AccusationRefuted(NamedTuple):
+    """Gossip: a node heard that it is `suspected` or `dead`, and raised its incarnation (SWIM section 4.2)."""
+
+    node: str
+    claim: str
+    incarnation: int
+
+
+class ProbeRescued(NamedTuple):
+    """Gossip: a ping got no ack, but the peer answered a `helper`, or else over the `fallback` TCP."""
+
+    node: str
+    peer: str
+    helper: str
+    fallback: str
+
+
 class GossipKeysOutdated(NamedTuple):
     """A node's gossip keys are so old that it and the other nodes can no longer decrypt each other's gossip.
 
@@ -1222,7 +1248,7 @@ Event = NamedTuple
 
 #: The events that gossip produces. The digest leaves them out, because some runs do not simulate gossip.
 GOSSIP_EVENTS: frozenset[type] = frozenset(
-    (PeerSuspected, PeerDeclaredDead, PeerRecovered, EndpointLearned, EndpointDropped)
+    (PeerSuspected, PeerDeclaredDead, PeerRecovered, AccusationRefuted, ProbeRescued, EndpointLearned, EndpointDropped)
 ) | {GossipStarted, PeersListed, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
 #: The events that a run records only if it needs them. The digest leaves them out.
 UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed}
@@ -1230,12 +1256,16 @@ UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed}
 #: Fields that the digest leaves out, so that adding them changed no digest. The scenario and the other fields
 #: determine them, except for `has_gossip` and `labels`, on which the digest must not depend.
 UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
-    SwarmReady: ("has_gossip",),
+    SwarmReady: ("has_gossip", "asks_about"),
+    HostsReady: ("asks_about",),
+    ContainerExited: ("signalled_at",),
     ClientStarted: ("reuses_connections", "is_route_assumed"),
     ProxyListsTasks: ("virtual_ip_label",),
     StepSent: ("declared", "variant", "replicas"),
     StepAnswered: ("changes", "not_tried"),
     ClientSaid: ("action",),
+    BecameCandidate: ("asked_by", "check_quorum", "dropped_requests"),
+    SteppedDown: ("peer", "peer_term"),
     ManagerStopped: ("disk_problem",),
     FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable", "groups"),
     FaultEnded: ("remaining",),

@@ -24,6 +24,7 @@ from ..lost_data import MissingData
 from . import notes as kinds
 from . import text_applications
 from .notes import ANY_ROOT, Note
+from .raft_notes import leader_backoff, raft_notes
 from .task_notes import (
     container_notes,
     first_created_tasks,
@@ -46,6 +47,7 @@ def collect_notes(history: History, missing_data: Sequence[MissingData] = ()) ->
     """Return the notes for a run, from its trace and from the history derived from it."""
     collector = NoteCollector(history)
     dispatch_events(history.trace, [collector])
+    collector.notes += raft_notes(history)
     for data in history.data.left_behind:
         collector.add_note(data.recorded, data, data.old_node)
     for missing in missing_data:
@@ -241,7 +243,9 @@ class NoteCollector:
         self.add_note(recorded, recorded.event, f"{recorded.event.node} {recorded.event.why}", any_root=True)
 
     def _on_backoff(self, recorded: Recorded) -> None:
-        if recorded.event.wait >= LONG_BACKOFF:
+        if fact := leader_backoff(recorded, self.history):
+            self.add_note(recorded, fact)
+        elif recorded.event.wait >= LONG_BACKOFF:
             self._add_event(recorded)
 
     def _on_connection_refused(self, recorded: Recorded) -> None:

@@ -9,16 +9,19 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
+from swarmsim.analysis.history.logs import LOST, CommittedEntry, LogOverwrite
 from swarmsim.analysis.history.members import gone_members
 from swarmsim.analysis.history.nodes import RaftRole
+from swarmsim.analysis.history.replication import PROMPT_IN_SWARM
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Micros
 from swarmsim.text import format_exact, format_range, format_seconds, join_and, natural_key
 from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Recorded
 from ..phrases import for_count, format_times
 from .lines import Detail, NoteGroup, format_plain, sentence, times_suffix
 from .notes import NodeDown, NodeReady, NodeRemoved, NodeUnknown
+from .text_raft import entry_range, format_quorum, unheard_reasons, vote_reasons
 
 #: `HEARTBEAT_JITTER` varies the dispatcher's heartbeat period. A node is marked DOWN after `GRACE_MULTIPLIER` periods
 #: without a heartbeat (dispatcher/period.go).
@@ -44,12 +47,13 @@ def _node_count(group: NoteGroup[Any]) -> int:
 
 
 def format_down(group: NoteGroup[NodeDown], history: History) -> list[str]:
-    expiries = [expiry for note in group.notes if (expiry := _find_expiry(history, note.seq)) is not None]
+    recorded = [expiry for note in group.notes if (expiry := _find_expiry(history, note.seq)) is not None]
+    expiries = [expiry.event for expiry in recorded]
     if not expiries:
         return format_plain(group, history)
     silent = format_range([expiry.silent for expiry in expiries])
     graces = [expiry.grace for expiry in expiries]
-    period = history.heartbeat.at(group.at - expiries[0].silent)  # the period in the last heartbeat response
+    period = history.heartbeat.at(recorded[0].at - expiries[0].silent)  # the period in the last heartbeat response
     low, high = _grace_range(period, graces)
     leader = history.nodes.leader.at(group.at) or "the leader"
     symptom = f"last heartbeat {silent} ago"
@@ -57,12 +61,15 @@ def format_down(group: NoteGroup[NodeDown], history: History) -> list[str]:
     if _is_first_heartbeat(period, graces):
         symptom = f"no contact with {leader} for {silent}"
         why = f"{for_count(_node_count(group), 'it has', 'they have')} not registered with the new leader"
+    if group.notes[0].at - recorded[0].at >= PROMPT_IN_SWARM:
+        text = f"{sentence(group, history, message='')}: this write from {format_seconds(recorded[0].at)}"
+        return [f"{text} is committed only now"]
     is_usual = all(low <= grace <= high for grace in graces)  # a component may choose another limit
     limit = (
         f"random timeout {format_exact(low)} to {format_exact(high)}" if is_usual else f"timeout {format_range(graces)}"
     )
     text = f"{sentence(group, history, message='')}, as {why}{times_suffix(group, history)}"
-    return [text, Detail(f"{symptom} ({limit})")]
+    return [text, *unheard_reasons(recorded, history), Detail(f"{symptom} ({limit})")]
 
 
 def _is_first_heartbeat(period: Micros, graces: Sequence[Micros]) -> bool:
@@ -79,8 +86,8 @@ def _grace_range(period: Micros, graces: Sequence[Micros]) -> tuple[Micros, Micr
     return periods * low, periods * high
 
 
-def _find_expiry(history: History, seq: int) -> ev.HeartbeatExpired | None:
-    return next((r.event for r in history.trace.chain(seq) if type(r.event) is ev.HeartbeatExpired), None)
+def _find_expiry(history: History, seq: int) -> Recorded | None:
+    return next((r for r in history.trace.chain(seq) if type(r.event) is ev.HeartbeatExpired), None)
 
 
 def format_unknown(group: NoteGroup[NodeUnknown], history: History) -> list[str]:
@@ -154,28 +161,42 @@ def format_candidate(group: NoteGroup[ev.BecameCandidate], history: History) -> 
     if all(note.seq in unwritten for note in group.notes):
         return [f"{_node_names(group)} cannot start an election in {term_text}, because the disk is full"]
     get = for_count(_node_count(group), "gets", "get")
-    text = f"{sentence(group, history, term='')} in {term_text} but {get} no majority"
-    return [text, *_vote_refusals(group, history)]
+    text = f"{sentence(group, history, term='', asked_by='')} in {term_text} but {get} no majority"
+    reasons = vote_reasons([history.trace[note.seq] for note in group.notes], history)
+    return [f"{text}: {'; '.join(reasons)}" if reasons else text, *_vote_refusals(group, history)]
 
 
 def _vote_refusals(group: NoteGroup[ev.BecameCandidate], history: History) -> list[str]:
-    """Describe which servers refused their vote and why, for the first election in the group."""
+    """Describe where the logs end that are newer than the candidate's, for the first election in the group."""
     refusals = (r.event for r in history.trace.of(ev.VoteRefused) if r.event.candidate == group.first.node)
     reasons = group_pairs((refusal.why, refusal.node) for refusal in refusals if refusal.term == group.first.term)
-    texts = []
-    for why, nodes in reasons.items():
-        nodes.sort(key=natural_key)
-        verb, reason = ("refuses", why) if len(nodes) == 1 else ("refuse", why.replace("itself", "themselves"))
-        texts.append(f"{join_and(nodes, 5)} {verb}: {reason}")
-    if not texts:
-        return []
-    return ["; ".join(texts) if history.is_raft_only else Detail("; ".join(texts))]
+    ends = {why: nodes for why, nodes in reasons.items() if not why.startswith("voted")}
+    texts = [
+        f"{_join_sorted(nodes)} {for_count(len(nodes), 'refuses', 'refuse')}: {why}" for why, nodes in ends.items()
+    ]
+    return [text if history.is_raft_only else Detail(text) for text in texts]
 
 
 def format_stepped_down(group: NoteGroup[ev.SteppedDown], history: History) -> list[str]:
     gone = "" if history.nodes.leader.at(group.at) else gone_members(history.trace, group.seq)
-    why = join_and([_STEP_DOWN_REASONS.get(fact.why, fact.why) for fact in group.facts])
-    return [*format_plain(group, history, term="", why=why), *([gone] if gone else [])]
+    is_one_term = len({fact.peer_term for fact in group.facts}) == 1
+    why = join_and([_step_down_reason(fact, is_one_term, history) for fact in group.facts])
+    return [*format_plain(group, history, term="", why=why, peer=""), *([gone] if gone else [])]
+
+
+def _step_down_reason(event: ev.SteppedDown, with_term: bool, history: History) -> str:
+    successor = history.derived(_handovers).get((event.node, event.peer_term))
+    if successor:
+        return f"it hands the leadership over to {successor}"
+    if event.peer:
+        return f"{event.peer} has the higher term {event.peer_term}" if with_term else f"{event.peer} has a higher term"
+    return _STEP_DOWN_REASONS.get(event.why, event.why)
+
+
+def _handovers(history: History) -> dict[tuple[str, int], str]:
+    """Return each successor, by the leader that chose it and the term of its election."""
+    candidacies = (recorded.event for recorded in history.trace.of(ev.BecameCandidate))
+    return {(e.asked_by, e.term): e.node for e in candidacies if e.asked_by}
 
 
 def format_overwritten(group: NoteGroup[LogOverwrite], history: History) -> list[str]:
@@ -185,12 +206,21 @@ def format_overwritten(group: NoteGroup[LogOverwrite], history: History) -> list
     text = f"{_node_names(group)} {overwrite} from index {event.first}"
     by_term = group_pairs((term, index) for index, term in event.lost.items())
     lost = [_format_entries(indexes, term, history) for term, indexes in by_term.items()]
-    return [f"{text}, losing {join_and(lost)}" if lost else text]
+    if not lost:
+        return [text]
+    were = for_count(len(event.lost), "was", "were")
+    losses = {(anomaly.server, anomaly.at) for anomaly in history.logs.anomalies if anomaly.kind == LOST}
+    is_loss = (event.node, event.recorded.at) in losses
+    fate = "although that loses a committed entry" if is_loss else f"which {were} never committed"
+    if history.is_raft_only:
+        return [f"{text}, losing {join_and(lost)}{'' if is_loss else f', {fate}'}"]
+    replace = for_count(_node_count(group), "replaces its", "replace their")
+    return [f"{_node_names(group)} {replace} {join_and(lost)}, {fate}"]
 
 
 def _format_entries(indexes: Sequence[int], term: int, history: History) -> str:
     """Describe consecutive entries of one term, with the proposals that the trace gives as their causes."""
-    text = f"entry {indexes[0]}" if len(indexes) == 1 else f"entries {indexes[0]} to {indexes[-1]}"
+    text = entry_range(indexes)
     text += f" of term {term}" if term else ""
     proposed = {r.seq: r.event.detail for r in history.trace.of(ev.StepSent) if r.event.verb == "propose"}
     writes = (r for r in history.trace.of(ev.EntriesAppended) if proposed.get(r.cause))
@@ -205,7 +235,9 @@ def _format_entries(indexes: Sequence[int], term: int, history: History) -> str:
 def format_committed(group: NoteGroup[CommittedEntry], history: History) -> list[str]:
     event, last = group.first, group.notes[-1].fact.index
     indexes = f"index {event.index}" if event.index == last else f"index {event.index} to {last}"
-    return [f"{event.node} commits {indexes} of term {event.term}"]
+    last_term = group.notes[-1].fact.term
+    terms = f"term {event.term}" if event.term == last_term else f"terms {event.term} to {last_term}"
+    return [f"{event.node} commits {indexes} of {terms}"]
 
 
 def format_members(group: NoteGroup[ev.MembershipChanged], history: History) -> list[str]:
@@ -213,7 +245,8 @@ def format_members(group: NoteGroup[ev.MembershipChanged], history: History) -> 
     text = sentence(group, history, members=", ".join(sorted(event.members, key=natural_key)))
     if event.outgoing:
         text += f", in joint consensus with the old members {', '.join(sorted(event.outgoing, key=natural_key))}"
-    return [text]
+        return [text]
+    return [f"{text}; {format_quorum(event.members)}"]
 
 
 # ---- managers that stop, connections and disks ---------------------------------------------------------------

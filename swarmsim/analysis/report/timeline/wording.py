@@ -21,7 +21,7 @@ from swarmsim.text import format_seconds, join_commas
 from swarmsim.trace import events as ev
 from ..lost_data import MissingData
 from ..sentences import actor
-from . import notes, text_applications, text_cluster, text_run, text_services, text_tasks
+from . import notes, text_applications, text_cluster, text_raft, text_run, text_services, text_tasks
 from .collect import collect_notes, verdict_notes
 from .gossip_notes import GossipNote, format_gossip, gossip_notes
 from .lines import DEFAULT_WINDOW, Detail, NoteGroup, format_plain, group_notes
@@ -159,4 +159,5 @@ FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     ev.NodeChanged: text_cluster.format_joined,
     ev.ContainerHealthChanged: partial(format_plain, node=""),
     **text_applications.FORMATTERS,
+    **text_raft.FORMATTERS,
 }

@@ -154,10 +154,13 @@ class RaftNode(ReadyLoop):
             self._disconnected.pop(id, None)
 
     def _step(self, rpc: Any, out: Outbox) -> None:
+        term = self.raw.current_term
         try:
             self.raw.step(rpc)
         except RaftError:
             out.count("raft message refused")
+        if self.raw.current_term != term:
+            self._term_raised_by = rpc
         self._process_ready(out)
 
     def _check_candidate(self, src: Address, rpc: Any, out: Outbox) -> Generator[Any, Any, None]:
@@ -166,6 +169,7 @@ class RaftNode(ReadyLoop):
         try:
             yield out.call(src, KeepAlive(), HEALTH_CHECK_TIMEOUT)
         except ApiError:
+            self._dropped_requests.append((src.node, rpc.term))
             return
         self.now = out.now
         out.cause = max(cause, out.cause)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from swarmsim.machine import Outbox
-from swarmsim.swarm.raft.messages import ConfState
+from swarmsim.swarm.raft.messages import ConfState, TimeoutNow
 from swarmsim.swarm.raft.state import FOLLOWER, LEADER
 from swarmsim.trace.events import (
     BecameCandidate,
@@ -48,18 +48,22 @@ class RoleEventsLayer(TickingLayer):
         self._last_observed = self._role_term_leader()
         if self._skipping_since is not None:
             self._wake(out)
+        message, self._term_raised_by = self._term_raised_by, None
+        sender = self.group.host(message.src) if message else ""
         if old_role is LEADER and raw.role is not LEADER:
             reason = "higher term" if raw.current_term > old_term else "no quorum heard in an election timeout"
             if self.spec.raft.latest_configuration and self.id not in raw.progress:
                 reason = "no longer a member"
-            out.emit(SteppedDown(self.node, old_term, reason))
+            out.emit(SteppedDown(self.node, old_term, reason, sender, message.term if message else 0))
         if old_role is FOLLOWER and raw.role is not FOLLOWER:
             self._assumes_active_until = out.now + FIRST_FAILURE_AFTER
         role_name = raw.role.name
         if role_name == "LEADER":
             out.emit(BecameLeader(self.node, raw.current_term))
         elif role_name == "CANDIDATE":
-            out.emit(BecameCandidate(self.node, raw.current_term))
+            asked_by = sender if type(message) is TimeoutNow else ""
+            dropped, self._dropped_requests = tuple(self._dropped_requests), []
+            out.emit(BecameCandidate(self.node, raw.current_term, asked_by, raw.config.check_quorum, dropped))
         elif role_name == "PRE_CANDIDATE":
             out.emit(BecamePreCandidate(self.node, raw.current_term))
         elif role_name == "FOLLOWER":

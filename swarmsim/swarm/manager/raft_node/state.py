@@ -88,6 +88,8 @@ class RaftNodeState(Machine):
         self._assumes_active_until: Micros = 0  # until then, this former follower cannot know that a peer is silent
         self._disconnected: dict[int, None] = {}  # the Raft IDs of the peers whose connections broke
         self._last_observed: tuple[Any, int, int] = (None, 0, 0)  # (role, term, leader) as last traced
+        self._term_raised_by: Any = None  # the last message that raised the term
+        self._dropped_requests: list[tuple[str, int]] = []  # for `BecameCandidate`
         self._snapshot_index = 0
         self._campaign_when_able = formed is None  # raft.go: a lone member need not wait for a timeout
         self.is_member = formed is not None  # false while a new member replays the entries from before it joined

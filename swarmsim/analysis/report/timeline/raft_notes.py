@@ -1,0 +1,80 @@
+"""Creates the timeline's notes about Raft's rare events. `history.replication` decides which writes are ordinary."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.members import CONFIGURATION_EVENTS, LatestMembership
+from swarmsim.analysis.history.replication import Replication, Write
+from swarmsim.api.values import Micros
+from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Recorded
+from .notes import ANY_ROOT, Note
+
+#: A backoff between the leader and another manager gets a row if it lasts at least this long.
+NOTICEABLE_BACKOFF: Micros = 5_000_000
+
+
+class WriteStalled(NamedTuple):
+    write: Write
+
+
+class CommittedLate(NamedTuple):
+    write: Write
+
+
+class GroupChanged(NamedTuple):
+    """A swarm's Raft group got or lost a member."""
+
+    event: ev.MembershipChanged
+    removed: list[str]
+    added: list[str]
+
+
+class LeaderBackoff(NamedTuple):
+    """A connection from or to the leader backs off."""
+
+    event: ev.ConnectionDelayed
+    leader: str
+
+
+def raft_notes(history: History) -> Iterator[Note[Any]]:
+    """Yield the notes. A Raft-only cluster has a row for every commit, overwrite and change of members anyway."""
+    replication = history.derived(Replication)
+    for write in filter(replication.has_stalled, replication.writes):
+        yield _note(write.appended, WriteStalled(write), f"{write.term} {sorted(write.stored_by)}")
+        if write.committed and not history.is_raft_only:
+            yield _note(write.committed, CommittedLate(write), f"{write.term} {write.committed.event.node}")
+    for catch_up in replication.catch_ups:
+        yield _note(catch_up.recorded, catch_up, f"{catch_up.recorded.event.node} {catch_up.leader}")
+    if history.is_raft_only:
+        return
+    for overwrite in history.logs.overwritten if replication.has_overwrites else ():
+        if overwrite.lost:
+            yield _note(overwrite.recorded, overwrite, str(overwrite.lost))
+    yield from _group_changes(history)
+
+
+def _group_changes(history: History) -> Iterator[Note[Any]]:
+    """Yield each change of the members once. A forced new cluster removes the others before it has a leader."""
+    membership, is_forcing = LatestMembership(), False
+    for recorded in history.trace.of(*CONFIGURATION_EVENTS, ev.BecameLeader):
+        event = recorded.event
+        if type(event) is not ev.MembershipChanged:
+            is_forcing = type(event) is ev.NewClusterForced
+        removed, added = ([], []) if type(event) is ev.BecameLeader else membership.apply(event)
+        if type(event) is ev.MembershipChanged and (removed or added) and not is_forcing:
+            yield _note(recorded, GroupChanged(event, removed, added), str(recorded.seq))
+
+
+def leader_backoff(recorded: Recorded, history: History) -> LeaderBackoff | None:
+    """Return the note for a `ConnectionDelayed` that keeps a manager and the leader apart for a noticeable time."""
+    event, leader = recorded.event, history.nodes.leader.at(recorded.at)
+    is_noticeable = event.wait >= NOTICEABLE_BACKOFF and leader in (event.node, event.peer)
+    return LeaderBackoff(event, leader) if is_noticeable else None
+
+
+def _note(recorded: Recorded, fact: object, key: str) -> Note[Any]:
+    return Note(recorded.at, recorded.seq, fact, ANY_ROOT, key)
