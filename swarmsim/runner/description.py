@@ -103,6 +103,15 @@ def _reads_gossip_members(scenario: Scenario) -> bool:
     return _has_key(scenario.data.get("x-lesson"), "gossip")
 
 
+def _asks_about(scenario: Scenario) -> tuple[str, ...]:
+    """Return which of `gossip` and `caught_up` an expectation or a trigger uses. The report then shows more of them."""
+    conditions = (*scenario.expect, *(entry.when for entry in scenario.timeline))
+    used = {getattr(e, "aspect", "") or getattr(e, "event", "") for e in conditions}
+    if any(kind.__name__ in used for kind in GOSSIP_EVENTS):
+        used.add("gossip")
+    return tuple(topic for topic in ("gossip", "caught_up") if topic in used)
+
+
 def observes_gossip(scenario: Scenario) -> bool:
     """Return True if the run depends on gossip even while no route is lost.
 
@@ -169,6 +178,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         requires_spec_versions=scenario.by_invariants,
         keeps_failed_entries=config.failed_node_entries == "keep",
         records_members=_reads_gossip_members(scenario),
+        asks_about=_asks_about(scenario),
         newcomer=newcomer,
         without=scenario.without,
         components=tuple(cls for cls in scenario.components if not issubclass(cls, Invariant)),

@@ -19,6 +19,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     reachability    which hosts can reach each other on each port, and which can reach the quorum
     manager_status  whether `docker node ls` shows a manager as reachable
     node_views      each node's effective role, its state in gossip, and whether its Raft log is caught up
+    beliefs         how many nodes believed that a node was alive, suspected it, or believed that it was dead
     entries         the start, end and target nodes of each fault and step
     replicas        the one record of whether each replica is available and reachable, with its `reasons` and `routes`
     downtime        the outages, and the time down, degraded or unreachable; `starts` finds interrupted starts
@@ -155,6 +156,10 @@ class History:
     def _on_cluster_changed(self, recorded: Recorded) -> None:
         if recorded.event.heartbeat_period > 0:  # the dispatcher ignores 0
             self.heartbeat.put(recorded.at, recorded.event.heartbeat_period)
+
+    def asks_about(self, topic: str) -> bool:
+        """Return whether an expectation or a `when` of the run uses `gossip` or `caught_up`."""
+        return self.ready is not None and topic in self.ready.asks_about
 
     @cached_property
     def is_raft_only(self) -> bool:

@@ -2,16 +2,27 @@
 
 A task counts as running while its container runs and has passed its health check, if it has one. A task that is RUNNING
 in the store but has no container is `STALE`. Tasks that have ended are not counted.
+
+A container is `STOPPING` from its SIGTERM on, which may come long after the managers gave up its task. The time of the
+signal is recorded with the exit. Without it, the first assignments that can tell the node to stop the task count.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
 from enum import IntEnum
+from functools import cache
 
 from swarmsim.api import task_state
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerExited, ContainerHealthChanged, ContainerStarted, TaskChanged
+from swarmsim.trace.events import (
+    AssignmentsSent,
+    ContainerExited,
+    ContainerHealthChanged,
+    ContainerStarted,
+    TaskChanged,
+)
+from swarmsim.trace.partitions import Partitions
 from swarmsim.trace.recorder import Recorded, Trace
 from .services import should_run
 from .step_function import StepFunction
@@ -20,7 +31,7 @@ from .step_function import StepFunction
 class TaskActivity(IntEnum):
     RUNNING = 0
     STALE = 1  # RUNNING in the store, but its container is gone
-    STOPPING = 2  # its container runs, but the task should stop
+    STOPPING = 2  # its container got SIGTERM, and still runs
     STARTING = 3
     WAITING = 4  # not yet assigned to a node
 
@@ -47,9 +58,12 @@ class NodeTasks:
 
 def tasks_by_node(trace: Trace) -> dict[str, NodeTasks]:
     """Return the task counts of each node that ever had a task. Unassigned tasks are under the key `NO_NODE`."""
-    reader = _Reader()
-    for recorded in trace.of(TaskChanged, ContainerHealthChanged, ContainerStarted, ContainerExited):
-        if type(recorded.event) is TaskChanged:
+    reader = _Reader(trace)
+    for recorded in trace.of(TaskChanged, ContainerHealthChanged, ContainerStarted, ContainerExited, AssignmentsSent):
+        reader.send_signals(recorded.at)
+        if type(recorded.event) is AssignmentsSent:
+            reader.on_assignments_sent(recorded)
+        elif type(recorded.event) is TaskChanged:
             reader.on_task_changed(recorded)
         elif type(recorded.event) is ContainerHealthChanged:
             reader.on_health_changed(recorded)
@@ -59,17 +73,40 @@ def tasks_by_node(trace: Trace) -> dict[str, NodeTasks]:
 
 
 class _Reader:
-    def __init__(self) -> None:
+    def __init__(self, trace: Trace) -> None:
+        self._partitions = cache(lambda: Partitions(trace))
+        exits = [r.event for r in trace.of(ContainerExited)]
+        #: The signals that are still to come, as (time, task), latest first.
+        self._signals = sorted(((e.signalled_at, e.task) for e in exits if e.signalled_at is not None), reverse=True)
+        self._known_ends = {e.task for e in exits if e.signalled_at is not None or e.why != "stopped"}
+        self._untold: defaultdict[str, list[str]] = defaultdict(list)  # node -> the other tasks that it should stop
+        self._stopping: set[str] = set()
         self.nodes: defaultdict[str, NodeTasks] = defaultdict(NodeTasks)
         self._tasks: dict[str, TaskChanged] = {}
         self._containers: dict[str, str] = {}  # task -> the node on which its container runs
         self._awaiting_health: dict[str, None] = {}  # tasks whose health check has not succeeded yet
         self._classified: dict[str, tuple[str, TaskActivity]] = {}  # task -> the node and activity it is counted under
 
+    def send_signals(self, until: Micros) -> None:
+        while self._signals and self._signals[-1][0] <= until:
+            self._begin_stop(*self._signals.pop())
+
+    def on_assignments_sent(self, recorded: Recorded) -> None:
+        node = recorded.event.node
+        if node in self._untold and node not in self._partitions().at(recorded.at).cut_off:
+            for task in self._untold.pop(node):
+                self._begin_stop(recorded.at, task)
+
+    def _begin_stop(self, at: Micros, task: str) -> None:
+        self._stopping.add(task)
+        self._recount(at, task)
+
     def on_task_changed(self, recorded: Recorded) -> None:
         e: TaskChanged = recorded.event
         before = self._tasks.get(e.task)
         self._tasks[e.task] = e
+        if e.task in self._containers and e.task not in self._known_ends and not should_run(e):
+            self._untold[e.node].append(e.task)
         # Count only changes of state. For a task's first event, the previous state is `was`.
         if e.now is not (before.now if before is not None else e.was):
             if e.now in (task_state.FAILED, task_state.REJECTED):
@@ -96,7 +133,8 @@ class _Reader:
             self._recount(recorded.at, e.task)
 
     def _recount(self, at: Micros, task: str) -> None:
-        current = classify_task(self._tasks.get(task), self._containers.get(task), task in self._awaiting_health)
+        container_node, is_stopping = self._containers.get(task), task in self._stopping
+        current = classify_task(self._tasks.get(task), container_node, task in self._awaiting_health, is_stopping)
         before = self._classified.get(task)
         if current == before:
             return
@@ -110,22 +148,21 @@ class _Reader:
 
 
 def classify_task(
-    task: TaskChanged | None, container_node: str | None, awaiting_health: bool = False
+    task: TaskChanged | None, container_node: str | None, awaiting_health: bool = False, is_stopping: bool = False
 ) -> tuple[str, TaskActivity] | None:
     """Return the task's node and activity, or None if it has ended and has no container.
 
     `task` is its latest version in the store, and `container_node` is the node on which its container runs.
     `awaiting_health` is true if it has a health check that has not succeeded yet.
     """
-    should_continue = should_run(task)
     if container_node is not None:
-        if not should_continue:
+        if is_stopping:
             return container_node, TaskActivity.STOPPING
         return container_node, TaskActivity.STARTING if awaiting_health else TaskActivity.RUNNING
     if task is None or task.action == "REMOVE":
         return None
     if task.now is task_state.RUNNING:
         return task.node, TaskActivity.STALE
-    if not should_continue or task.now > task_state.RUNNING:
+    if not should_run(task) or task.now > task_state.RUNNING:
         return None
     return (NO_NODE, TaskActivity.WAITING) if task.now < task_state.ASSIGNED else (task.node, TaskActivity.STARTING)

@@ -1,4 +1,4 @@
-"""Draws a row for each server of a Raft-only cluster, with the entries of its log stacked by index over time.
+"""Draws a row for each server of the Raft group, with the entries of its log stacked by index over time.
 
 An index has the same height in every row, so that logs are easy to compare. An entry's bar lasts from when the entry is
 durable until it is overwritten or lost. Its color and label give its term. The bar is pale and hatched until the server
@@ -219,6 +219,8 @@ def logs(
         for bar in _bars_to_label(row_bars, _level_height(axes, layout), round(_us_per_inch(axes))):
             marker_times = {marker.at for marker in markers if bar.span.first <= marker.first <= bar.span.last}
             labeled |= _draw_label(axes, row, layout, bar, off[name], marker_times)
+        if not history.is_raft_only:
+            labeled |= _label_thin_tail(axes, row, layout, row_bars)
         if not labeled:
             _draw_term_summary(axes, row, layout, name)
     _draw_markers(axes, layout, until)
@@ -373,6 +375,25 @@ def _draw_label(
         if labeled:
             return True
     return False
+
+
+def _label_thin_tail(axes: Axes, row: int, layout: LogLayout, row_bars: Sequence[LogBar]) -> bool:
+    """Write a label above the end of a log that is not applied and too thin for a label. Return whether it fit."""
+    unapplied = [bar for bar in row_bars if bar.span.applied is None and bar.span.term]
+    if not unapplied:
+        return False
+    longest = max(unapplied, key=lambda bar: bar.span.until - bar.span.start)
+    until, level_height = longest.span.until, _level_height(axes, layout)
+    above = (bar for bar in row_bars if bar.low >= longest.low and bar.span.start < until <= bar.span.until)
+    top = max(above, key=lambda bar: bar.high)
+    is_thin = (top.high - longest.low + 1) * level_height < TEXT_HEIGHT
+    has_room = (len(layout.ends) - top.high - 1) * level_height > 1.3 * TEXT_HEIGHT
+    texts = [f"{text}: not applied" for text in _label_choices(longest.span._replace(last=top.span.last))]
+    spot = _find_spot(axes, texts, (top.span.start, until), [], ())
+    if spot is None or not is_thin or not has_room or top.span.term != longest.span.term:
+        return False
+    axes.text(spot.x, _level_y(layout, row, top.high + 1), spot.text, size=SMALL, va="bottom", color=INK, zorder=4)
+    return True
 
 
 def _draw_term_summary(axes: Axes, row: int, layout: LogLayout, name: str) -> None:

@@ -13,11 +13,13 @@ from matplotlib.transforms import ScaledTranslation
 
 from swarmsim.api.values import Micros
 from swarmsim.text import format_rough, format_seconds
+from swarmsim.trace.events import BecameLeader
 from ..checks.heading import Heading, make_heading
 from ..checks.result import RunResult
 from ..history import History, TraceSource, read
 from ..history.long_runs import LONG_RUN, is_long
 from . import style
+from .beliefs import beliefs, beliefs_height
 from .entries import MARKERS, EntryWindow, draw_strip, entries, entry_windows, strip_height
 from .lanes import lanes, lanes_height, raft_members
 from .logs import lay_out_logs, logs, logs_height
@@ -56,7 +58,8 @@ def save_run_figure(result: RunResult, path: str | PathLike[str] | None = None) 
 def run_figure(trace: TraceSource, heading: Heading | None = None, end: float | None = None, task: str = "") -> Picture:
     """Plot the whole run on one time axis: faults, managers, services and nodes, or the logs of a Raft-only cluster.
 
-    A further panel has the stages of `task`, or else of the first task that a `create` in the timeline led to.
+    A swarm's logs are shown if the run asks about `caught_up` or lost a write, and the nodes' beliefs if it asks about
+    gossip. A further panel has the stages of `task`, or else of the first task that a `create` led to.
     """
     history = read(trace)
     task = find_task(history, task) if task else created_task(history)
@@ -125,7 +128,22 @@ def _panels(history: History, until: Micros, is_detailed: bool) -> list[RunPanel
     if history.is_raft_only:
         return [managers, RunPanel(logs, logs_height(lay_out_logs(history, until)))]
     services = RunPanel(replicas, replicas_height(len(history.services.by_name)))
-    return [*uptime, managers, services, RunPanel(tasks_by_node, tasks_height(len(build_rows(history))))]
+    panels = [*uptime, managers]
+    if history.asks_about("caught_up") or _has_lost_write(history):
+        panels.append(RunPanel(logs, logs_height(lay_out_logs(history, until))))
+    panels += [services, RunPanel(tasks_by_node, tasks_height(len(build_rows(history))))]
+    if history.asks_about("gossip"):
+        panels.append(RunPanel(beliefs, beliefs_height(history)))
+    return panels
+
+
+def _has_lost_write(history: History) -> bool:
+    """Return whether a manager stored an entry, and another entry was committed at its index."""
+    if not any(history.trace.of(BecameLeader)):
+        return False
+    terms = {entry.index: entry.term for entry in history.logs.committed}
+    spans = (span for log in history.logs.logs.values() for span in log.spans if span.term and not span.snapshot)
+    return any(terms.get(span.first, span.term) != span.term for span in spans)
 
 
 # ---- the heading ------------------------------------------------------------------------------------------

@@ -2,7 +2,8 @@
 
 The plot separates what the store says from what really happens. A task counts as running while its container runs. If
 the store still says RUNNING after the container is gone, the task is hatched. Tasks that have ended leave the stack: a
-cross marks a failure, and a ring marks a completion. Tasks without a node have their own row.
+cross marks a failure, and a ring marks a completion. Tasks without a node have their own row. In a large cluster, the
+nodes that never have a task, a fault or a lasting change of status share one row.
 """
 
 from __future__ import annotations
@@ -44,6 +45,8 @@ FAILED = LegendKey("failed", VERMILLION, marker="X")
 COMPLETED = LegendKey("completed", "white", marker="o")
 
 MAX_ROWS = 40
+#: With more nodes than this, the idle ones share a row.
+MAX_ROWS_WITH_IDLE = 12
 
 
 class StatusLabel(NamedTuple):
@@ -64,6 +67,13 @@ class NodeRow:
         self.off = [] if node is None else [(a, b) for a, b, on in node.on.spans(0, NEVER) if not on]
         self.labels = [] if node is None else status_labels(node)
         self.has_fault = False  # a fault targeted the node
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether nothing happens on the node, except that it registers again after each election."""
+        words = [label.word for label in self.labels]
+        has_tasks = any(map(any, self.tasks.counts.values)) or self.tasks.failed or self.tasks.completed
+        return not has_tasks and not self.has_fault and words == ["UNKNOWN", "READY"] * (len(words) // 2)
 
     def visible_counts(self, end: Micros) -> list[Counts]:
         """Return the task counts that last long enough to be visible, unlike those between creation and placement."""
@@ -130,7 +140,13 @@ def build_rows(history: History) -> list[NodeRow]:
     faulted = {name for fault in faults for name in fault.nodes}
     for row in node_rows:
         row.has_fault = row.name in faulted
-    shown, others = choose_rows(node_rows)
+    busy = [row for row in node_rows if not row.is_idle]
+    idle_count = len(node_rows) - len(busy)
+    if len(node_rows) > MAX_ROWS_WITH_IDLE and idle_count > 1:
+        shown, others = choose_rows(busy, MAX_ROWS - 1)
+        shown.append(NodeRow(f"{idle_count} idle"))
+    else:
+        shown, others = choose_rows(node_rows)
     unassigned = NodeRow(NO_NODE, tasks.get(NO_NODE))
     has_unassigned = unassigned.tasks.failed or unassigned.peak(plot_end(history))
     return [*([unassigned] if has_unassigned else []), *shown, *([merge_rows(others)] if others else [])]

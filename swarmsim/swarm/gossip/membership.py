@@ -8,7 +8,7 @@ which its origin sends to all nodes directly (`spread`). `Incarnation.born` is t
 from __future__ import annotations
 
 from swarmsim.machine import Outbox
-from swarmsim.trace.events import PeerDeclaredDead, PeerRecovered, PeersListed
+from swarmsim.trace.events import AccusationRefuted, Event, PeerDeclaredDead, PeerRecovered, PeersListed
 from . import network_db
 from .messages import Alive, Dead, Incarnation, Suspect
 from .state import ALIVE, DEAD, LEFT, SUSPECT, GossipMember, GossipState, refresh_uncertain
@@ -61,6 +61,7 @@ def suspect_node(state: GossipState, statement: Suspect, out: Outbox, relay: boo
     if statement.node == state.node:
         if statement.incarnation >= state.incarnation and not state.leaving:
             refute(state, statement.incarnation, out)
+            record_aside(AccusationRefuted(state.node, "suspected", state.incarnation.number), out)
         return False
     member = state.find_member(statement.node, out.now)
     if member is None or statement.incarnation < member.incarnation:
@@ -96,6 +97,7 @@ def dead_node(state: GossipState, statement: Dead, out: Outbox, relay: bool = Tr
     if statement.node == state.node:
         if statement.incarnation >= state.incarnation and not state.leaving:
             refute(state, statement.incarnation, out)
+            record_aside(AccusationRefuted(state.node, "dead", state.incarnation.number), out)
         return
     member = state.find_member(statement.node, out.now)
     if member is None or statement.incarnation < member.incarnation:
@@ -128,8 +130,13 @@ def dead_node(state: GossipState, statement: Dead, out: Outbox, relay: bool = Tr
 
 def record_listing(state: GossipState, peers: list[str], out: Outbox, *, is_alive: bool) -> None:
     """Record a change of the live members. Only some runs have this event, so it is the cause of no other."""
+    record_aside(PeersListed(state.node, tuple(peers), is_alive), out)
+
+
+def record_aside(event: Event, out: Outbox) -> None:
+    """Record an event without making it the cause of the machine's next effects."""
     cause = out.cause
-    out.emit(PeersListed(state.node, tuple(peers), is_alive))
+    out.emit(event)
     out.cause = cause
 
 

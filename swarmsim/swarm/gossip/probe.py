@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.machine import DATAGRAM, REPLY, STREAM, Address, Outbox
-from swarmsim.trace.events import PeerSuspected
+from swarmsim.trace.events import PeerSuspected, ProbeRescued
 from . import membership, spread
 from .messages import Ack, IndirectPing, Nack, Ping, Statement, StreamAck, StreamPing, Suspect
 from .state import ALIVE, SUSPECT, GossipMember, GossipState, IndirectProbe, Probe, Prober, sample
@@ -112,7 +112,9 @@ def on_timer(state: GossipState, out: Outbox) -> None:
     elif not current.asked_helpers:
         _send_indirect_pings(state, current, out)
     else:
-        if not current.stream_answered:
+        if current.stream_answered:
+            membership.record_aside(ProbeRescued(state.node, current.target, "", "TCP"), out)
+        else:
             _fail(state, current, out)
         _end(state, out, health_delta=-1 if current.stream_answered else 0)
         _take_turn(state, out)  # the end of a failed probe coincides with a tick
@@ -190,7 +192,7 @@ def _fail(state: GossipState, probe: Probe, out: Outbox) -> None:
     membership.suspect_node(state, accusation, out)
 
 
-def on_ack(state: GossipState, seq: int, out: Outbox) -> None:
+def on_ack(state: GossipState, sender: str, seq: int, out: Outbox) -> None:
     """End the probe on any ack before the deadline, from the target or a helper. As a helper, relay the ack."""
     request = state.prober.helping.pop(seq, None)
     if request is not None:
@@ -201,6 +203,8 @@ def on_ack(state: GossipState, seq: int, out: Outbox) -> None:
         return
     current = state.prober.current
     if current is not None and current.seq == seq and out.now < current.deadline:
+        if sender != current.target:
+            membership.record_aside(ProbeRescued(state.node, current.target, sender, ""), out)
         _end(state, out, health_delta=-1)
         out.cancel_timer("probe")
         schedule(state, out)

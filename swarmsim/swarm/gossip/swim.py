@@ -220,7 +220,7 @@ def _packet(state: GossipState, src: Address, message: Packet, out: Outbox) -> N
 
 
 def _ack(state: GossipState, src: Address, message: Ack, out: Outbox) -> None:
-    probe.on_ack(state, message.seq, out)
+    probe.on_ack(state, src.node, message.seq, out)
 
 
 HANDLERS: Mapping[type, Callable[[GossipState, Address, Any, Outbox], None]] = {

@@ -51,7 +51,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.raft.raft import RawNode
-from swarmsim.trace.events import ManagersListed
+from swarmsim.trace.events import AccusationRefuted, ManagersListed, ProbeRescued
 from swarmsim.trace.routes import ROUTE_EVENTS
 from .component_counts import ComponentUse
 from .generators.after_election import AfterElectionGenerator
@@ -295,7 +295,8 @@ def scenario_for_seed(seed: int, base: Scenario | None, has_load: bool = False) 
         except Exception:
             crashed.append(data)
             raise
-        events = (r for r in trace if type(r.event) not in (*ROUTE_EVENTS, ManagersListed))  # nothing reacts to these
+        ignored = (*ROUTE_EVENTS, ManagersListed, AccusationRefuted, ProbeRescued)  # nothing reacts to these
+        events = (r for r in trace if type(r.event) not in ignored)
         return [(r.at / 1e6, type(r.event).__name__, getattr(r.event, "node", "")) for r in events]
 
     swarm_generator, raft_generator = _generators_for(seed, base)

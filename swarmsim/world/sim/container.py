@@ -34,6 +34,7 @@ class Container:
     deleted: bool = False  # removed with `docker rm`
     version: str = ""  # `image@digest` that the tag resolved to on this host, if the spec has no digest
     stopping: bool = False  # the current engine process has asked it to stop
+    signalled_at: Micros | None = None  # when it first got SIGTERM
     grace_until: Micros = 0  # when the grace period of its last stop is over
     adopted: bool = False  # started by an engine process that has since ended
     ended: simpy.Event | None = None  # fires with the exit code

@@ -566,6 +566,8 @@ class Engine:
         if container.stopping:
             return
         container.stopping = True
+        if container.signalled_at is None:
+            container.signalled_at = self.env.now
         self.observer("kill 15", container)
         task = container.spec
         behaviour = task.spec.container.behaviour
@@ -617,7 +619,9 @@ class Engine:
             self.observer("oom", container)
         self.observer("die", container)
         self.memory.on_exit(container)
-        event = ContainerExited(self.host.name, container.task, container.name, container.service, code, reason)
+        event = ContainerExited(
+            self.host.name, container.task, container.name, container.service, code, reason, container.signalled_at
+        )
         seq = self.record(event, cause)
         self._notify_watchers(container, seq)
         if container.ended is not None:

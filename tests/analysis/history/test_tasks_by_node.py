@@ -39,8 +39,8 @@ def kinds(trace: Trace, node: str, end: float = 60) -> list[tuple[float, str]]:
         (S.RUNNING, S.COMPLETE, "w1", ("w1", TaskActivity.RUNNING)),
         (S.RUNNING, S.RUNNING, None, ("w1", TaskActivity.STALE)),
         (S.RUNNING, S.SHUTDOWN, None, ("w1", TaskActivity.STALE)),
-        (S.RUNNING, S.SHUTDOWN, "w1", ("w1", TaskActivity.STOPPING)),
-        (S.ORPHANED, S.SHUTDOWN, "w1", ("w1", TaskActivity.STOPPING)),
+        (S.RUNNING, S.SHUTDOWN, "w1", ("w1", TaskActivity.RUNNING)),
+        (S.ORPHANED, S.SHUTDOWN, "w1", ("w1", TaskActivity.RUNNING)),
         (S.FAILED, S.SHUTDOWN, None, None),
         (S.SHUTDOWN, S.SHUTDOWN, None, None),
         (S.PENDING, S.REMOVE, None, None),
@@ -56,8 +56,8 @@ def test_container_counts_as_starting_until_its_health_check_succeeds() -> None:
     assert classify_task(task(S.STARTING), "w1", awaiting_health=True) == ("w1", TaskActivity.STARTING)
 
 
-def test_container_of_a_deleted_task_counts_as_stopping() -> None:
-    assert classify_task(task(S.RUNNING, action="REMOVE"), "w1") == ("w1", TaskActivity.STOPPING)
+def test_container_of_a_deleted_task_counts_as_stopping_once_it_is_signalled() -> None:
+    assert classify_task(task(S.RUNNING, action="REMOVE"), "w1", is_stopping=True) == ("w1", TaskActivity.STOPPING)
     assert classify_task(task(S.RUNNING, action="REMOVE"), None) is None
 
 

@@ -1,0 +1,64 @@
+"""Draws a row for each node that gossip had doubts about, with the other nodes stacked by what they believed."""
+
+from __future__ import annotations
+
+from matplotlib.axes import Axes
+from matplotlib.collections import PolyCollection
+
+from swarmsim.trace.events import FaultStarted
+from ..history import History
+from ..history.beliefs import Tally, read_beliefs
+from . import style
+from .entries import entry_windows, shade_faults
+from .names import short_names
+from .steps import Slab, downsample, to_polygons
+from .style import GREEN, VERMILLION, YELLOW, LegendKey
+from .time_axis import draw_time_axis, plot_end
+
+MAX_ROWS, ROW_HEIGHT = 6, 0.5
+#: The look of each belief, from the bottom of the stack to the top.
+KEYS = (
+    LegendKey("dead", VERMILLION, hatch="xxxx"),
+    LegendKey("suspected after own probe", YELLOW, hatch="//////"),
+    LegendKey("alive", GREEN),
+)
+
+
+def belief_rows(history: History) -> dict[str, list[Tally]]:
+    """Return the tallies of the targets of faults, and then of the other accused nodes, most accused first."""
+    tallies = history.derived(read_beliefs)
+    targets = {name for recorded in history.trace.of(FaultStarted) for name in recorded.event.nodes}
+    worst = {peer: max((tally.dead, tally.suspected) for tally in tallies[peer]) for peer in tallies}
+    ranked = sorted(tallies, key=lambda peer: (peer in targets, worst[peer]), reverse=True)
+    return {peer: tallies[peer] for peer in ranked if peer in targets or any(worst[peer])}
+
+
+def beliefs_height(history: History) -> float:
+    return ROW_HEIGHT * min(MAX_ROWS, max(2, len(belief_rows(history))))
+
+
+def beliefs(history: History, axes: Axes, end: float, labels: bool = True) -> None:
+    """Plot how many nodes believed that each node was alive or dead, over time."""
+    until, all_rows, names = plot_end(history, end), belief_rows(history), short_names(history)
+    rows = dict(list(all_rows.items())[:MAX_ROWS])
+    draw_time_axis(axes, history, until, labels)
+    shade_faults(axes, entry_windows(history, until))
+    if not rows:
+        style.draw_placeholder(axes, "no node was suspected")
+        style.draw_header(axes, "Gossip")
+        return
+    peak = max(1, *(tally.alive + tally.suspected + tally.dead for tallies in rows.values() for tally in tallies))
+    style.set_up_rows(axes, [names.get(peer, peer) for peer in rows], style.text_width(str(peak), 6) + 0.06)
+    for i, tallies in enumerate(rows.values()):
+        times = [min(tally.recorded.at, until) for tally in tallies]
+        stacks = [(tally.dead, tally.suspected, tally.alive) for tally in tallies]
+        spans = downsample(list(zip(times, [*times[1:], until], stacks, strict=True)), until)
+        bottom, scale = i + 0.92, 0.76 / peak
+        for k, key in enumerate(KEYS):
+            slabs = (Slab(a, b, bottom - scale * sum(n[:k]), bottom - scale * sum(n[: k + 1])) for a, b, n in spans)
+            shapes = PolyCollection(to_polygons(slabs), zorder=1.2, **style.patch_props(key, 0.3))
+            axes.add_collection(shapes, autolim=False)
+        for count in (0, peak):
+            style.draw_scale_label(axes, bottom - scale * count, str(count), 6)
+    shown = f" ({len(rows)} of {len(all_rows)} shown)" if len(all_rows) > len(rows) else ""
+    style.draw_header(axes, f"Gossip: how many nodes believed what{shown}", KEYS[::-1])
