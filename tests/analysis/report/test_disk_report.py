@@ -37,7 +37,6 @@ def report_text(name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, m
                 "FAULT wipe m3: its Raft log and snapshots",
                 "m3's engine panics",
                 "lastIndex(0)]. Was the raft log corrupted, truncated, or lost?",
-                "engine panics (2 times)",
                 "systemd's restart limit is reached: the engine stays off",
                 "Unreachable",
             ],

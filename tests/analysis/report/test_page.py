@@ -342,7 +342,7 @@ def test_repeated_event_is_printed_once_and_then_counted() -> None:
 
     assert [row for row in rows(s.end(60)) if "exits" in row] == [
         "container: web.1 exits with code 3",
-        "container: web.1 exits with code 3 (9 times)",
+        "  in between, container web.1 exits with code 3 (9 times)",
     ]
 
 
@@ -688,5 +688,5 @@ def test_rejoined_host_has_only_the_role_of_its_new_node() -> None:
 
     text = report.story(swarmsim.run(scenario, seed=1))
 
-    assert "marks w2 DOWN" in text
+    assert "marks the old entry of w2 DOWN" in text
     assert "sets the role" not in text

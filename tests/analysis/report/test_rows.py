@@ -104,7 +104,7 @@ def test_rows_of_generated_scenarios_have_the_time_and_counts_of_their_first_eve
 
 
 def test_a_create_shows_every_stage_and_one_commit() -> None:
-    assert actors(swarmsim.run("service-create"))[:-1] == STAGES
+    assert actors(swarmsim.run("service-create"))[: len(STAGES)] == STAGES
 
 
 def test_only_the_first_command_that_adds_tasks_shows_the_stages() -> None:

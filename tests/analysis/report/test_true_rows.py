@@ -71,13 +71,17 @@ def test_a_replica_that_begins_to_listen_gets_a_row() -> None:
 
 def test_an_update_does_not_count_the_replica_of_a_lost_node() -> None:
     update = {"at": "10s", "update": "web", "image": "web:2"}
-    deploy = {"mode": "global", "update_config": {"delay": "20s"}}
+    deploy = {
+        "mode": "global",
+        "update_config": {"delay": "20s"},
+        "placement": {"constraints": ["node.role == worker"]},
+    }
     first = next(recorded for recorded in run(update, deploy=deploy).trace.of(ev.ContainerStarted) if recorded.at > 1e7)
 
     text = text_of(run(update, {"at": f"{first.at + 1_000_000}us", "crash": first.event.node}, deploy=deploy))
 
-    assert "2 of 2" in text
-    assert "3 of 2" not in text
+    assert "1 of 1" in text
+    assert "2 of 1" not in text
 
 
 def test_slot_0_of_a_job_has_one_name() -> None:

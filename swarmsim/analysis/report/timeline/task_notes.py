@@ -10,6 +10,7 @@ from typing import Any
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.reasons import Status
 from swarmsim.analysis.history.replicas import Replica
+from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
@@ -105,8 +106,18 @@ def availability_notes(history: History, other_times: Sequence[Micros]) -> Itera
         for replica in record.replicas.values() if times else ():
             steps = zip(replica.status.times, replica.status.values, strict=True)
             for (_, before), (at, status) in pairwise(steps):
-                if at in times and before and status and _is_available(before) != _is_available(status):
+                if at not in times or before is None:
+                    continue
+                if status is not None and _is_available(before) != _is_available(status):
                     yield _availability_note(replica, at, status)
+                elif status is None and _is_available(before) and _has_kept_its_size(service, at):
+                    fact = AvailabilityChanged(replica.name, name, "its slot is removed")
+                    yield Note(at, before.event.seq, fact, ANY_ROOT, name)
+
+
+def _has_kept_its_size(service: ServiceHistory, at: Micros) -> bool:
+    """Return False just after a change of the desired count, which has a row that explains the removal of slots."""
+    return service.desired.at(at) == service.desired.at(at - MIN_LASTING_TIME)
 
 
 def _availability_note(replica: Replica, at: Micros, status: Status) -> Note[Any]:

@@ -46,7 +46,7 @@ def timeline_rows(
 ) -> list[NoteGroup[Any]]:
     all_notes = [*collect_notes(history, missing_data), *verdict_notes(history, verdicts)]
     shown = [note for note in all_notes if not isinstance(note.fact, _DETAILS)]
-    changes = availability_notes(history, sorted(note.at for note in shown))
+    changes = list(availability_notes(history, sorted(note.at for note in shown)))
     if with_details or history.asks_about("gossip"):
         changes = [*changes, *gossip_notes(history)]
     groups = group_notes([*(all_notes if with_details else shown), *changes], history.trace)
