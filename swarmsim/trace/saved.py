@@ -21,7 +21,7 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from .events import RunEnded
+from .events import GOSSIP_EVENTS, RunEnded
 from .recorder import Trace
 
 VERSION_KEY = "swarmsim"
@@ -65,7 +65,7 @@ class UnversionedDigest:
     recognized by the absence of the fields in `_ADDED_LATER`.
     """
 
-    _GOSSIP = ("PeerSuspected", "PeerDeclaredDead", "PeerRecovered", "EndpointLearned", "EndpointDropped")
+    _GOSSIP = frozenset(kind.__name__ for kind in GOSSIP_EVENTS)
     _ADDED_LATER = (("StepSent", "stops"), ("FaultStarted", "stops"), ("ServiceChanged", "run_time"))
 
     def __init__(self) -> None:

@@ -71,9 +71,9 @@ class NodeRow:
     @property
     def is_idle(self) -> bool:
         """Whether nothing happens on the node, except that it registers again after each election."""
-        words = [label.word for label in self.labels]
+        states = [label.word for label in self.labels]
         has_tasks = any(map(any, self.tasks.counts.values)) or self.tasks.failed or self.tasks.completed
-        return not has_tasks and not self.has_fault and words == ["UNKNOWN", "READY"] * (len(words) // 2)
+        return not has_tasks and not self.has_fault and states == ["UNKNOWN", "READY"] * (len(states) // 2)
 
     def visible_counts(self, end: Micros) -> list[Counts]:
         """Return the task counts that last long enough to be visible, unlike those between creation and placement."""
