@@ -82,7 +82,7 @@ def describe_entries(entries: Sequence[TimelineAction], in_full: bool = False) -
     return join_and([describe_entry(entry, in_full) for entry in entries])
 
 
-def begun_by(entries: Iterable[TimelineAction], failed_at: Micros) -> list[TimelineAction]:
+def started_until(entries: Iterable[TimelineAction], failed_at: Micros) -> list[TimelineAction]:
     """Leave out the entries that began after a verdict was certain, because they cannot have caused it."""
     return [entry for entry in entries if entry.at <= failed_at]
 

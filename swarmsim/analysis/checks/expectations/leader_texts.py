@@ -12,7 +12,7 @@ from swarmsim.analysis.history.step_function import FOREVER, Period
 from swarmsim.api.values import Micros
 from swarmsim.text import capitalize_first, format_length, format_seconds, join_and, natural_key
 from swarmsim.trace.events import ConnectionDelayed, NodeLeft, NodeStopped
-from .cause_texts import because_of, begun_by
+from .cause_texts import because_of, started_until
 
 #: The time from the return of a quorum to a leader gets a sentence if it is longer than this.
 SLOW_ELECTION: Micros = 15_000_000
@@ -22,7 +22,7 @@ def explain_leaderless(history: History, period: Period, failed_at: Micros = FOR
     """Explain one of the periods in which no leader could commit."""
     length = min(period.until, history.end) - period.since
     time = f"From {format_seconds(period.since)}, the swarm had no working leader for {format_length(length)}"
-    cause = because_of(begun_by(faults_behind(history, [period]), failed_at), in_full=True)
+    cause = because_of(started_until(faults_behind(history, [period]), failed_at), in_full=True)
     return [f"{time}{cause}.", " ".join(explain_quorum(history, period))]
 
 

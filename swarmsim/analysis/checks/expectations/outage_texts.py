@@ -28,7 +28,7 @@ from swarmsim.trace.events import (
     TaskNotPlaced,
 )
 from swarmsim.trace.recorder import Recorded
-from .cause_texts import because_of, begun_by, describe_blocker, describe_entries, describe_loss, shorten_error
+from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss, shorten_error, started_until
 from .leader_texts import explain_quorum
 from .outage_summary import OutageSummary
 
@@ -48,13 +48,13 @@ def explain_outage(
     No entry is named that began after `failed_at`.
     """
     causes = outage_causes(history, service, period, view)
-    causes = causes._replace(taken_by=begun_by(causes.taken_by, failed_at))
+    causes = causes._replace(taken_by=started_until(causes.taken_by, failed_at))
     loss = list(_explain_loss(history, service, period, causes))
-    later = begun_by(_later_losses(history, service, period, view, causes.taken_by), failed_at)
+    later = started_until(_later_losses(history, service, period, view, causes.taken_by), failed_at)
     if later:
         loss.append(f"More were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}.")
     phases = _main_phases(causes, min(period.until, history.end) - period.since)
-    phases = [phase._replace(entries=begun_by(phase.entries, failed_at)) for phase in phases]
+    phases = [phase._replace(entries=started_until(phase.entries, failed_at)) for phase in phases]
     named = [*causes.taken_by, *later]
     sentences = [" ".join(loss), *_explain_phases(history, service, period, phases, named, failed_at)]
     needed = getattr(causes.loss.event.event, "needs", "") if causes.loss else ""
@@ -295,4 +295,4 @@ def _explain_need(history: History, needed: str, at: Micros, failed_at: Micros) 
     """Yield the main phase of the needed service's outage at that time, if it had one."""
     if outage := period_at(outage_periods(history, needed), at):
         for phase in outage_causes(history, needed, outage).blockers[:1]:
-            yield f"In {needed}, {describe_blocker(phase._replace(entries=begun_by(phase.entries, failed_at)))}."
+            yield f"In {needed}, {describe_blocker(phase._replace(entries=started_until(phase.entries, failed_at)))}."
