@@ -14,6 +14,7 @@ from swarmsim.trace import events as ev
 from swarmsim.trace.partitions import CONTROL
 from swarmsim.trace.recorder import Recorded
 from . import History
+from .members import CONFIGURATION_EVENTS, LatestMembership
 
 #: Replication that takes less than this is prompt. A Raft-only cluster has shorter timeouts than a swarm.
 PROMPT_IN_SWARM: Micros = 5_000_000
@@ -38,7 +39,7 @@ class CatchUp(NamedTuple):
 
     recorded: Recorded
     leader: str
-    is_new: bool  # it has joined during the run, and had no log
+    is_new: bool  # it has just joined the group
     replaced: tuple[Write, ...] = ()  # the follower's uncommitted entries that a snapshot replaced
 
 
@@ -56,13 +57,15 @@ class Replication:
         self._leaders: dict[int, str] = {}  # by term, without the initial leader
         self._initial_leader = history.nodes.leader.at(0)
         self._initial_end = 0  # the last index that was written before the trace began
+        self._membership = LatestMembership()
+        self._joined: set[str] = set()  # the members that have appended nothing since they were added
         handlers = {
+            **dict.fromkeys(CONFIGURATION_EVENTS, self._on_configuration),
             ev.EntriesAppended: self._on_appended,
             ev.EntriesApplied: self._on_applied,
             ev.SnapshotInstalled: self._on_snapshot,
             ev.BecameLeader: self._on_leader,
             ev.RaftRestarted: self._on_restarted,
-            ev.NewClusterForced: lambda recorded: self._by_position.clear(),  # it may use the same positions again
         }
         for recorded in history.trace.of(*handlers):
             handlers[type(recorded.event)](recorded)
@@ -76,6 +79,13 @@ class Replication:
     def _on_leader(self, recorded: Recorded) -> None:
         self._leaders[recorded.event.term] = recorded.event.node
 
+    def _on_configuration(self, recorded: Recorded) -> None:
+        _, added = self._membership.apply(recorded.event)
+        if type(recorded.event) is ev.MembershipChanged:
+            self._joined.update(added)
+        else:
+            self._by_position.clear()  # a new cluster may use the same positions again
+
     def _on_restarted(self, recorded: Recorded) -> None:
         if not recorded.at:
             self._initial_end = max(self._initial_end, recorded.event.last_index)
@@ -87,6 +97,7 @@ class Replication:
             self.catch_ups.append(CatchUp(recorded, leader, self._is_new(e.node)))
         elif not self.writes:
             self._initial_end = max(self._initial_end, e.first - 1)
+        self._joined.discard(e.node)
         log = self._logs.setdefault(e.node, {})
         self.has_overwrites |= e.first <= next(reversed(log), self._initial_end)
         while log and next(reversed(log)) >= e.first:
@@ -128,4 +139,5 @@ class Replication:
         self.catch_ups.append(CatchUp(recorded, leader, is_new, replaced))
 
     def _is_new(self, node: str) -> bool:
-        return node not in self._logs and not self._history.nodes.by_name[node].member.at(0)
+        was_member = node in self._logs or self._history.nodes.by_name[node].member.at(0)
+        return node in self._joined or not was_member

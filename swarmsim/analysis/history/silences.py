@@ -18,6 +18,9 @@ from . import History
 from .members import read_membership
 from .step_function import Period
 
+#: For this long after it last heard from a leader, a manager with the default ticks ignores requests for votes.
+SWARM_LEASE: Micros = 10_000_000
+
 
 class NoVote(Enum):
     """The reasons why a server's vote did not count for a candidate."""
@@ -75,7 +78,7 @@ class Silences:
 
     def _why_no_answer(self, name: str, e: ev.BecameCandidate, at: Micros) -> NoVote:
         nodes = self._history.nodes
-        voter, leader = nodes.by_name[name], nodes.by_name.get(nodes.leader.at(at))
+        voter = nodes.by_name[name]
         if not voter.on.at(at):
             return NoVote.OFF
         if self._history.partitions.at(at).block_between(e.node, name, CONTROL):
@@ -86,8 +89,10 @@ class Silences:
             return NoVote.HEALTH_CHECK
         if voter.term.at(at) > e.term:
             return NoVote.LATER_TERM
-        is_led = leader is not None and voter.role.at(at) and voter.term.at(at) == leader.term.at(at)
-        return NoVote.LEASE if e.check_quorum and is_led else NoVote.UNKNOWN
+        lease = 0 if self._history.is_raft_only else SWARM_LEASE
+        leaders = (span for span in nodes.leader.spans(max(at - lease, 0), at + 1) if span[2])
+        is_led = any(nodes.by_name[leader].term.at(since) == voter.term.at(at) for since, _, leader in leaders)
+        return NoVote.LEASE if e.check_quorum and voter.role.at(at) and is_led else NoVote.UNKNOWN
 
 
 def why_unheard(history: History, expiry: Recorded) -> Recorded | None:

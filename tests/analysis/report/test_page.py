@@ -353,7 +353,7 @@ def test_election_row_has_the_voters_and_the_time_without_a_leader() -> None:
     s.elected(17.5, "m2", 4, ["m2", "m3"], crash)
 
     assert [row for row in rows(s.end(20)) if "without a leader" in row or "votes" in row] == [
-        "Raft: m3 asks for votes in term 3 but gets no majority",
+        "Raft: m3 asks for votes in term 3 but gets no majority: m1 is off; m2 does not answer",
         "Raft: m2 becomes leader in term 4 with the votes of m2 and m3",
         "  after 12.5 s without a leader",
     ]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -356,8 +357,9 @@ def test_raft_only_report_shows_terms_logs_and_members_but_no_swarm_state() -> N
     text = [" ".join(cells) for cells in page]
     assert "number: term · L leader F follower C candidate · × off" in text
     assert "0.000 s L2 F2 F2 m1 is the leader; the members are m1, m2, m3" in text
-    assert "1.150 s │ │ │ F2 Raft m1, m2 and m3 apply index 3: the members are m1, m2, m3, m4" in text
-    assert "2.150 s F3 │ F3 F3 Raft m1 steps down as leader: a newer election has begun" in text
+    assert "1.100 s │ │ │ Raft m1, m2 and m3 apply index 3: the members are m1, m2, m3, m4" in text
+    assert any(line.endswith("the quorum is 3 of 4") for line in text)
+    assert "2.150 s F3 │ F3 F3 Raft m1 steps down as leader: m2 has the higher term 3" in text
     assert "2.300 s │ │ │ │ Raft m2 commits index 4 of term 3" in text
     assert not [line for line in text if "READY" in line or "steady" in line]
 
@@ -393,7 +395,7 @@ def test_leaders_that_depose_each_other_are_counted() -> None:
     text = " ".join(swarmsim.story(swarmsim.run(chained, 1)).split())
 
     assert "s3 becomes leader 114 times, in terms 5 to 231" in text
-    assert "s2 steps down as leader: a newer election has begun (114 times)" in text
+    assert "s2 steps down as leader: s1 has a higher term (114 times)" in " ".join(re.sub("[┊│]", "", text).split())
 
 
 # ---- datagrams -------------------------------------------------------------------------------------------

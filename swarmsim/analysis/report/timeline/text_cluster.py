@@ -163,7 +163,9 @@ def format_candidate(group: NoteGroup[ev.BecameCandidate], history: History) -> 
     get = for_count(_node_count(group), "gets", "get")
     text = f"{sentence(group, history, term='', asked_by='')} in {term_text} but {get} no majority"
     reasons = vote_reasons([history.trace[note.seq] for note in group.notes], history)
-    return [f"{text}: {'; '.join(reasons)}" if reasons else text, *_vote_refusals(group, history)]
+    if reasons and len(group.notes) == 1:
+        text, reasons = f"{text}: {'; '.join(reasons)}", []
+    return [text, *reasons, *_vote_refusals(group, history)]
 
 
 def _vote_refusals(group: NoteGroup[ev.BecameCandidate], history: History) -> list[str]:
@@ -211,11 +213,11 @@ def format_overwritten(group: NoteGroup[LogOverwrite], history: History) -> list
     were = for_count(len(event.lost), "was", "were")
     losses = {(anomaly.server, anomaly.at) for anomaly in history.logs.anomalies if anomaly.kind == LOST}
     is_loss = (event.node, event.recorded.at) in losses
-    fate = "although that loses a committed entry" if is_loss else f"which {were} never committed"
+    outcome = "although that loses a committed entry" if is_loss else f"which {were} never committed"
     if history.is_raft_only:
-        return [f"{text}, losing {join_and(lost)}{'' if is_loss else f', {fate}'}"]
+        return [f"{text}, losing {join_and(lost)}{'' if is_loss else f', {outcome}'}"]
     replace = for_count(_node_count(group), "replaces its", "replace their")
-    return [f"{_node_names(group)} {replace} {join_and(lost)}, {fate}"]
+    return [f"{_node_names(group)} {replace} {join_and(lost)}, {outcome}"]
 
 
 def _format_entries(indexes: Sequence[int], term: int, history: History) -> str:
@@ -246,7 +248,7 @@ def format_members(group: NoteGroup[ev.MembershipChanged], history: History) -> 
     if event.outgoing:
         text += f", in joint consensus with the old members {', '.join(sorted(event.outgoing, key=natural_key))}"
         return [text]
-    return [f"{text}; {format_quorum(event.members)}"]
+    return [text, format_quorum(event.members)]
 
 
 # ---- managers that stop, connections and disks ---------------------------------------------------------------

@@ -35,8 +35,8 @@ _NO_VOTE_TEXTS = {
         "{voters} drop the request, as {candidate} fails to answer a health check within 2 s",
     ),
     NoVote.LEASE: (
-        "{voters} ignores the request, as it still has a leader",
-        "{voters} ignore the request, as they still have a leader",
+        "{voters} ignores the request, as a leader was recently active",
+        "{voters} ignore the request, as a leader was recently active",
     ),
     NoVote.LATER_TERM: ("{voters} is already in a later term", "{voters} are already in a later term"),
     NoVote.UNKNOWN: ("{voters} does not answer", "{voters} do not answer"),
