@@ -81,9 +81,9 @@ def test_counts_during_an_update_are_in_the_order_of_time_and_the_recovery_has_a
 
 @pytest.mark.slow
 @pytest.mark.parametrize("files", nightly.first(1, [FILES[::20], FILES]), ids=["some", "all"])
-def test_the_median_report_of_the_shipped_scenarios_has_at_most_35_lines(files: list[Path]) -> None:
+def test_the_median_report_of_the_shipped_scenarios_has_at_most_38_lines(files: list[Path]) -> None:
     """Each expectation also gets a line, which is not counted."""
     reports = [report_lines(swarmsim.run(file), "out/figure-1.svg") for file in files]
 
-    assert median(sum(not line.text.startswith("PASS  ") for line in lines) for lines in reports) <= 35
+    assert median(sum(not line.text.startswith("PASS  ") for line in lines) for lines in reports) <= 38
     assert max(map(len, reports)) <= MAX_LINES

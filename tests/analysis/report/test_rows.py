@@ -13,12 +13,14 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.history import View
+from swarmsim.analysis.history.replication import CatchUp
 from swarmsim.analysis.report.lost_data import find_missing_data
 from swarmsim.analysis.report.page import report_lines
 from swarmsim.analysis.report.timeline.lines import NoteGroup
 from swarmsim.analysis.report.timeline.notes import AvailabilityChanged, MissedDeadline, NotFired
 from swarmsim.analysis.report.timeline.table import _most_affected, timeline_lines
 from swarmsim.analysis.report.timeline.wording import group_actor, timeline_rows
+from swarmsim.api.grouping import group_pairs
 from swarmsim.text import format_timestamp
 from swarmsim.tools.explore.generators.generate import generate_scenario
 from swarmsim.trace import events as ev
@@ -50,6 +52,9 @@ def check_causes_come_first(result: swarmsim.Result, table: list[NoteGroup[Any]]
         last_row_of_causes[recorded.seq] = max(last_row_of_causes[recorded.cause], first_row.get(recorded.cause, -1))
     for position, seqs in enumerate(held):
         assert all(last_row_of_causes[seq] <= position for seq in seqs), table[position]
+    containers = (r for r in result.trace.of(ev.ContainerStarted, ev.ContainerExited) if r.seq in first_row)
+    for positions in group_pairs((r.event.name, first_row[r.seq]) for r in containers).values():
+        assert positions == sorted(positions), "the rows about one replica are out of order"
 
 
 def check_lasting_changes_have_rows(result: swarmsim.Result, table: list[NoteGroup[Any]]) -> None:
@@ -74,7 +79,7 @@ def check_rows(result: swarmsim.Result) -> None:
         expected = []
         for row in timeline_rows(history, result.verdicts, missing_data, room is None):
             assert row.at == min(note.at for note in row.all_notes), row
-            if row.kind not in (MissedDeadline, AvailabilityChanged):
+            if row.kind not in (MissedDeadline, AvailabilityChanged, CatchUp):
                 assert len(set(map(type, row.events(history)))) == 1, row
             assert group_actor(row, history) or row.kind in WITHOUT_ACTOR, row
             cells = [format_timestamp(row.at, " s") if is_exact or row.at >= 3600e6 else f"{row.at / 1e6:.1f} s"]

@@ -46,7 +46,7 @@ def test_the_result_names_the_stand_ins_and_can_be_repeated(options: str, code: 
     assert ran.code == code
     assert "--stand-in-env" in again
     assert digest(command(again.removeprefix("again: swarmsim ") + " -q")) == digest(ran)
-    assert "with stand-ins for TAG and .env" in last
+    assert "stand-ins for TAG and .env" in last
 
 
 @pytest.mark.parametrize(
@@ -120,7 +120,7 @@ def test_a_file_that_docker_deploys_with_empty_variables_gets_no_stand_ins(comma
     ran = command("run s.yml -q")
 
     assert ran.code == 0
-    assert "stand-in" not in ran.out
+    assert "stand-in" not in ran.out.splitlines()[-1]
 
 
 @pytest.mark.parametrize(

@@ -156,6 +156,7 @@ def _group_by_window(notes: list[Note[Any]], trace: Trace) -> list[NoteGroup[Any
     open_groups: dict[GroupKey, NoteGroup[Any]] = {}
     groups: list[NoteGroup[Any]] = []
     holders: dict[int, NoteGroup[Any] | None] = {0: None}
+    last_positions: dict[str, int] = {}  # of the last line about each replica or log
     entry_at = election_at = 0
     for note in notes:
         kind = type(note.fact)
@@ -167,18 +168,31 @@ def _group_by_window(notes: list[Note[Any]], trace: Trace) -> list[NoteGroup[Any
         key = (kind, note.root, note.key)
         group = open_groups.get(key)
         cause = None if kind is MissedDeadline else _holder_of(note.seq, trace, holders)
-        is_after_its_cause = group is not None and (cause is None or cause.position <= group.position)
-        if group is not None and is_after_its_cause and note.at - group.at <= _window(group, episode):
+        subject = _subject_of(note, trace)
+        earliest = max(cause.position if cause else 0, last_positions.get(subject, 0))
+        if group is not None and group.position >= earliest and note.at - group.at <= _window(group, episode):
             group.notes.append(note)
         else:
             group = NoteGroup([note], is_repeat=group is not None, episode=episode, position=len(groups))
             open_groups[key] = group
             groups.append(group)
+        if subject:
+            last_positions[subject] = group.position
         if cause is not None and cause is not group:
             cause.has_effects = True
         if note.is_about_its_event(trace):
             holders[note.seq] = group
     return groups
+
+
+def _subject_of(note: Note[Any], trace: Trace) -> str:
+    """Return the replica or the Raft log that the note is about. Its lines keep their order, even without a cause."""
+    if not note.is_about_its_event(trace):
+        return ""
+    event = trace[note.seq].event
+    if type(event) in (ev.EntriesAppended, ev.SnapshotInstalled):
+        return f"the log of {event.node}"
+    return str(getattr(event, "name", ""))
 
 
 def _holder_of(seq: int, trace: Trace, holders: dict[int, NoteGroup[Any] | None]) -> NoteGroup[Any] | None:
