@@ -87,6 +87,16 @@ def _uncollected_lines(config: pytest.Config) -> Iterator[str]:
             yield f"swarmsim did not collect {count_of(len(files), noun)} ({hint}){file_list}"
 
 
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Fail if a component has made pytest skip every test, because the result is then unknown."""
+    reporter: Any = session.config.pluginmanager.get_plugin("terminalreporter")
+    stats = reporter.stats if reporter else {}
+    is_pinned = any("pinned" in dict(getattr(report, "user_properties", ())) for report in stats.get("skipped", ()))
+    if is_pinned and session.exitstatus == pytest.ExitCode.OK and not stats.get("passed"):
+        reporter.write_line("\nswarmsim UNKNOWN: every file pins a choice that the component changes")
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
 def pytest_terminal_summary(terminalreporter: Any) -> None:
     """Report the uncollected files, and count the outcomes, because a run can pass without having recovered."""
     for line in _uncollected_lines(terminalreporter.config):
@@ -103,13 +113,17 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         tally.expected = sum(name == "expected" for name, _ in properties)
         tally.disabled = dict.fromkeys(value for name, value in properties if name == "disabled")
         points = [f"{r.nodeid}: {text}" for r in runs for name, text in r.user_properties if name == "crash points"]
-        for line in [*_warnings(runs), *sorted(points), *tally_lines(tally)]:
+        for line in [
+            *_warnings(runs, terminalreporter.config.getoption("--swarmsim-component")),
+            *sorted(points),
+            *tally_lines(tally),
+        ]:
             terminalreporter.write_line(f"swarmsim {line}")
 
 
-def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
+def _warnings(runs: list[pytest.TestReport], components: list[str]) -> Iterator[str]:
     """Warn about input that had no effect with any seed. This reads the test reports, so it works with xdist too."""
-    from swarmsim.analysis.checks.warnings import Unused, unused_in_all
+    from swarmsim.analysis.checks.warnings import Unused, is_idle_component, unused_in_all
     from .text import printable
 
     files: dict[str, list[list[Unused]]] = {}
@@ -117,7 +131,13 @@ def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
         if "outcome" in dict(run.user_properties):
             unused = [Unused(*json.loads(str(value))) for name, value in run.user_properties if name == "unused"]
             files.setdefault(run.nodeid.partition("::")[0], []).append(unused)
-    return (printable(f"{file}: {item.warning}") for file in sorted(files) for item in unused_in_all(files[file]))
+    by_file = {file: unused_in_all(files[file]) for file in sorted(files)}
+    for file, items in by_file.items():
+        shown = (item for item in items if len(files) == 1 or not is_idle_component(item, components))
+        yield from (printable(f"{file}: {item.warning}") for item in shown)
+    if len(files) > 1:
+        in_all = unused_in_all(by_file.values())
+        yield from (printable(item.warning) for item in in_all if is_idle_component(item, components))
 
 
 def _collects_folders(config: pytest.Config) -> bool:
@@ -163,6 +183,9 @@ class ScenarioItem(pytest.Item):
         components = self.config.getoption("--swarmsim-component")
         spec = RunSpec(_display_path(self.path, self.config)).adding(with_component=components)
         record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"), with_causes=True)
+        if record.is_pinned:
+            self.user_properties.append(("pinned", record.reasons[0]))
+            pytest.skip(record.reasons[0])
         if record.state == "PASS" and self.config.getoption("--swarmsim-crash-points"):
             from .cli.commands.crash_points import add_crash_points
 

@@ -159,6 +159,12 @@ class Result:
         if self.is_in_doubt:  # the doubt comes last, because some rules excuse an UNKNOWN but not a FAIL
             return list(map(self._with_doubt, replace(self, is_in_doubt=False).verdicts))
         scenario = self.scenario
+        if scenario.pins and scenario.components:
+            from swarmsim.analysis.checks.verdict import PINS, UNKNOWN, Verdict
+            from swarmsim.analysis.invariants.pins import why_skipped
+
+            if reason := why_skipped(scenario):
+                return [Verdict(PINS, UNKNOWN, f"skipped, because {reason}", scenario.line(("pins",)))]
         verdicts = self.standard_verdicts
         # Otherwise nothing would change, so save the time of importing the invariants.
         if scenario.by_invariants or scenario.components or self.has_crash_point or self.is_strict or self.excused:

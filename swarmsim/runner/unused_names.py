@@ -47,7 +47,7 @@ def _entries(scenario: Scenario, history: History) -> Iterator[Unused]:
     for client in history.clients:
         if not client.sent and (entry := entries.get(client.event.entry)):
             yield Unused(TARGET, entry.label, "it sent no request", entry.line)
-    if scenario.by_invariants:
+    if scenario.by_invariants and not scenario.keeps_standard_checks:
         for action in history.entries.actions:
             if action.error and (entry := entries.get(action.label)) and not getattr(entry.action, "refused", None):
                 yield Unused(COMMAND, entry.label, "it may have had no effect", entry.line)

@@ -86,7 +86,9 @@ class Scenario:
     restored: tuple[str, ...] = ()  # rules that the file disables and `--with` enables again
     budget: BudgetConfig  # for `explore`
     command: CommandConfig | None
-    by_invariants: bool  # the invariants are checked too: `checks: invariants` or `checks: compare`
+    by_invariants: bool  # the invariants are checked too: `checks` is `invariants`, `compare` or `all`
+    keeps_standard_checks: bool = False  # `checks: all`, with which the invariants replace none of them
+    pins: tuple[str, ...] = ()  # the hooks and kinds of violation whose rules the expectations depend on
     compares: bool  # the run is compared with one of plain SwarmKit: `checks: compare`
     strict: bool = False  # `strict: true`, which is the same as the option `--strict`
     checks_endpoints: bool = True  # if False, the invariants do not need gossip; only shrinking sets that
@@ -155,7 +157,7 @@ class Scenario:
         self.data = dict(data)
         self.origin = Origin(file, is_changed=True)
         header = header_comments(text)
-        self.question = header.get("question", "")
+        self.question = header.get("question") or header.get("rule", "")
         self.expectation = header.get("expect", "")
         self.source = header.get("source", "")
         time_limit = self._read_run_keys(problems)
@@ -221,6 +223,8 @@ class Scenario:
         checks = read("checks", top_keys.parse_checks, default="standard")
         self.by_invariants = checks != "standard"
         self.compares = checks == "compare"
+        self.keeps_standard_checks = checks == "all"
+        self.pins = read("pins", top_keys.parse_pins, default=())
         self.strict = read("strict", top_keys.parse_strict, default=False)
         self.name = Path(self.file).stem if data.get("name") is None else read("name", top_keys.parse_name)
         return duration

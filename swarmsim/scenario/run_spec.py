@@ -26,7 +26,7 @@ from .deployment.deploys import check_stack_name, has_contents, stacks
 from .files.discovery import is_stack_file
 from .files.file_kinds import is_stack
 from .files.hidden_values import has_hidden_values
-from .files.shipped import resolve_file
+from .files.shipped import name_in_suite, resolve_file
 from .files.writer import as_flow
 from .language.schema import COMPOSE_KEYS
 from .loader import IN_PYTHON, Scenario
@@ -255,7 +255,12 @@ class RunSpec:
 
 def names_by_path(names: Sequence[str], overrides: Overrides) -> dict[str, str]:
     """Map the path of each file or folder to the name that the user typed. They differ for a shipped example."""
-    return {RunSpec(name, overrides).path: name for name in names}
+    by_path = {RunSpec(name, overrides).path: name for name in names}
+    for path, name in list(by_path.items()):
+        if path != name and Path(path).is_dir():  # a folder of the suite
+            del by_path[path]
+            by_path |= {str(file): name_in_suite(file) for file in sorted(Path(path).rglob("*.yaml"))}
+    return by_path
 
 
 def describe_assumed_cluster(scenario: Scenario, reason: str = "") -> str:

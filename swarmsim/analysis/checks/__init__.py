@@ -110,7 +110,7 @@ def judge(
         history = History(trace)
     binding = ScenarioBinding(scenario, history)
     verdicts = _verdicts(binding.expectations(), binding.entries(), history, limits, finished)
-    if scenario.by_invariants:  # an application's failure is not the swarm's fault
+    if scenario.by_invariants and not scenario.keeps_standard_checks:  # an application's failure is not the swarm's
         return [verdict for verdict in verdicts if verdict.name != Applications.name]
     return verdicts
 

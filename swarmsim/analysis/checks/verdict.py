@@ -38,6 +38,8 @@ PASS, FAIL, UNKNOWN = State.PASS, State.FAIL, State.UNKNOWN
 INVARIANTS = "invariants"
 #: The name of the verdict that a strict run adds.
 STRICT = "strict"
+#: The name of the only verdict of a run that is skipped.
+PINS = "pins"
 #: The name of the verdict that compares a run with a crash point with the undisturbed run.
 SAME_END = "same end"
 

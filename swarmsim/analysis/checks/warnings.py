@@ -72,6 +72,12 @@ def unread(files: Sequence[str]) -> list[Unused]:
     return [Unused(FILE, file, reason) for file in files]
 
 
+def is_idle_component(item: Unused, components: Iterable[str | type]) -> bool:
+    """Return whether the warning says that one of these components, or one of its methods, never acted."""
+    names = (each.__name__ if isinstance(each, type) else each.rpartition(":")[2] for each in components)
+    return item.kind in (COMPONENT, METHOD) and item.subject.rpartition(":")[2].partition(".")[0] in names
+
+
 def unused_in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]:
     """Return the warnings that all runs have, with the first run's reason. Unfinished runs are None, and are ignored.
 

@@ -70,7 +70,8 @@ def collect_violations(result: FinishedRun) -> Iterator[Candidate]:
     convergence = convergence_verdict(result)
     for verdict in result.standard_verdicts:
         # Invariants allow a step to be refused, so they ignore the timeline check.
-        if verdict is not convergence and not (by_invariants and verdict.name == TimelineCheck.name):
+        is_replaced = by_invariants and not result.scenario.keeps_standard_checks
+        if verdict is not convergence and not (is_replaced and verdict.name == TimelineCheck.name):
             yield from _from_verdict(verdict, result)
 
     if monitored:  # the monitor stopped the run before the swarm could recover

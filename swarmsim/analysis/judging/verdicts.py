@@ -33,7 +33,7 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
     """
     scenario = result.scenario
     verdicts = list(result.standard_verdicts)
-    if scenario.by_invariants:
+    if scenario.by_invariants and not scenario.keeps_standard_checks:
         verdicts = [verdict for verdict in verdicts if verdict.name not in (TimelineCheck.name, Convergence.name)]
     if scenario.by_invariants or scenario.components or strict:
         verdicts += _invariants_verdict(result, verdicts)

@@ -14,7 +14,7 @@ from ..checks.convergence.check import Convergence
 from ..checks.explanations import explain_all
 from ..checks.outcome import Finding, Outcome
 from ..checks.result import RunResult
-from ..checks.verdict import STRICT, Explanation, Verdict
+from ..checks.verdict import PINS, STRICT, Explanation, Verdict
 from ..history.constraints import explain_unplaced_services
 from .phrases import strip_error, with_short_digests
 from .stopped_managers import stopped_managers
@@ -62,7 +62,7 @@ def find_failures(result: RunResult) -> list[Failure]:
     if result.restarts is not None and not result.command_verdict.passed:
         verdicts = [result.command_verdict]  # the others say nothing if the controller did not run properly
     for verdict, explanation in explain_all(verdicts, result.history):
-        own = tuple(finding for finding in left if _explains(finding, verdict))
+        own = tuple(finding for finding in left if verdict.name != PINS and _explains(finding, verdict))
         left = [finding for finding in left if finding not in own]
         causes = [*explanation.causes, *_describe_findings(own, explanation)]
         for problem in verdict.violations[:1]:

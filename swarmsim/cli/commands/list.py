@@ -142,13 +142,18 @@ def _figures() -> list[tuple[str, str]]:
 def _scenarios() -> list[tuple[str, str]]:
     """List the user's scenarios in ./scenarios and then the shipped ones, by the names that `run` accepts."""
     from swarmsim.scenario.files.header import question_of, questions
-    from swarmsim.scenario.files.shipped import FOLDER
+    from swarmsim.scenario.files.shipped import FOLDER, SUITE, name_in_suite
+    from swarmsim.text import count_of
 
     shipped, own = FOLDER / "scenarios", Path("scenarios")
     own_rows = [] if own.resolve() == shipped.resolve() else questions(str(own))
     # Shipped stack files end in .yml, so nothing has to be parsed. Subfolders come last.
     ordered = sorted(shipped.rglob("*.yaml"), key=lambda path: (path.parent != shipped, path))
-    return [*own_rows, *((path.stem, question_of(str(path))) for path in ordered)]
+    rows = [(path.stem, question_of(str(path))) for path in ordered if not path.is_relative_to(SUITE)]
+    for part in sorted(filter(Path.is_dir, SUITE.glob("*"))):
+        rules = count_of(len(list(part.glob("*.yaml"))), "rule")
+        rows.append((name_in_suite(part), f"{rules} of the {part.name}, for `swarmsim test`"))
+    return [*own_rows, *rows]
 
 
 def _experiments() -> list[tuple[str, str]]:

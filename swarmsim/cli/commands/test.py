@@ -99,6 +99,7 @@ def test(
     from swarmsim.runner.batch.record import exit_code
     from swarmsim.scenario.files.discovery import is_stack_file, select_files
     from swarmsim.scenario.run_spec import names_by_path
+    from swarmsim.tools.suite.components import IdleComponents, describe_pinned
     from swarmsim.tools.suite.reports import as_json, summary, tally
     from swarmsim.tools.suite.runs import add_causes, run_all
 
@@ -127,7 +128,7 @@ def test(
     outputs = Outputs({"baseline": baseline_to_write, "junit": junit, "test json": json_}, force)
     files = [names.get(file, file) for file in chosen.files]
     width = max(map(len, files)) + 2
-    reports = []
+    reports, idle = [], IdleComponents(overrides.with_component if len(files) > 1 else ())
 
     def run_seeds(file: str, seeds: list[int]) -> list[SuiteRun]:
         [report] = run_all([file], seeds, False, lambda *_: None, overrides, jobs=1, script=script)
@@ -154,7 +155,8 @@ def test(
             runs = with_crash_points(runs, max_points, out, jobs, progress)
         for file, report in zip(files, runs, strict=True):
             baseline_check.judge(report, partial(run_seeds, file))
-            if not quiet or report.unused or report.state not in ("PASS", "SKIPPED"):
+            idle.hold_back(report)
+            if _is_listed(report, quiet):
                 if overrides.mtbf:  # each file has its own shape, which decides its uptime
                     _print_notes(report.runs, deployed=[])
                 _print_report(report, width)
@@ -165,10 +167,9 @@ def test(
     if not quiet:
         _print_notes([] if overrides.mtbf else records, deployed=[names.get(file, file) for file in chosen.deployed])
     baseline_check.finish(reports, outputs)
-    code = exit_code(records)
-    if not quiet:
-        for line in tally_lines(tally(records)):
-            echo(line)
+    code = 1 if all(report.is_pinned for report in reports) else exit_code(records)
+    for line in [*describe_pinned(reports), *idle.warn(), *([] if quiet else tally_lines(tally(records)))]:
+        echo(line)
     _print_failures(reports)
     echo(summary(reports, time.perf_counter() - started, code))
     if junit is not None:
@@ -293,6 +294,12 @@ def _note_inputs(files: list[str], overrides: Overrides, outputs: list[str | Non
     for file in files:
         with suppress(Exception):  # the worker reports it as the result of that file
             RunSpec.for_one_of_many_files(file, overrides).load()
+
+
+def _is_listed(report: FileReport, quiet: bool) -> bool:
+    if report.is_pinned:
+        return False  # one line counts these
+    return not quiet or bool(report.unused) or report.state not in ("PASS", "SKIPPED")
 
 
 def _print_report(report: FileReport, width: int) -> None:

@@ -18,6 +18,7 @@ from ..language.schema import COMPOSE_KEYS
 
 _RUN_KEYS = (
     "timeline", "expect", "checks", "strict", "without", "components", "budget", "duration", "stop_at", "seed", "name",
+    "pins",
 )  # fmt: skip
 #: The top-level keys of a scenario.
 TOP_KEYS = ("cluster", "stack", "stacks", "env", "depends_on", "command", "now", *COMPOSE_KEYS, *_RUN_KEYS)

@@ -3,7 +3,7 @@
 # question: are the replicas restored after a worker dies?
 
 By convention, a file begins with all three. Reports show the question at the top, and also the `expect` comment if the
-scenario disables rules.
+scenario disables rules. A file of a regression suite has a `rule` instead of the first two.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from swarmsim.errors import ScenarioError
 from ..compose.reader import read_text
 from .file_kinds import is_stack
 
-_COMMENT = re.compile(r"#\s*(question|expect|source)\s*:\s*(.*\S)", re.IGNORECASE)
+_COMMENT = re.compile(r"#\s*(question|rule|expect|source)\s*:\s*(.*\S)", re.IGNORECASE)
 
 
 def header_comments(text: str) -> dict[str, str]:
@@ -39,7 +39,8 @@ def header_comments(text: str) -> dict[str, str]:
 
 
 def question_of(file: str) -> str:
-    return header_comments(read_text(file)).get("question", "")
+    comments = header_comments(read_text(file))
+    return comments.get("question") or comments.get("rule", "")
 
 
 def questions(folder: str) -> list[tuple[str, str]]:

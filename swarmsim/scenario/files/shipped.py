@@ -14,7 +14,8 @@ from swarmsim.text import closest_match
 CLONE = Path(__file__).parents[3]
 INSTALLED = Path(__file__).parents[2] / "shipped"
 FOLDER = CLONE if (CLONE / "pyproject.toml").is_file() and (CLONE / "scenarios").is_dir() else INSTALLED
-
+#: The regression suite. Its files are named by their paths, as in `orchestration/updater/parallelism`.
+SUITE = FOLDER / "scenarios" / "orchestration"
 
 #: The folders that `swarmsim examples` copies, and the extensions of their files.
 EXAMPLES = {
@@ -29,9 +30,13 @@ def scenarios(stack: bool = False) -> dict[str, Path]:
 
     If a scenario and its stack file have the same name, the scenario is returned, unless `stack` is true.
     """
-    paths = sorted((FOLDER / "scenarios").rglob("*.y*ml"))
+    paths = sorted(path for path in (FOLDER / "scenarios").rglob("*.y*ml") if not path.is_relative_to(SUITE))
     preferred = [path for path in paths if (path.suffix == ".yml") is stack]
     return {path.stem: path for path in (*paths, *preferred)}
+
+
+def name_in_suite(path: str | Path) -> str:
+    return Path(path).relative_to(SUITE.parent).as_posix().removesuffix(".yaml")
 
 
 def example_files() -> list[Path]:
@@ -50,6 +55,10 @@ def resolve_file(file: str, stack: bool = False) -> str:
     """
     if os.path.lexists(file):
         return file
+    if Path(file).parts[:1] == (SUITE.name,) and ".." not in file:
+        for path in (SUITE.parent / file, SUITE.parent / f"{file}.yaml"):
+            if os.path.exists(path):
+                return str(path)
     shipped = scenarios(stack)
     if file in shipped:
         return str(shipped[file])

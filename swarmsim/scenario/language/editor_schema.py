@@ -209,8 +209,13 @@ def _other_top_keys() -> JsonSchema:
         "checks": _key(
             {"enum": list(CHECK_SETS)},
             "`invariants` judges the run as `explore` does, and `compare` also looks for differences from SwarmKit. "
-            "See docs/checks.md.",
+            "`all` adds the invariants to the standard checks. See docs/checks.md.",
             default="standard",
+        ),
+        "pins": _key(
+            {"type": "array", "items": {"type": "string"}},
+            "The hooks, such as `choose`, and the kinds of violation whose rules the expectations depend on. The file "
+            "is skipped if a component overrides or waives one. See docs/components.md#the-regression-suite.",
         ),
         "strict": _key(
             {"type": "boolean"},

@@ -48,7 +48,7 @@ COMPOSE_KEYS = ("services", "networks", "volumes", "secrets", "configs")
 TEN_YEARS: Micros = 3653 * 86_400_000_000
 MAX_SEED = 2**63 - 1
 #: The values of `checks:` (docs/checks.md#invariants).
-CHECK_SETS = ("standard", "invariants", "compare")
+CHECK_SETS = ("standard", "invariants", "compare", "all")
 
 
 # ---- values ----------------------------------------------------------------------------------------------

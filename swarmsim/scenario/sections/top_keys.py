@@ -60,6 +60,22 @@ def parse_checks(value: Any) -> str:
     return str(value)
 
 
+def parse_pins(value: Any) -> tuple[str, ...]:
+    """Check the names of hooks. A kind of violation has a dash, and is free text as in a component's `waives`."""
+    from swarmsim.components import Dispatcher, Orchestrator, Placement, RestartSupervisor, Updater
+    from swarmsim.components.loader import hooks_of
+
+    if not isinstance(value, list | tuple) or not all(isinstance(pin, str) for pin in value):
+        raise ValueError(f"{describe_value(value)} is not a list of names; write pins: [choose]")
+    hooks = [
+        hook for base in (Placement, RestartSupervisor, Orchestrator, Updater, Dispatcher) for hook in hooks_of(base)
+    ]
+    for pin in value:
+        if "-" not in pin and pin not in hooks:
+            raise ValueError(f"unknown hook `{pin}`; {suggest(pin, hooks, 'write a hook or a kind of violation')}")
+    return tuple(value)
+
+
 def parse_strict(value: Any) -> bool:
     if not isinstance(value, bool):
         raise ValueError(f"{describe_value(value)} is not a boolean; write strict: true or strict: false")

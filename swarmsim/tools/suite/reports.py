@@ -104,6 +104,7 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
     runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
     runs += sum(record.crash_points.runs for r in reports for record in r.runs if record.crash_points is not None)
     is_unknown = worst_state(record for report in reports for record in report.runs) == "UNKNOWN"
+    is_unknown = is_unknown or all(report.is_pinned for report in reports)
     verdict = f"{'UNKNOWN' if is_unknown else verdict_word(code)}: {', '.join(parts)}"
     return last_line(verdict, f"{count_of(runs, 'run')} in {seconds:.1f} s", code=code)
 

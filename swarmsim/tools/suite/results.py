@@ -40,6 +40,7 @@ class SuiteRun(RunRecord):
     not_recovered: tuple[str, ...] = ()  # the services that still lacked replicas when the run ended
     reservations: tuple[str, ...] = ()  # the kinds of reservation of a PASS, such as "a caveat"
     is_strict: bool = False  # by the option, which `strict` records, or by the scenario
+    is_pinned: bool = False  # it is SKIPPED, because a component changes what the file pins
     twice: bool = False  # the failure appeared only in the second run of `--twice`
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
     mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
@@ -104,6 +105,10 @@ class FileReport:
     @property
     def state(self) -> str:
         return worst_state(self.runs)
+
+    @property
+    def is_pinned(self) -> bool:
+        return self.runs[0].is_pinned
 
     @property
     def _first_of_worst(self) -> SuiteRun:

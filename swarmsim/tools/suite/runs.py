@@ -59,7 +59,9 @@ def run_one(
     try:
         scenario = load(spec)
         seed = scenario.seed if seed is None else seed
-        if stop is not None:
+        if reason := _why_skipped(scenario):
+            record = SuiteRun(spec, seed, "SKIPPED", [reason], is_pinned=True)
+        elif stop is not None:
             record = _run_with_script(spec, scenario, seed, strict, stop, twice)
         else:
             result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario), strict=strict)
@@ -70,6 +72,14 @@ def run_one(
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
     record.seconds = time.perf_counter() - started
     return record
+
+
+def _why_skipped(scenario: Scenario) -> str:
+    if not (scenario.pins and scenario.components):
+        return ""  # saves importing the invariants
+    from swarmsim.analysis.invariants.pins import why_skipped
+
+    return why_skipped(scenario)
 
 
 def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool, stop: Path, twice: bool) -> SuiteRun:

@@ -34,6 +34,7 @@ class ScenarioLike(Protocol):
     components: tuple[type, ...]
     command: Any
     by_invariants: bool
+    keeps_standard_checks: bool
     link_overrides: tuple[Any, ...]
 
 

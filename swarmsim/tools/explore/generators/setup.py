@@ -23,7 +23,7 @@ YamlDict = dict[str, Any]
 Verb = type[Fault] | type[Step]
 
 #: The keys that a generated scenario does not copy from its base.
-KEYS_NOT_INHERITED = ("timeline", "expect", "seed", "duration", "stop_at", "budget", "checks", "strict")
+KEYS_NOT_INHERITED = ("timeline", "expect", "seed", "duration", "stop_at", "budget", "checks", "strict", "pins")
 MODES: tuple[YamlDict, ...] = (
     {"replicas": 1},
     {"replicas": 3},
