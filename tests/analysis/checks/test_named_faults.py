@@ -97,9 +97,7 @@ def test_a_fault_is_not_blamed_for_a_later_task_that_is_too_large_for_its_node()
 def test_a_fault_is_blamed_for_a_task_that_would_have_fitted() -> None:
     timeline: list[Data] = [{"at": "10s", "crash": "w1"}, {"at": "40s", "scale": "web", "replicas": 3}]
 
-    assert "Fewer nodes were available because of `crash w1`" in failure(
-        LARGE | {"replicas": 0}, timeline, {"running": 3}
-    )
+    assert "Fewer nodes were available due to `crash w1`" in failure(LARGE | {"replicas": 0}, timeline, {"running": 3})
 
 
 @pytest.mark.slow

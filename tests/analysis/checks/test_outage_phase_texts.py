@@ -164,7 +164,7 @@ def test_dockers_error_is_quoted_for_a_full_node_but_not_for_a_drained_one() -> 
 
     assert phases(full) == ['For 90.0 s no node was suitable: m1 is full. Docker says "no suitable node".']
     assert phases(drained) == [
-        "For 90.0 s no node was suitable: m1 is drained. Fewer nodes were available because of `drain m1`."
+        "For 90.0 s no node was suitable: m1 is drained. Fewer nodes were available due to `drain m1`."
     ]
 
 

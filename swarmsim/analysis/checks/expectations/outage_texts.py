@@ -260,7 +260,7 @@ def _explain_unsuitable(history: History, service: str, phase: Blocker, further:
     ):
         yield f'Docker says "{phase.status.detail}".'
     if further:
-        yield f"Fewer nodes were available because of {describe_entries(further, in_full=True)}."
+        yield f"Fewer nodes were available due to {describe_entries(further, in_full=True)}."
 
 
 def explain_shortage(history: History, service: str, decision: TaskNotPlaced, at: Micros) -> Iterator[str]:
