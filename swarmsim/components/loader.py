@@ -258,6 +258,12 @@ def attribute_errors_to(classes: Sequence[type]) -> Iterator[None]:
         raise _component_error(error, user_classes) from error
 
 
+def is_error_of_component(error: Exception, classes: Sequence[type]) -> bool:
+    """Return whether an error from a run with these classes is their exception or their unusable answer."""
+    is_attributed = type(error) is SwarmsimError and error.__cause__ is not None
+    return bool(classes) and (isinstance(error, ComponentError) or is_attributed)
+
+
 def _component_error(error: BaseException, classes: Sequence[type]) -> SwarmsimError:
     """Return an error at the innermost line of the user's code in the tracebacks of `error`, or else at a hook."""
     classes_by_file = {

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import ComponentMisuse, SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import last_line
 from .option_groups import with_overrides
@@ -55,9 +55,10 @@ def shrink(
 
     With `-- COMMAND`, it minimizes the timeline under which a deploy script fails.
     """
+    from swarmsim.components.loader import is_error_of_component
     from swarmsim.scenario.files.writer import as_file, relocate_paths, with_recorded_command
     from swarmsim.scenario.run_spec import RunSpec, script_suffix
-    from swarmsim.tools.explore.shrink import describe_reduction, needed_failure
+    from swarmsim.tools.explore.shrink import Shrunk, ShrunkError, describe_reduction, needed_failure, shrink_error
     from swarmsim.tools.explore.shrink import shrink as shrink_scenario
 
     script = script_of(ctx)
@@ -76,19 +77,33 @@ def shrink(
     # Load the scenario as if from the output's folder, to fail early if a component cannot be found from there.
     scenario.from_data(relocate_paths(scenario.data, scenario.file, path), path)
     seed = scenario.seed if seed is None else seed
+    minimal: Shrunk | ShrunkError | None
     with progress_line() as show:
-        minimal = shrink_scenario(
-            scenario, seed, lambda runs, entries: show(f"{runs} runs, {entries} entries left"), strict, script or ()
-        )
+
+        def progress(runs: int, entries: int) -> None:
+            show(f"{runs} runs, {entries} entries left")
+
+        try:
+            minimal = shrink_scenario(scenario, seed, progress, strict, script or ())
+        except SwarmsimError as error:
+            # A misuse needs no scenario, and an endless loop would use up the time limit in each run.
+            is_pointless = isinstance(error, ComponentMisuse) or isinstance(error.__cause__, TimeoutError)
+            if script or is_pointless or not is_error_of_component(error, scenario.components):
+                raise
+            minimal = shrink_error(scenario, seed, error, progress, strict)
     if minimal is None:
         raise SwarmsimError(f"{file}: does not fail with seed {seed}; use --seed to give a seed that fails")
-    again = RunSpec(path).adding(failure=needed_failure(minimal.result))
-    if again.overrides.failure:
-        _check_failure_repeats(scenario.from_data(minimal.data, scenario.file), overrides.failure[0], save)
-    with_failure = minimal.result.scenario.data if again.overrides.failure else minimal.data
+    again, with_failure = RunSpec(path), minimal.data
+    if isinstance(minimal, ShrunkError):
+        state, failures = "error", [str(minimal.error)]
+    else:
+        state = minimal.result.state
+        failures = [_one_line(verdict) for verdict in minimal.result.verdicts if not verdict.passed]
+        if needed := needed_failure(minimal.result):
+            _check_failure_repeats(scenario.from_data(minimal.data, scenario.file), overrides.failure[0], save)
+            again, with_failure = again.adding(failure=needed), minimal.result.scenario.data
     summary = describe_reduction(scenario.data, with_failure)
     question = [f"Question: {scenario.question}"] if scenario.question else []
-    failures = [_one_line(verdict) for verdict in minimal.result.verdicts if not verdict.passed]
     failure = next(iter(failures), "")
     source = " ".join([file, *RunSpec(file, overrides).arguments()])
     comments = [*question, f"Source:   {source} with seed {seed}, {summary}", f"Failed:   {' '.join(failure.split())}"]
@@ -101,7 +116,7 @@ def shrink(
     if {**minimal.data, "seed": seed} == {**scenario.data, "seed": seed}:
         echo(f"nothing was removed, because {file} is already minimal")
     echo(f"again: {again.command(seed)}{' --strict' if strict else ''}{script_suffix(script or ())}")
-    echo(last_line(f"saved {path}, which repeats the {minimal.result.state} above", code=0))
+    echo(last_line(f"saved {path}, which repeats the {state} above", code=0))
     return 0
 
 

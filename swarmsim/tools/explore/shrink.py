@@ -10,6 +10,9 @@ the same outcome. So a violation cannot turn into an unsatisfiable service. The 
 `name` depends on its verb and position (docs/scenarios.md#time), so removing one entry can change later ones. Every
 candidate is therefore run.
 
+A failure also stays a component's own: if the input passes without all components, or without one of them, so must each
+candidate. An exception in a component is the same failure if it has the same class, and comes from the same line.
+
 No key of a scenario asks for the verdict *survives*. If that one fails, the scenario is minimized without the entries
 of `--failure`, and the option is applied to each candidate.
 """
@@ -17,6 +20,7 @@ of `--failure`, and the option is applied to each candidate.
 from __future__ import annotations
 
 import os
+import traceback
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
@@ -24,7 +28,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.values import format_duration
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import ComponentError, SwarmsimError
 from swarmsim.scenario.language.rates import RATE_KEYS
 from swarmsim.scenario.options.arguments import check_callbacks
 from swarmsim.scenario.options.seeds import read_seed
@@ -45,6 +49,12 @@ MAX_RUNS = 1_000
 class Shrunk(NamedTuple):
     data: YamlDict
     result: Result  # of the smaller scenario
+    runs: int
+
+
+class ShrunkError(NamedTuple):
+    data: YamlDict
+    error: SwarmsimError  # of the smaller scenario
     runs: int
 
 
@@ -102,6 +112,7 @@ def _shrink(
     if expected is None:
         return None
     failure = needed_failure(result)
+    is_own_failure = _own_failure_check(scenario, run_once)
 
     def load(data: YamlDict) -> Scenario:
         if failure:
@@ -111,13 +122,14 @@ def _shrink(
     def fails(data: YamlDict) -> bool:
         nonlocal result
         try:
-            rerun = replace(run_once(load(data)), counts_similar_runs=False)
+            candidate = load(data)
+            rerun = replace(run_once(candidate), counts_similar_runs=False)
         except SwarmsimError:  # the scenario refers to something that was removed
             return False
-        is_same_failure = failure_signature(rerun) == expected and rerun.outcome is outcome
-        if is_same_failure:
-            result = rerun
-        return is_same_failure
+        if failure_signature(rerun) != expected or rerun.outcome is not outcome or not is_own_failure(candidate):
+            return False
+        result = rerun
+        return True
 
     start = scenario if has_script else result.scenario  # a replay may have adjusted it
     reductions = (*FEWER_ENTRIES, with_rounded_times) if has_script else ALL_REDUCTIONS
@@ -126,6 +138,62 @@ def _shrink(
         keys = written
     data, runs = minimize({**keys, "seed": seed}, fails, progress, reductions)
     return Shrunk(data, replace(result, counts_similar_runs=True), runs)
+
+
+def shrink_error(
+    scenario: Scenario, seed: int, error: SwarmsimError, progress: Callable[[int, int], None], strict: bool
+) -> ShrunkError:
+    """Remove everything from a scenario that a component does not need to raise `error`."""
+    from swarmsim.scenario.loader import Scenario
+    from ..judged_run import run
+
+    def run_once(variant: Scenario) -> Result:
+        return replace(run(variant, seed, strict=strict), counts_similar_runs=False)
+
+    is_own_failure = _own_failure_check(scenario, run_once)
+
+    def fails(data: YamlDict) -> bool:
+        nonlocal error
+        try:
+            candidate = Scenario.from_data(data, scenario.file)
+        except SwarmsimError:  # the scenario refers to something that was removed
+            return False
+        try:
+            run_once(candidate)
+        except SwarmsimError as raised:
+            if _origin(raised) == _origin(error) and is_own_failure(candidate):
+                error = raised
+                return True
+        return False
+
+    data, runs = minimize({**scenario.data, "seed": seed}, fails, progress)
+    return ShrunkError(data, error, runs)
+
+
+def _origin(error: SwarmsimError) -> tuple[type, str, int | None]:
+    """Return the class of the original exception, and its file and line, preferably in the user's code."""
+    raised = error.__cause__ or error
+    if isinstance(error, ComponentError):
+        return type(raised), error.problem.file, error.problem.line
+    frame = traceback.extract_tb(raised.__traceback__)[-1]
+    return type(raised), frame.filename, frame.lineno
+
+
+def _own_failure_check(scenario: Scenario, run_once: Callable[[Scenario], Result]) -> Callable[[Scenario], bool]:
+    """Return a function that says whether a candidate passes without the components that `scenario` passes without."""
+
+    def passes_without(variant: Scenario, removed: Sequence[str]) -> bool:
+        kept = tuple(kind for kind in variant.components if kind.__name__ not in removed)
+        try:
+            result = run_once(variant.copy_with(components=kept, compares=variant.compares and bool(kept)))
+            return replace(result, counts_similar_runs=False).passed
+        except SwarmsimError:
+            return False
+
+    names = tuple(kind.__name__ for kind in scenario.components)
+    removals = dict.fromkeys([names, *((name,) for name in names)])
+    helpful = [removed for removed in removals if removed and passes_without(scenario, removed)]
+    return lambda candidate: all(passes_without(candidate, removed) for removed in helpful)
 
 
 def with_failures_written_out(result: Result) -> YamlDict:

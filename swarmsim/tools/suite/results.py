@@ -7,6 +7,7 @@ counted separately, as expected.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from itertools import islice
@@ -41,6 +42,8 @@ class SuiteRun(RunRecord):
     reservations: tuple[str, ...] = ()  # the kinds of reservation of a PASS, such as "a caveat"
     is_strict: bool = False  # by the option, which `strict` records, or by the scenario
     is_pinned: bool = False  # it is SKIPPED, because a component changes what the file pins
+    is_component_error: bool = False  # it is an ERROR, because a component raised an exception during the run
+    traceback: str = ""  # of the exception behind an ERROR or a BUG
     twice: bool = False  # the failure appeared only in the second run of `--twice`
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
     mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
@@ -66,6 +69,8 @@ class SuiteRun(RunRecord):
             self.state, self.reasons = points.state, [points.headline]
 
     def failure_lines(self) -> list[str]:
+        if self.traceback and os.environ.get("SWARMSIM_TRACEBACK"):
+            return [*self.reasons, *self.traceback.splitlines()]
         if self.crash_points is None or self.crash_points.passed:
             return super().failure_lines()
         lines = self.crash_points.lines()
@@ -91,7 +96,8 @@ class SuiteRun(RunRecord):
 
     def again_lines(self) -> list[str]:
         """Return the lines that say how to repeat the run. There are none if the file could not be run."""
-        return [] if self.state in ("ERROR", "SKIPPED") else super().again_lines()
+        was_run = self.is_component_error or self.state not in ("ERROR", "SKIPPED")
+        return super().again_lines() if was_run else []
 
 
 @dataclass
@@ -153,7 +159,9 @@ class FileReport:
         """Return the text printed next to the state: the seeds and under-replicated times, or the error."""
         failed_seeds = [run.seed for run in self.runs if run.state != "PASS"]
         if self.state == "ERROR":
-            return self._first_of_worst.reasons[0]
+            first = self._first_of_worst
+            seeds = [run.seed for run in self.runs if run.reasons == first.reasons]
+            return f"{format_seeds(seeds)}: {first.reasons[0]}" if first.is_component_error else first.reasons[0]
         if self.state == "SKIPPED":
             return f"cannot be deployed by itself: {self._first_of_worst.reasons[0]}"
         if self.runs[0].mutated_seeds:
@@ -199,7 +207,7 @@ class FileReport:
         if self.state == "SKIPPED":
             return []
         if self.state == "ERROR":
-            return self._first_of_worst.reasons[1:]
+            return [*self._first_of_worst.failure_lines()[1:], *self._first_of_worst.again_lines()]
         groups = self.failure_groups()
         lines = []
         for number, runs in enumerate(groups, 1):

@@ -8,8 +8,12 @@ deployed alone and was found in a folder that also has scenarios. Named on the c
 
 from __future__ import annotations
 
+import os
+import sys
 import time
+import traceback
 from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager
 from functools import lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -17,6 +21,7 @@ from typing import TYPE_CHECKING
 from swarmsim.analysis.checks.reservations import find_reservations
 from swarmsim.analysis.checks.uptime_summary import assumptions, describe_lost_data
 from swarmsim.analysis.history.long_runs import is_long, lowest_uptime
+from swarmsim.components.loader import is_error_of_component
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.gc_tuning import collect_finished_run
@@ -56,6 +61,7 @@ def run_one(
     `twice` repeats the run of a script even if it passes. `with_causes` tests the cause of each FAIL.
     """
     started = time.perf_counter()
+    scenario = None
     try:
         scenario = load(spec)
         seed = scenario.seed if seed is None else seed
@@ -70,6 +76,9 @@ def run_one(
             record = _make_record(spec, result, use_mutants, with_digest)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
+        record.is_component_error = scenario is not None and is_error_of_component(error, scenario.components)
+        if raised := error if record.state == "BUG" else error.__cause__:
+            record.traceback = "".join(traceback.format_exception(raised))
     record.seconds = time.perf_counter() - started
     return record
 
@@ -227,22 +236,39 @@ def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, for_
     spec, seed, twice = job
     collect_finished_run()
     load = RunSpec.load if stop else _load_once
-    record = run_one(
-        spec,
-        seed,
-        strict=strict,
-        use_mutants=use_mutants,
-        stop=stop,
-        with_routes=for_json,
-        load=load,
-        with_digest=twice or for_json,
-        twice=twice,
-    )
+    with _without_debugger():
+        record = run_one(
+            spec,
+            seed,
+            strict=strict,
+            use_mutants=use_mutants,
+            stop=stop,
+            with_routes=for_json,
+            load=load,
+            with_digest=twice or for_json,
+            twice=twice,
+        )
     if twice and record.digest and not spec.script:  # a run without a digest has already reported an error
         from .twice import run_again
 
         run_again(record)
     return record
+
+
+@contextmanager
+def _without_debugger() -> Iterator[None]:
+    """Make `breakpoint()` an error, because a worker process has no terminal. `PYTHONBREAKPOINT` still applies."""
+
+    def refuse(*arguments: object, **options: object) -> None:
+        raise RuntimeError("`breakpoint()` has no terminal under `test`; use `swarmsim run` to debug")
+
+    previous = sys.breakpointhook
+    if not os.environ.get("PYTHONBREAKPOINT"):
+        sys.breakpointhook = refuse
+    try:
+        yield
+    finally:
+        sys.breakpointhook = previous
 
 
 def _load_once(spec: RunSpec) -> Scenario:
