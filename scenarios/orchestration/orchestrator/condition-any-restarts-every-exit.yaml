@@ -1,0 +1,16 @@
+# Rule:   With the condition `any`, which is the default, a task is replaced whether it fails or succeeds.
+# Source: SwarmKit manager/orchestrator/restart/restart.go
+checks: all
+pins: [refusal]
+cluster: {managers: 1}
+services:
+  plain: {image: app:1, deploy: {replicas: 2}}
+  web: {image: app:1, deploy: {replicas: 2, restart_policy: {condition: any}}}
+timeline:
+  - {at: steady + 1s, kill: [plain.1, web.1]}
+  - {at: steady + 1s, exit: [plain.2, web.2]}
+expect:
+  - {service: plain, started: 4}
+  - {service: plain, running: 2}
+  - {service: web, started: 4}
+  - {service: web, running: 2}

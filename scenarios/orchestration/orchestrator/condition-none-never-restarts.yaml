@@ -1,0 +1,17 @@
+# Rule:   With the condition `none`, no task is replaced, whether it fails, succeeds or has its node drained.
+# Source: SwarmKit manager/orchestrator/restart/restart.go
+checks: all
+pins: [refusal]
+cluster: {managers: 1, workers: 1}
+services:
+  web:
+    image: app:1
+    deploy: {replicas: 3, restart_policy: {condition: none}}
+    x-sim: {starts_on: [m1, m1, w1]}
+timeline:
+  - {at: steady + 1s, kill: web.1}
+  - {at: steady + 1s, exit: web.2}
+  - {at: steady + 5s, drain: w1}
+expect:
+  - {service: web, started: 3}
+  - {service: web, running: 0}

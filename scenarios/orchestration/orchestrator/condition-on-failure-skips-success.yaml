@@ -1,0 +1,13 @@
+# Rule:   With the condition `on-failure`, a task that fails is replaced, and one that exits with code 0 is not.
+# Source: SwarmKit manager/orchestrator/restart/restart.go
+checks: all
+pins: [refusal]
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 3, restart_policy: {condition: on-failure}}}
+timeline:
+  - {at: steady + 1s, kill: [web.1, web.2]}
+  - {at: steady + 1s, exit: web.3}
+expect:
+  - {service: web, started: 5}
+  - {service: web, running: 2}

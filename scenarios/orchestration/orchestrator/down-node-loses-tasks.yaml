@@ -1,0 +1,12 @@
+# Rule:   The tasks of a node that goes down are replaced elsewhere, and the node stops its old ones when it returns.
+# Source: SwarmKit manager/orchestrator/replicated/tasks.go
+checks: all
+cluster: {managers: 1, workers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 2}, x-sim: {starts_on: [w1, w1]}}
+timeline:
+  - {at: steady + 1s, partition: w1}
+  - {when: {service: web, running: 2, nodes: m1}, wait: 1s, heal: w1}
+expect:
+  - {service: web, running: 2}
+  - {service: web, state: shutdown, tasks: 2..}

@@ -1,0 +1,17 @@
+# Rule:   A change of a node evicts nothing while its live tasks fit, even if they reserve all that it has.
+# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go
+checks: all
+cluster: {managers: 1, defaults: {cpus: 2, memory: 2G, generic_resources: [gpu=2]}}
+services:
+  web:
+    image: app:1
+    deploy:
+      replicas: 2
+      resources:
+        reservations: {cpus: "1", memory: 1G, generic_resources: [{discrete_resource_spec: {kind: gpu, value: 1}}]}
+timeline:
+  - {at: steady + 1s, kill: web.1}
+  - {at: kill + 70s, label: m1, labels: {rack: a}}
+expect:
+  - {service: web, running: 2, from: label}
+  - {service: web, state: rejected, tasks: 0}

@@ -1,0 +1,12 @@
+# Rule:   A global task that fails is replaced on its own node.
+# Source: SwarmKit manager/orchestrator/global/global.go
+checks: all
+cluster: {managers: 1, workers: 1}
+services:
+  agent: {image: app:1, deploy: {mode: global}}
+timeline:
+  - {at: steady + 1s, kill: agent.w1}
+  - {at: kill + 10s, oom: agent.m1}
+expect:
+  - {service: agent, running: 1, per: node}
+  - {service: agent, started: 4}

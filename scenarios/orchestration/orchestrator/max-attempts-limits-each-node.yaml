@@ -1,0 +1,10 @@
+# Rule:   A global service gets `max_attempts` replacements on each node.
+# Source: SwarmKit manager/orchestrator/restart/restart.go
+checks: all
+pins: [refusal]
+cluster: {managers: 1, workers: 1}
+services:
+  agent: {image: app:1, deploy: {mode: global, restart_policy: {max_attempts: 2}}, x-sim: {run: 2s, exit: 1}}
+duration: 3m
+expect:
+  - {service: agent, started: 6}

@@ -1,0 +1,12 @@
+# Rule:   With `max_attempts: 0`, a task is replaced however often it fails.
+# Source: SwarmKit manager/orchestrator/restart/restart.go
+checks: all
+pins: [refusal]
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {restart_policy: {max_attempts: 0, delay: 1s}}}
+timeline:
+  - {at: steady + 1s, kill: web.1, times: 7, every: 70s}
+expect:
+  - {service: web, started: 8}
+  - {service: web, running: 1}

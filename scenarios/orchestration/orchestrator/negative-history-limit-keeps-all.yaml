@@ -1,0 +1,10 @@
+# Rule:   A negative history limit keeps every task.
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+checks: all
+cluster: {managers: 1, swarm: {task_history_limit: -1}}
+services:
+  web: {image: app:1}
+timeline:
+  - {at: steady + 1s, update: web, force: true, times: 6, every: 10s}
+expect:
+  - {service: web, state: shutdown, tasks: 6}

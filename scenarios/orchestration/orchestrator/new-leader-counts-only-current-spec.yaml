@@ -1,0 +1,15 @@
+# Rule:   A new leader does not count the tasks of an earlier spec as restarts.
+# Source: SwarmKit manager/orchestrator/taskinit/init.go
+checks: all
+pins: [refusal]
+cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
+services:
+  web: {image: app:1, deploy: {restart_policy: {max_attempts: 2}}}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+  - {at: update + 15s, kill: web.1, name: first}
+  - {at: first + 70s, crash: m1, for: 2s}
+  - {at: crash + 40s, kill: web.1, times: 2, every: 70s, name: later}
+expect:
+  - {service: web, started: 1, from: crash}
+  - {service: web, running: 0}

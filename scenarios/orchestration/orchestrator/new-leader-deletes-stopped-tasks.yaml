@@ -1,0 +1,11 @@
+# Rule:   A new leader deletes the tasks that were scaled away and had stopped under the old one.
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+checks: all
+cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
+services:
+  web: {image: app:1, deploy: {restart_policy: {condition: none}}}
+timeline:
+  - {at: steady + 2s, scale: web, replicas: 0}
+  - {at: steady + 1s, when: {event: TaskChanged, now: SHUTDOWN}, crash: leader}
+expect:
+  - {service: web, state: shutdown, tasks: 0}

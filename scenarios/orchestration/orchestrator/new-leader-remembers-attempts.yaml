@@ -1,0 +1,17 @@
+# Rule:   A new leader counts the restarts that a slot has had, and grants exactly those that are left.
+# Source: SwarmKit manager/orchestrator/taskinit/init.go
+checks: all
+pins: [refusal]
+cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
+services:
+  web: {image: app:1, deploy: {restart_policy: {max_attempts: 2}}}
+  agent: {image: app:1, deploy: {mode: global, restart_policy: {max_attempts: 2}}}
+timeline:
+  - {at: steady + 1s, kill: [web, agent], name: first}
+  - {at: first + 70s, crash: m1, for: 2s}
+  - {at: crash + 40s, kill: [web, agent], times: 2, every: 70s, name: later}
+expect:
+  - {service: web, started: 3}
+  - {service: web, running: 0}
+  - {service: agent, started: 3}
+  - {service: agent, running: 0}

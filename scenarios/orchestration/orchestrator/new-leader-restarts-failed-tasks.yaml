@@ -1,0 +1,14 @@
+# Rule:   A new leader replaces the tasks whose failure the old one had only stored.
+# Source: SwarmKit manager/orchestrator/taskinit/init.go
+checks: all
+cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
+services:
+  web: {image: app:1, x-sim: {starts_on: w1}}
+  agent: {image: app:1, deploy: {mode: global}}
+timeline:
+  - {at: steady + 2s, kill: [web, agent.w1]}
+  - {at: steady + 1s, when: {event: TaskChanged, now: FAILED}, crash: leader}
+expect:
+  - {service: web, running: 1}
+  - {service: agent, running: 2}
+  - {service: agent, state: ready, tasks: 0}

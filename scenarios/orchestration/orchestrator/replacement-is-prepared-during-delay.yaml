@@ -1,0 +1,12 @@
+# Rule:   A replacement is created at once, so that its node prepares it while the restart delay passes.
+# Source: SwarmKit manager/orchestrator/restart/restart.go
+checks: all
+pins: [delay_of]
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {restart_policy: {delay: 15s}}}
+timeline:
+  - {at: steady + 1s, kill: web.1}
+expect:
+  - {service: web, state: ready, tasks: 1, from: kill + 5s, until: kill + 14s}
+  - {service: web, running: 1}

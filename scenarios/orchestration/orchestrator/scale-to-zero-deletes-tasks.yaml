@@ -1,0 +1,13 @@
+# Rule:   Scaling to zero stops and deletes every task, and the service can be scaled up again.
+# Source: SwarmKit manager/orchestrator/replicated/services.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 2}}
+timeline:
+  - {at: steady + 1s, scale: web, replicas: 0, name: stop}
+  - {at: stop + 10s, scale: web, replicas: 1, name: resume}
+expect:
+  - {service: web, running: 0, within: 5s, after: stop}
+  - {service: web, state: shutdown, tasks: 0, at: stop + 8s}
+  - {service: web, running: 1}

@@ -1,0 +1,11 @@
+# Rule:   Scaling up starts only the missing replicas, without a restart delay.
+# Source: SwarmKit manager/orchestrator/replicated/services.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 2, restart_policy: {delay: 30s}}}
+timeline:
+  - {at: steady + 1s, scale: web, replicas: 5}
+expect:
+  - {service: web, running: 5, within: 8s, after: scale}
+  - {service: web, started: 5}

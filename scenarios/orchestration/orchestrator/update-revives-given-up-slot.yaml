@@ -1,0 +1,13 @@
+# Rule:   A new task spec replaces even a task that its policy did not restart.
+# Source: SwarmKit manager/orchestrator/restart/restart.go
+checks: all
+pins: [refusal]
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {restart_policy: {condition: none}}}
+timeline:
+  - {at: steady + 1s, kill: web.1}
+  - {at: kill + 5s, update: web, image: app:2}
+expect:
+  - {service: web, running: 0, at: kill + 4s}
+  - {service: web, running: 1}

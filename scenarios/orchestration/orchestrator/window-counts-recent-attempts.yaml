@@ -1,0 +1,13 @@
+# Rule:   A slot is given up when it has had `max_attempts` restarts within the `window`.
+# Source: SwarmKit manager/orchestrator/restart/restart.go
+checks: all
+pins: [refusal, delay_of]
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {restart_policy: {max_attempts: 2, window: 20s, delay: 1s}}}
+timeline:
+  - {at: steady + 1s, kill: web.1, name: early}
+  - {at: early + 30s, kill: web.1, times: 3, every: 7s, name: burst}
+expect:
+  - {service: web, started: 4}
+  - {service: web, running: 0}
