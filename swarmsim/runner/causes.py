@@ -90,6 +90,11 @@ class CauseSearch:
         except Exception as error:  # the run's own verdicts are still valid, and must be reported
             return Cause(error=str(error).partition("\n")[0] or type(error).__name__)
 
+    def with_invariants(self) -> Result:
+        """Repeat the run with `checks: all`. This and judging the result can raise `TooMuchWork`."""
+        scenario = self.result.scenario.copy_with(by_invariants=True, keeps_standard_checks=True)
+        return self._run(scenario, self.result.seed, gossip=False)
+
     def _search(self, name: str) -> Cause:
         failing, passing = self._try_seeds(name)
         own = failing[0]

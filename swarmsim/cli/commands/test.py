@@ -101,7 +101,7 @@ def test(
     from swarmsim.scenario.run_spec import names_by_path
     from swarmsim.tools.suite.components import IdleComponents, describe_pinned
     from swarmsim.tools.suite.reports import as_json, summary, tally
-    from swarmsim.tools.suite.runs import add_causes, run_all
+    from swarmsim.tools.suite.runs import add_causes, add_rules, run_all
 
     script = script_of(ctx)
     overrides = with_script_options(overrides, script, x_sim, allow_daemon, no_copy, controller)
@@ -161,6 +161,7 @@ def test(
                     _print_notes(report.runs, deployed=[])
                 _print_report(report, width)
             reports.append(report)
+        add_rules(reports, jobs)
         add_causes(reports, jobs)
 
     records = [record for report in reports for record in report.runs]
@@ -321,9 +322,26 @@ def _print_notes(records: list[SuiteRun], deployed: list[str]) -> None:
 
 
 def _print_failures(reports: list[FileReport]) -> None:
+    """Print the broken rules, then the smallest failure of each, and then the failures that broke no rule."""
+    from swarmsim.tools.suite.rules import broken_rules
+
+    rules = broken_rules(reports)
+    if rules:
+        echo("\n".join(["", *(line for group in rules for line in group.summary_lines())]))
+    for group in rules:
+        report, runs = group.smallest
+        _print_failure(report, [runs], f": {group.rule.kind}")
+        for file in group.files:
+            if file != report.file:
+                echo(f"  also in {file}")
     failed = [report for report in reports if report.state in _SHOWN_AT_THE_END]
     for report in failed:
-        details = [f"  {line}".rstrip() for line in report.details()]
-        echo("\n".join(["", f"{report.file}, {report.head()}", *details]))
+        if groups := [runs for runs in report.failure_groups() if runs[0].rule is None]:
+            _print_failure(report, groups)
     if failed:
         echo("")
+
+
+def _print_failure(report: FileReport, groups: list[list[SuiteRun]], suffix: str = "") -> None:
+    details = [f"  {line}".rstrip() for line in report.details(groups)]
+    echo("\n".join(["", f"{report.file}, {report.head(groups)}{suffix}", *details]))

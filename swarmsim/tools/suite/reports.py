@@ -5,6 +5,9 @@
 - `runs`: each has its `file`, `seed`, `state`, `digest`, `outcome`, `findings` and `downtime`, the command that repeats
   it (`again`), and an `error` if it has no result. With `--mutate`, `fails_with` names the first broken swarm on which
   each expectation failed.
+- `broken_rules`: the rules that the failed runs broke, with the likeliest culprit first. Each has the `kind` of
+  violation or the name of a file of the regression suite, the `part` of the swarm, and the `files` that broke it. A
+  part is `orchestrator`, `updater`, `scheduler`, `allocator`, `dispatcher`, `raft`, `roles`, `api` or `agent`.
 
 With `--crash-points`, a run that passed by itself has `crash_points`, and takes its `state` and `outcome` from there:
 
@@ -74,6 +77,7 @@ from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import worst_state
 from swarmsim.text import count_of, last_line, verdict_word
 from .results import FileReport, SuiteRun
+from .rules import broken_rules
 
 
 def tally(records: Iterable[SuiteRun]) -> OutcomeTally:
@@ -113,4 +117,6 @@ def as_json(records: Sequence[SuiteRun]) -> str:
     runs = [run.to_json() | ({} if run.fails_with is None else {"fails_with": run.fails_with}) for run in records]
     reports = [FileReport(file, list(group)) for file, group in groupby(records, lambda record: record.file)]
     unused = [{"file": report.file, **item.to_json()} for report in reports for item in report.unused]
-    return json.dumps({**tally(records).to_json(), "unused": unused, "runs": runs}, indent=2) + "\n"
+    rules = [group.to_json() for group in broken_rules(reports)]
+    data = {**tally(records).to_json(), "broken_rules": rules, "unused": unused, "runs": runs}
+    return json.dumps(data, indent=2) + "\n"

@@ -22,6 +22,7 @@ from swarmsim.text import count_of, format_range, join_and
 
 if TYPE_CHECKING:
     from .crash_point_report import CrashPoints
+    from .rules import Rule
 
 #: The most timeline entries, and the most choices of nodes for each, that are listed for one cause.
 MAX_CHOICES = 4
@@ -53,6 +54,10 @@ class SuiteRun(RunRecord):
     rollout_note: list[str] = field(default_factory=list)  # its lines; see `rollouts.py`
     ended_at: int = 0  # in microseconds
     causes: frozenset[tuple[str, ...]] = frozenset()  # of the verdicts that did not pass; see `causes.py`
+    rule: Rule | None = None  # the rule that a FAIL broke
+    can_repeat_with_invariants: bool = False  # it failed without them, and they might name its rule
+    is_rule_from_repetition: bool = False
+    event_count: int = 0  # the length of the trace
     chosen_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)  # by the label of each timeline entry
     ends_search: bool = False  # the user's command may have used another daemon, so it must not run again
     crash_points: CrashPoints | None = None  # set by `--crash-points` if the run itself passed
@@ -155,9 +160,11 @@ class FileReport:
             first.state, first.mutated_seeds = "FAIL", seeds_argument([run.seed for run in self.runs])
             first.reasons = [*untested, "tighten it, or add `nothing_happens: true` if it shows that nothing happens"]
 
-    def head(self) -> str:
+    def head(self, groups: list[list[SuiteRun]] | None = None) -> str:
         """Return the text printed next to the state: the seeds and under-replicated times, or the error."""
         failed_seeds = [run.seed for run in self.runs if run.state != "PASS"]
+        if groups and groups != self.failure_groups():
+            failed_seeds = sorted(run.seed for runs in groups for run in runs)
         if self.state == "ERROR":
             first = self._first_of_worst
             seeds = [run.seed for run in self.runs if run.reasons == first.reasons]
@@ -199,8 +206,11 @@ class FileReport:
         times = [round(run.longest_outage * 1e6) for run in self.runs if run.longest_outage]
         return f", under-replicated for {format_range(times)}" if times else ""
 
-    def details(self) -> list[str]:
-        """Return the lines below the heading: for each cause, the findings of its first seed and how to repeat it."""
+    def details(self, groups: list[list[SuiteRun]] | None = None) -> list[str]:
+        """Return the lines below the heading: for each cause, the findings of its first seed and how to repeat it.
+
+        `groups` selects some of the `failure_groups`.
+        """
         if self.state == "PASS":
             rollout_note = next((run.rollout_note for run in self.runs if run.rollout_note), [])
             return [*self._not_recovered(), *self._restarts(), *self._notes_on_crash_points(), *rollout_note]
@@ -208,7 +218,7 @@ class FileReport:
             return []
         if self.state == "ERROR":
             return [*self._first_of_worst.failure_lines()[1:], *self._first_of_worst.again_lines()]
-        groups = self.failure_groups()
+        groups = groups or self.failure_groups()
         lines = []
         for number, runs in enumerate(groups, 1):
             if len(groups) > 1:
@@ -220,7 +230,7 @@ class FileReport:
         """Group the runs that failed in the same way. The first of each group is shown in full."""
         state = self.state
         failed = (run for run in self.runs if run.causes or run.state == state)
-        return list(group_pairs(((run.state, run.causes), run) for run in failed).values())
+        return list(group_pairs(((run.state, run.causes, run.rule and run.rule.kind), run) for run in failed).values())
 
     def _restarts(self) -> list[str]:
         """Describe the first run whose controller was restarted, or has a note."""

@@ -33,6 +33,7 @@ from ..judged_run import judged, run
 from .causes import causes_of
 from .earlier_measures import longest_unmerged, longest_without_starts
 from .results import FileReport, SuiteRun
+from .rules import Rule, broken_invariant, failures_of, own_rule, shown_in_full
 
 if TYPE_CHECKING:
     from ..scripts.runs import CommandRunner
@@ -148,6 +149,9 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     record.chosen_nodes = history.entries.affected_nodes
     if not result.passed:
         record.causes = frozenset(causes_of(result))
+    if result.state == "FAIL":
+        record.rule, record.event_count = broken_invariant(result) or own_rule(result.scenario), len(result.trace)
+        record.can_repeat_with_invariants = record.rule is None and _can_repeat_with_invariants(result)
     history = history.as_desired
     downtimes = history.downtime.items()
     record.desired_outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
@@ -201,9 +205,40 @@ def run_all(
             records = []
 
 
+def add_rules(reports: list[FileReport], jobs: int | None) -> None:
+    """Repeat one run of each failure that had no invariants with them, to find the rule that it broke."""
+    groups = [runs for _, runs in failures_of(reports) if runs[0].can_repeat_with_invariants]
+    if not groups:
+        return
+    items = [(runs[0].spec, runs[0].seed) for runs in groups]
+    rules = ParallelMap(_rule_by_repetition, items, lambda _: None, jobs, loaders=[spec.load for spec, _ in items])
+    for runs, rule in zip(groups, rules, strict=True):
+        for record in runs:
+            record.rule, record.is_rule_from_repetition = rule, rule is not None
+
+
+def _can_repeat_with_invariants(result: Result) -> bool:
+    from swarmsim.runner.causes import MAX_EVENTS
+
+    if result.scenario.by_invariants or result.scenario.restores_state:  # with invariants, nothing is restored
+        return False
+    return bool(result.testable_failures) and result.sim_events <= 2 * MAX_EVENTS
+
+
+def _rule_by_repetition(job: tuple[RunSpec, int]) -> Rule | None:
+    from swarmsim.runner.causes import CauseSearch
+
+    spec, seed = job
+    collect_finished_run()
+    try:
+        return broken_invariant(CauseSearch(run(spec.load(), seed, gossip=False)).with_invariants())
+    except Exception:  # such as `TooMuchWork`; the run's own verdicts are still valid, and must be reported
+        return None
+
+
 def add_causes(reports: list[FileReport], jobs: int | None) -> None:
     """Test the causes of the failures that the reports show in full, which takes several runs for each."""
-    shown = [runs[0] for report in reports if report.state == "FAIL" for runs in report.failure_groups()]
+    shown = shown_in_full(reports)
     records = [record for record in shown if record.blocks and record.state == "FAIL" and not record.spec.script]
     if not records:
         return

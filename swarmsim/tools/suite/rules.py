@@ -1,0 +1,142 @@
+"""Names the rule that a failed run broke, and groups the failures of `swarmsim test` by rule.
+
+A run's rule is the first invariant that it broke. Failed expectations and a lack of convergence are only symptoms. If
+no invariant broke, a file of the regression suite names its own rule and folder.
+
+The likeliest culprit comes first. An invariant watches one part's decisions, while a file of the suite can fail because
+of any part, so invariants come before the rules of files. Then the part with more failed files comes first, and then
+the part that the others depend on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from swarmsim.analysis.checks import RaftSafety
+from swarmsim.analysis.checks.outcome import EXPECTED, Outcome
+from swarmsim.api.grouping import group_pairs
+from swarmsim.text import count_of
+
+if TYPE_CHECKING:
+    from swarmsim.runner.result import Result
+    from swarmsim.scenario.loader import Scenario
+    from .results import FileReport, SuiteRun
+
+#: The kinds of violation of each part of the swarm. A part depends mostly on those before it.
+KINDS_BY_PART = {
+    "raft": """leader-without-majority leader-commits-nothing vote-against-leader no-pre-vote campaign-during-change
+        split-votes member-behind log-differs-from-store changes-beyond-log stores-differ""",
+    "roles": "worker-runs-manager promotion-hangs removal-breaks-quorum",
+    "api": "wrong-error-code unknown-network-accepted spec-version-reused",
+    "dispatcher": """healthy-node-down node-down-too-soon heartbeat-period-ignored dead-node-not-down session-lost
+        session-outlives-manager task-not-orphaned task-not-delivered secret-missing config-missing""",
+    "agent": "agent-too-slow started-too-soon wrong-task-status running-without-container task-not-stopped",
+    "allocator": """allocated-twice port-not-given wrong-vxlan-id vxlan-id-reused task-lacks-network task-not-allocated
+        wrong-ports virtual-ip-leaked address-leaked address-not-recorded port-leaked port-not-recorded
+        allocation-changed node-address-leaked subnet-leaked""",
+    "scheduler": """task-not-scheduled wrong-node-record capacity-unused placed-on-failing-node placed-on-full-node
+        placed-on-unsuitable-node placed-on-crowded-node placed-without-debounce wrong-node-count pending-without-reason
+        outdated-task-pending placed-without-volume unusable-volume volume-not-published volume-taken-away
+        volume-not-released""",
+    "orchestrator": """too-many-restarts restart-refused restart-against-policy restart-too-soon restart-overlaps
+        started-too-late ended-task-ignored task-not-moved task-stays-on-dead-node task-on-drained-node task-not-deleted
+        task-outlives-service task-outlives-node task-outlives-job-run history-too-short history-too-long
+        job-starts-too-many job-too-concurrent stopped-without-reason evicted-without-reason constraints-not-enforced
+        drained-volume-in-use wrong-task-scaled-down created-for-unavailable-node never-rests command-undone
+        too-many-stopped stopped-under-load""",
+    "updater": """update-too-fast update-too-slow start-first-ignored stop-first-ignored update-not-cancelled
+        update-ignores-failure update-stopped-too-soon update-stopped-without-failure wrong-failure-action
+        update-not-monitored wrong-update-status old-task-after-update update-never-ends failed-update-kept
+        healthy-task-replaced""",
+}
+PART_OF_KIND = {kind: part for part, kinds in KINDS_BY_PART.items() for kind in kinds.split()}
+SUITE_FOLDERS = ("orchestrator", "updater", "scheduler", "allocator", "dispatcher")
+
+
+class Rule(NamedTuple):
+    """A rule that a run broke."""
+
+    kind: str  # the kind of violation, or the name of a file of the suite
+    part: str
+    text: str  # one sentence
+    is_invariant: bool = True
+
+
+def broken_invariant(result: Result) -> Rule | None:
+    """Return the first invariant that the run broke, unless the scenario expects that or something explains it."""
+    unexpected = (f for f in result.judgement.findings if f.outcome is Outcome.VIOLATION and f.name != EXPECTED)
+    of_raft = {p.kind for verdict in result.verdicts if verdict.name == RaftSafety.name for p in verdict.violations}
+    problems = [f.problem for f in unexpected if f.problem.kind in PART_OF_KIND or f.problem.kind in of_raft]
+    if not problems:
+        return None
+    from swarmsim.analysis.judging.catalog import invariant_groups
+
+    first = min(problems, key=lambda problem: problem.at)
+    meanings = [group.kinds[first.kind] for group in invariant_groups().values() if first.kind in group.kinds]
+    text = meanings[0] if len(meanings) == 1 else first.message
+    return Rule(first.kind, PART_OF_KIND.get(first.kind, "raft"), text)
+
+
+def own_rule(scenario: Scenario) -> Rule | None:
+    """Return the rule that a file of the suite states. A copy of the suite can have any name."""
+    path = Path(scenario.file).resolve()
+    if path.parent.name in SUITE_FOLDERS and scenario.keeps_standard_checks and scenario.question:
+        return Rule(path.stem, path.parent.name, f"this no longer holds: {scenario.question}", is_invariant=False)
+    return None
+
+
+class Failure(NamedTuple):
+    """The runs of one file that failed in the same way."""
+
+    report: FileReport
+    runs: list[SuiteRun]
+
+
+class BrokenRule(NamedTuple):
+    """A rule, and all failures that broke it."""
+
+    rule: Rule  # as the smallest failure describes it
+    smallest: Failure  # the one with the shortest trace
+    files: list[str]
+
+    def summary_lines(self) -> list[str]:
+        rule, run = self.rule, self.smallest.runs[0]
+        text = rule.text.removesuffix(".")
+        option = " --set checks=all" if run.is_rule_from_repetition else ""
+        heading = f"{rule.part}: {text} ({rule.kind}), in {count_of(len(self.files), 'file')}"
+        return [heading, *(f"  {line}{option}" for line in run.again_lines())]
+
+    def to_json(self) -> dict[str, Any]:
+        return {"kind": self.rule.kind, "part": self.rule.part, "files": self.files}
+
+
+def failures_of(reports: Sequence[FileReport]) -> Iterator[Failure]:
+    for report in reports:
+        if report.state == "FAIL":
+            yield from (Failure(report, runs) for runs in report.failure_groups())
+
+
+def broken_rules(reports: Sequence[FileReport]) -> list[BrokenRule]:
+    """Group the failures by rule and part, with the likeliest culprit first."""
+    named = [(rule, failure) for failure in failures_of(reports) if (rule := failure.runs[0].rule)]
+    files_by_part = group_pairs((rule.part, failure.report.file) for rule, failure in named)
+    groups = []
+    for pairs in group_pairs(((rule.kind, rule.part), (rule, failure)) for rule, failure in named).values():
+        # A file of the suite may be named after an invariant.
+        rule, smallest = min(pairs, key=lambda pair: (not pair[0].is_invariant, pair[1].runs[0].event_count))
+        groups.append(BrokenRule(rule, smallest, list(dict.fromkeys(failure.report.file for _, failure in pairs))))
+
+    def rank(group: BrokenRule) -> tuple[bool, int, int, int]:
+        part = group.rule.part
+        position = list(KINDS_BY_PART).index(part)
+        return not group.rule.is_invariant, -len(set(files_by_part[part])), position, -len(group.files)
+
+    return sorted(groups, key=rank)
+
+
+def shown_in_full(reports: Sequence[FileReport]) -> list[SuiteRun]:
+    """Return the smallest failed run of each rule, and one run of each failure that broke no rule."""
+    without_rule = [failure.runs[0] for failure in failures_of(reports) if failure.runs[0].rule is None]
+    return [*(group.smallest.runs[0] for group in broken_rules(reports)), *without_rule]
