@@ -1,0 +1,15 @@
+# Rule:   A service holds a virtual IP only while its endpoint mode is `vip`.
+# Source: SwarmKit manager/allocator/network.go
+checks: all
+cluster: {managers: 1, workers: 0}
+networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: the node and four tasks
+services:
+  idle: {image: app, networks: [net], deploy: {replicas: 0, endpoint_mode: vip}}
+  web: {image: app, networks: [net], deploy: {endpoint_mode: dnsrr}}
+timeline:
+  - {at: 5s, update: idle, deploy: {endpoint_mode: dnsrr}}
+  - {at: 10s, scale: web, replicas: 5}
+expect:
+  - {service: web, running: 4}
+  - {service: web, tasks: 1, state: new}
+  - {convergence: waived, services: [web]}

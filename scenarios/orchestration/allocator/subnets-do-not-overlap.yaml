@@ -1,0 +1,18 @@
+# Rule:   A network whose subnet overlaps another's waits until that one is removed, also under a new leader.
+# Source: SwarmKit manager/allocator/network.go
+checks: all
+cluster: {managers: 1, workers: 0}
+networks: {net: {ipam: {config: [{subnet: 10.9.1.0/24}]}}}
+services:
+  web: {image: web, networks: [net]}
+timeline:
+  - {at: 1s, remove: web}
+  - {at: 8s, remove_network: net}
+  - {at: 9s, api: POST /networks/create, body: {Name: big, Driver: overlay, IPAM: {Config: [{Subnet: 10.9.0.0/16}]}}}
+  - {at: 10s, create_network: net}
+  - {at: 11s, create: web}
+  - {at: 15s, stop_engine: m1, for: 1s}
+  - {at: 45s, remove_network: big, name: release}
+expect:
+  - {service: web, tasks: 1, state: new, from: 12s, until: release}
+  - {service: web, running: 1}

@@ -1,0 +1,14 @@
+# Rule:   A node must meet all of a task's constraints, and no node meets one with an unknown key.
+# Source: SwarmKit manager/constraint/constraint.go
+checks: all
+cluster:
+  managers: 1
+  workers: 2
+  nodes: {m1: {labels: {zone: a}}, w1: {labels: {zone: a}}}
+services:
+  web: {image: web, deploy: {replicas: 3, placement: {constraints: [node.labels.zone == a, node.role == worker]}}}
+  typo: {image: web, deploy: {placement: {constraints: [node.zone != b]}}}
+expect:
+  - {service: web, running: 3, nodes: w1}
+  - {service: typo, pending: 1, error: scheduling constraints not satisfied}
+  - {convergence: waived, services: [typo]}

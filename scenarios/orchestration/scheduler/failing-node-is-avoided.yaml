@@ -1,0 +1,17 @@
+# Rule:   A node on which a service's tasks have failed five times within five minutes is that service's last choice.
+# Source: SwarmKit manager/scheduler/nodeinfo.go
+checks: all
+pins: [choose, delay_of, refusal, handle]
+cluster: {managers: 1, workers: 1}
+services:
+  load: {image: load, deploy: {replicas: 3, placement: {constraints: [node.hostname == m1]}}}
+  web: {image: web, deploy: {replicas: 0, restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
+  other: {image: other}
+timeline:
+  - {at: 5s, scale: web, replicas: 1}
+  - {at: 10s, kill: web, every: 50s, times: 5}
+  - {at: kill-5 + 10s, create: other}
+expect:
+  - {service: web, running: 1, nodes: w1, at: kill-4 + 10s}
+  - {service: web, running: 1, nodes: m1}
+  - {service: other, running: 1, nodes: w1}

@@ -1,0 +1,16 @@
+# Rule:   Failures stop counting against a node after five minutes.
+# Source: SwarmKit manager/scheduler/nodeinfo.go
+checks: all
+pins: [choose, delay_of, refusal, handle]
+cluster: {managers: 1, workers: 1}
+services:
+  load: {image: load, deploy: {replicas: 3, placement: {constraints: [node.hostname == m1]}}}
+  web: {image: web, deploy: {replicas: 0, restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
+timeline:
+  - {at: 5s, scale: web, replicas: 1}
+  - {at: 10s, kill: web, every: 3s, times: 5, name: fail}
+  - {at: fail-5 + 4m, kill: web, name: early}
+  - {at: fail-5 + 6m, kill: web, name: late}
+expect:
+  - {service: web, running: 1, nodes: m1, at: early + 10s}
+  - {service: web, running: 1, nodes: w1}

@@ -1,0 +1,15 @@
+# Rule:   The failures of a service's earlier spec do not count against a node.
+# Source: SwarmKit manager/scheduler/nodeinfo.go
+checks: all
+pins: [choose, delay_of, refusal, handle]
+cluster: {managers: 1, workers: 1}
+services:
+  load: {image: load, deploy: {replicas: 3, placement: {constraints: [node.hostname == m1]}}}
+  web: {image: "web:1", deploy: {replicas: 0, restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
+timeline:
+  - {at: 5s, scale: web, replicas: 1}
+  - {at: 10s, kill: web, every: 3s, times: 5}
+  - {at: 30s, update: web, image: "web:2"}
+expect:
+  - {service: web, running: 1, nodes: m1, at: 29s}
+  - {service: web, running: 1, nodes: w1}

@@ -1,0 +1,13 @@
+# Rule:   A global service's tasks hold their reservations like any others, and release them.
+# Source: SwarmKit manager/scheduler/scheduler.go
+checks: all
+cluster: {managers: 1, workers: 1, defaults: {cpus: 2}}
+services:
+  agent: {image: agent, deploy: {mode: global, resources: {reservations: {cpus: "1"}}}}
+  web: {image: web, deploy: {replicas: 4, resources: {reservations: {cpus: "1"}}}}
+timeline:
+  - {at: 5s, create: web}
+  - {at: 15s, remove: agent}
+expect:
+  - {service: web, pending: 2, from: 6s, until: remove}
+  - {service: web, running: 2, per: node}

@@ -1,0 +1,12 @@
+# Rule:   A spread preference uses the labels that the nodes have now, and counts the tasks that already run.
+# Source: SwarmKit manager/scheduler/nodeset.go
+checks: all
+pins: [choose]
+cluster: {managers: 1, workers: 2, defaults: {labels: {zone: a}}}
+services:
+  web: {image: web, deploy: {replicas: 3, placement: {preferences: [{spread: node.labels.zone}]}}}
+timeline:
+  - {at: 10s, label: w2, labels: {zone: b}}
+  - {at: 11s, scale: web, replicas: 8}
+expect:
+  - {service: web, running: 4, nodes: w2}

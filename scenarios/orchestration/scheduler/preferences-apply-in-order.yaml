@@ -1,0 +1,19 @@
+# Rule:   A second spread preference divides the tasks that the first one gave to each value.
+# Source: SwarmKit manager/scheduler/nodeset.go
+checks: all
+pins: [choose]
+cluster:
+  managers: 1
+  workers: 3
+  nodes:
+    m1: {labels: {zone: a, rack: x}}
+    w1: {labels: {zone: b, rack: x}}
+    w2..w3: {labels: {zone: b, rack: z}}
+services:
+  web:
+    image: web
+    deploy: {replicas: 8, placement: {preferences: [{spread: node.labels.zone}, {spread: node.labels.rack}]}}
+expect:
+  - {service: web, running: 4, per: zone}
+  - {service: web, running: 2, nodes: w1}
+  - {service: web, running: 1, nodes: [w2, w3], per: node}

@@ -1,0 +1,11 @@
+# Rule:   A node that was removed from the swarm gets no more tasks.
+# Source: SwarmKit manager/scheduler/scheduler.go
+checks: all
+cluster: {managers: 1, workers: 1}
+services:
+  web: {image: web, deploy: {replicas: 2}}
+timeline:
+  - {at: 10s, remove_node: w1, force: true}
+  - {at: 12s, scale: web, replicas: 4}
+expect:
+  - {service: web, running: 4, nodes: m1}

@@ -1,0 +1,14 @@
+# Rule:   A service's tasks are spread evenly over the nodes, whether they are created together or one at a time.
+# Source: SwarmKit manager/scheduler/scheduler.go
+checks: all
+pins: [choose]
+cluster: {managers: 1, workers: 2}
+services:
+  web: {image: web, deploy: {replicas: 6}}
+timeline:
+  - {at: 10s, scale: web, replicas: 7, name: more}
+  - {at: 11s, scale: web, replicas: 8}
+  - {at: 12s, scale: web, replicas: 9}
+expect:
+  - {service: web, running: 2, per: node, at: 9s}
+  - {service: web, running: 3, per: node}
