@@ -323,7 +323,7 @@ def _print_notes(records: list[SuiteRun], deployed: list[str]) -> None:
 
 def _print_failures(reports: list[FileReport]) -> None:
     """Print the broken rules, then the smallest failure of each, and then the failures that broke no rule."""
-    from swarmsim.tools.suite.rules import broken_rules
+    from swarmsim.tools.suite.rule_groups import broken_rules
 
     rules = broken_rules(reports)
     if rules:

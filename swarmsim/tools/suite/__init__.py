@@ -3,7 +3,8 @@
 runs.py       runs each file with each seed. Read this first.
 results.py    the record of a run, and the report of a file
 causes.py     identifies why a run failed, so that the report can group the seeds
-rules.py      names the rule that a run broke, so that the report can group the files
+rules.py, rule_groups.py
+              name the rule that a run broke, and group the files by it
 reports.py    the summary line and the JSON report
 twice.py      `--twice`: repeats a run in another interpreter to check determinism
 baseline.py   `--baseline`: fails a file whose recovery times have grown

@@ -77,7 +77,7 @@ from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import worst_state
 from swarmsim.text import count_of, last_line, verdict_word
 from .results import FileReport, SuiteRun
-from .rules import broken_rules
+from .rule_groups import broken_rules
 
 
 def tally(records: Iterable[SuiteRun]) -> OutcomeTally:

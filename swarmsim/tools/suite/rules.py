@@ -1,28 +1,20 @@
-"""Names the rule that a failed run broke, and groups the failures of `swarmsim test` by rule.
+"""Names the rule that a failed run broke, and the part of the swarm that must keep it.
 
 A run's rule is the first invariant that it broke. Failed expectations and a lack of convergence are only symptoms. If
 no invariant broke, a file of the regression suite names its own rule and folder.
-
-The likeliest culprit comes first. An invariant watches one part's decisions, while a file of the suite can fail because
-of any part, so invariants come before the rules of files. Then the part with more failed files comes first, and then
-the part that the others depend on.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.analysis.checks import RaftSafety
 from swarmsim.analysis.checks.outcome import EXPECTED, Outcome
-from swarmsim.api.grouping import group_pairs
-from swarmsim.text import count_of
 
 if TYPE_CHECKING:
     from swarmsim.runner.result import Result
     from swarmsim.scenario.loader import Scenario
-    from .results import FileReport, SuiteRun
 
 #: The kinds of violation of each part of the swarm. A part depends mostly on those before it.
 KINDS_BY_PART = {
@@ -85,58 +77,3 @@ def own_rule(scenario: Scenario) -> Rule | None:
     if path.parent.name in SUITE_FOLDERS and scenario.keeps_standard_checks and scenario.question:
         return Rule(path.stem, path.parent.name, f"this no longer holds: {scenario.question}", is_invariant=False)
     return None
-
-
-class Failure(NamedTuple):
-    """The runs of one file that failed in the same way."""
-
-    report: FileReport
-    runs: list[SuiteRun]
-
-
-class BrokenRule(NamedTuple):
-    """A rule, and all failures that broke it."""
-
-    rule: Rule  # as the smallest failure describes it
-    smallest: Failure  # the one with the shortest trace
-    files: list[str]
-
-    def summary_lines(self) -> list[str]:
-        rule, run = self.rule, self.smallest.runs[0]
-        text = rule.text.removesuffix(".")
-        option = " --set checks=all" if run.is_rule_from_repetition else ""
-        heading = f"{rule.part}: {text} ({rule.kind}), in {count_of(len(self.files), 'file')}"
-        return [heading, *(f"  {line}{option}" for line in run.again_lines())]
-
-    def to_json(self) -> dict[str, Any]:
-        return {"kind": self.rule.kind, "part": self.rule.part, "files": self.files}
-
-
-def failures_of(reports: Sequence[FileReport]) -> Iterator[Failure]:
-    for report in reports:
-        if report.state == "FAIL":
-            yield from (Failure(report, runs) for runs in report.failure_groups())
-
-
-def broken_rules(reports: Sequence[FileReport]) -> list[BrokenRule]:
-    """Group the failures by rule and part, with the likeliest culprit first."""
-    named = [(rule, failure) for failure in failures_of(reports) if (rule := failure.runs[0].rule)]
-    files_by_part = group_pairs((rule.part, failure.report.file) for rule, failure in named)
-    groups = []
-    for pairs in group_pairs(((rule.kind, rule.part), (rule, failure)) for rule, failure in named).values():
-        # A file of the suite may be named after an invariant.
-        rule, smallest = min(pairs, key=lambda pair: (not pair[0].is_invariant, pair[1].runs[0].event_count))
-        groups.append(BrokenRule(rule, smallest, list(dict.fromkeys(failure.report.file for _, failure in pairs))))
-
-    def rank(group: BrokenRule) -> tuple[bool, int, int, int]:
-        part = group.rule.part
-        position = list(KINDS_BY_PART).index(part)
-        return not group.rule.is_invariant, -len(set(files_by_part[part])), position, -len(group.files)
-
-    return sorted(groups, key=rank)
-
-
-def shown_in_full(reports: Sequence[FileReport]) -> list[SuiteRun]:
-    """Return the smallest failed run of each rule, and one run of each failure that broke no rule."""
-    without_rule = [failure.runs[0] for failure in failures_of(reports) if failure.runs[0].rule is None]
-    return [*(group.smallest.runs[0] for group in broken_rules(reports)), *without_rule]

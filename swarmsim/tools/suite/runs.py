@@ -33,7 +33,8 @@ from ..judged_run import judged, run
 from .causes import causes_of
 from .earlier_measures import longest_unmerged, longest_without_starts
 from .results import FileReport, SuiteRun
-from .rules import Rule, broken_invariant, failures_of, own_rule, shown_in_full
+from .rule_groups import failures_of, shown_in_full
+from .rules import Rule, broken_invariant, own_rule
 
 if TYPE_CHECKING:
     from ..scripts.runs import CommandRunner

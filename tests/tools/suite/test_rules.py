@@ -15,7 +15,8 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.orchestrator.update import Updater
 from swarmsim.tools.suite.results import FileReport, SuiteRun
-from swarmsim.tools.suite.rules import PART_OF_KIND, Rule, broken_rules, shown_in_full
+from swarmsim.tools.suite.rule_groups import broken_rules, shown_in_full
+from swarmsim.tools.suite.rules import PART_OF_KIND, Rule
 from swarmsim.tools.suite.runs import run_one
 from tests.support.command import Command
 from tests.support.slips import Slip
