@@ -178,7 +178,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         requires_spec_versions=scenario.by_invariants,
         keeps_failed_entries=config.failed_node_entries == "keep",
         records_members=_reads_gossip_members(scenario),
-        asks_about=_asks_about(scenario),
+        topics=_asks_about(scenario),
         newcomer=newcomer,
         without=scenario.without,
         components=tuple(cls for cls in scenario.components if not issubclass(cls, Invariant)),

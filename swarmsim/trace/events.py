@@ -30,7 +30,7 @@ class SwarmReady(NamedTuple):
     heartbeat_period: Micros = 5_000_000
     election_tick: int = 10
     has_gossip: bool = False  # the run simulates gossip
-    asks_about: tuple[str, ...] = ()  # `gossip` and `caught_up`, if an expectation or a `when` uses them
+    topics: tuple[str, ...] = ()  # `gossip` and `caught_up`, if an expectation or a `when` uses them
 
 
 class HostsReady(NamedTuple):
@@ -39,7 +39,7 @@ class HostsReady(NamedTuple):
     hosts: tuple[str, ...]
     heartbeat_period: Micros
     election_tick: int
-    asks_about: tuple[str, ...] = ()
+    topics: tuple[str, ...] = ()
 
 
 class SteadyReached(NamedTuple):
@@ -1256,8 +1256,8 @@ UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed}
 #: Fields that the digest leaves out, so that adding them changed no digest. The scenario and the other fields
 #: determine them, except for `has_gossip` and `labels`, on which the digest must not depend.
 UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
-    SwarmReady: ("has_gossip", "asks_about"),
-    HostsReady: ("asks_about",),
+    SwarmReady: ("has_gossip", "topics"),
+    HostsReady: ("topics",),
     ContainerExited: ("signalled_at",),
     ClientStarted: ("reuses_connections", "is_route_assumed"),
     ProxyListsTasks: ("virtual_ip_label",),

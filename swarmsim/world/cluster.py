@@ -134,7 +134,7 @@ class ClusterDescription:
     requires_spec_versions: bool = field(default=False, kw_only=True)  # see `ComponentApi`
     keeps_failed_entries: bool = field(default=False, kw_only=True)  # see `GossipConfig`
     records_members: bool = field(default=False, kw_only=True)  # see `GossipConfig`
-    asks_about: tuple[str, ...] = field(default=(), kw_only=True)  # see `SwarmReady`
+    topics: tuple[str, ...] = field(default=(), kw_only=True)  # see `SwarmReady`
     newcomer: HostSpec = HostSpec("", "worker")  # the template for hosts that join later
     #: Link overrides: the links that have their own latency or loss. `swarmsim.Cluster` accepts this name as a keyword.
     ways: tuple[LinkOverride, ...] = ()
@@ -215,7 +215,7 @@ class Cluster:
         self.founder = ""  # the host that initialized the swarm
         self.initialized = simpy.Event(self.env)  # fires when `docker swarm init` has returned
         if spec.bare:
-            ready = HostsReady(tuple(self.names), spec.swarm.heartbeat_period, self._election_seconds, spec.asks_about)
+            ready = HostsReady(tuple(self.names), spec.swarm.heartbeat_period, self._election_seconds, spec.topics)
             self.trace.record(ready, 0, 0)
         elif formed:
             self._preform()
@@ -276,7 +276,7 @@ class Cluster:
         trace_outbox = RecordingOutbox(Address("", "form"))
         trace_outbox.emit = lambda event: self.trace.record(event, 0, trace_outbox.cause)  # type: ignore[method-assign]
         heartbeat, has_gossip = spec.swarm.heartbeat_period, spec.gossip and not spec.only
-        ready = SwarmReady(leader, managers, workers, heartbeat, self._election_seconds, has_gossip, spec.asks_about)
+        ready = SwarmReady(leader, managers, workers, heartbeat, self._election_seconds, has_gossip, spec.topics)
         trace_outbox.emit(ready)
         if spec.only:
             self._preform_raft(managers, group)

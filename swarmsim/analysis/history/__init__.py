@@ -159,7 +159,7 @@ class History:
 
     def asks_about(self, topic: str) -> bool:
         """Return whether an expectation or a `when` of the run uses `gossip` or `caught_up`."""
-        return self.ready is not None and topic in self.ready.asks_about
+        return self.ready is not None and topic in self.ready.topics
 
     @cached_property
     def is_raft_only(self) -> bool:
