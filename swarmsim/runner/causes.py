@@ -12,9 +12,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from swarmsim.analysis.checks.cause import Cause, Removal, WrittenEntry
+from swarmsim.analysis.checks.result import RunResult
 from swarmsim.analysis.checks.verdict import FAIL, Verdict
 from swarmsim.analysis.history.entries import EntryHistory
 from swarmsim.scenario.language.resolved import TimelineEntry
@@ -26,13 +27,30 @@ from .removal import premises, with_their_repairs, without, without_condition, w
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
-    from .result import Result
 
 #: The SimPy events of all repetitions of a run: 25 runs of six nodes for four minutes. `why` may take 40 times as many.
 MAX_EVENTS = 260_000
 MAX_EVENTS_OF_WHY = 40 * MAX_EVENTS
 #: A cause is tested with this many failing seeds, which are the run's own and some of the next `SEEDS_TRIED`.
 SEEDS_WANTED, SEEDS_TRIED = 3, 10
+
+
+class RepeatableRun(RunResult, Protocol):
+    """The part of `Result` that is needed to repeat it."""
+
+    strict: bool
+
+    @property
+    def runner(self) -> Callable[..., Any] | None: ...  # returns a `Result`
+
+    @property
+    def further_judge(self) -> object: ...
+
+    @property
+    def is_strict(self) -> bool: ...
+
+    @property
+    def sim_events(self) -> int: ...
 
 
 class TooMuchWork(Exception):
@@ -49,7 +67,7 @@ class Trial(NamedTuple):
     choices: dict[tuple[str, str], str]  # (an entry's label, `target` or the key of a range) -> the value in this run
 
     @classmethod
-    def of(cls, result: Result) -> Trial:
+    def of(cls, result: RunResult) -> Trial:
         entries = result.history.entries
         choices = {(label, "target"): join_and(nodes) for label, nodes in entries.affected_nodes.items()}
         for recorded in result.trace.of(DrawMade):
@@ -72,7 +90,7 @@ class CauseSearch:
     """The repetitions of one run, which all its failures share. `progress` is called with their number."""
 
     def __init__(
-        self, result: Result, max_events: int = MAX_EVENTS, progress: Callable[[int], None] = lambda runs: None
+        self, result: RepeatableRun, max_events: int = MAX_EVENTS, progress: Callable[[int], None] = lambda runs: None
     ) -> None:
         self.result = result
         self.events_left = max_events
@@ -90,7 +108,7 @@ class CauseSearch:
         except Exception as error:  # the run's own verdicts are still valid, and must be reported
             return Cause(error=str(error).partition("\n")[0] or type(error).__name__)
 
-    def with_invariants(self) -> Result:
+    def with_invariants(self) -> Any:
         """Repeat the run with `checks: all`. This and judging the result can raise `TooMuchWork`."""
         scenario = self.result.scenario.copy_with(by_invariants=True, keeps_standard_checks=True)
         return self._run(scenario, self.result.seed, gossip=False)
@@ -171,7 +189,7 @@ class CauseSearch:
         self._progress(self.runs)
         return trial
 
-    def _run(self, scenario: Scenario, seed: int, **options: Any) -> Result:
+    def _run(self, scenario: Scenario, seed: int, **options: Any) -> Any:
         """Run within the limit. The runs that judging the result needs come here too."""
         assert self.result.runner is not None, "the run cannot be repeated"
         clusters: list[Cluster] = []

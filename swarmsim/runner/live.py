@@ -50,7 +50,7 @@ from .invariant_setup import is_observed, limits_of, observer_of
 from .manager_list import ManagerListRecorder
 from .progress import ANCHOR_PRIORITY, END_PRIORITY, EntryState
 from .rates import RateRunner, end_of_recovery
-from .result import Result
+from .result import ENDED_BY_CALLBACK, Result
 from .route_forecast import forecast_routes
 from .timeline import TimelineRunner
 from .triggers import Triggers
@@ -59,9 +59,6 @@ from .watch import RunWatcher
 
 if TYPE_CHECKING:
     from swarmsim.analysis.invariants.observer import InvariantObserver
-
-#: The reason that is recorded when the `until` callback ends a run.
-ENDED_BY_CALLBACK = "enough was seen"
 
 # Priorities within a microsecond, lowest first. The stop at the end of a run precedes everything. A turn comes after
 # the timeline's entries, and before SimPy's own priorities 0 and 1.

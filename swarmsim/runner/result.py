@@ -53,6 +53,8 @@ if TYPE_CHECKING:
 MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
 #: A run is repeated at most this often to see whether later entries hide a failure, so that the cost stays linear.
 MAX_REPETITIONS = 10
+#: The reason that is recorded when the `until` callback ends a run.
+ENDED_BY_CALLBACK = "enough was seen"
 #: The name of the verdict on a user's command.
 COMMAND_VERDICT = "command"
 
@@ -307,8 +309,6 @@ class Result:
     @property
     def testable_failures(self) -> list[str]:
         """The names of the verdicts that failed, if repeating the scenario would repeat this run."""
-        from .live import ENDED_BY_CALLBACK
-
         was_cut_short = self.why_ended == ENDED_BY_CALLBACK and not self.early_violations
         if self.runner is None or self.command_verdict is not None or self.has_crash_point or was_cut_short:
             return []
