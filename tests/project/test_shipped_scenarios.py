@@ -40,10 +40,11 @@ from swarmsim.tools.suite.mutate import mutate
 from swarmsim.tools.sweep.grid import run_grid
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 from tests.support import nightly
+from tests.support.shipped import example_scenarios
 
 pytestmark = pytest.mark.slow
 
-FILES = sorted((Path(__file__).parents[2] / "scenarios").rglob("*.yaml"))
+FILES = example_scenarios()
 FIRST_MUTANTS = tomllib.loads(Path(__file__).with_name("first_mutants.toml").read_text(encoding="utf-8"))
 LETTERS = {BLUE.lower(): "L", ORANGE.lower(): "C", SKY.lower(): "F"}
 CELL = re.compile(r"[×D?]*([LFC]?)(\d*)")

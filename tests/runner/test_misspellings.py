@@ -14,8 +14,9 @@ import pytest
 import swarmsim
 from swarmsim.errors import SwarmsimError
 from tests.support import nightly
+from tests.support.shipped import example_scenarios
 
-SCENARIOS = sorted((Path(__file__).parents[2] / "scenarios").rglob("*.yaml"))
+SCENARIOS = example_scenarios()
 #: A name in a text. The unit of a duration or a size is none.
 WORD = re.compile(r"(?<!\w)[A-Za-z_][\w-]*")
 

@@ -12,8 +12,9 @@ import pytest
 import swarmsim
 from swarmsim.analysis.report.page import MAX_LINES, full_lines, report_lines
 from tests.support import nightly
+from tests.support.shipped import example_scenarios
 
-FILES = sorted((Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
+FILES = example_scenarios()
 CRASHES = {"at": "10s", "crash": "one of workers", "for": "30s", "every": "60s"}
 
 

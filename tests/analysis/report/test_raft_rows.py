@@ -22,8 +22,9 @@ from swarmsim.tools.explore.generators.generate import generate_scenario
 from swarmsim.trace import events as ev
 from swarmsim.trace.reader import read_trace
 from tests.support import nightly
+from tests.support.shipped import example_scenarios
 
-FILES = sorted((Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
+FILES = example_scenarios()
 RARE = (WriteStalled, CommittedLate, CatchUp, LogOverwrite, GroupChanged, LeaderBackoff)
 SCALE = {"at": "12s", "scale": "app", "replicas": 4, "via": "m1"}
 

@@ -26,9 +26,10 @@ from swarmsim.tools.explore.generators.generate import generate_scenario
 from swarmsim.trace import events as ev
 from tests.support import nightly
 from tests.support.rows import rows
+from tests.support.shipped import example_scenarios
 
 SECOND = 1_000_000
-FILES = sorted((Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
+FILES = example_scenarios()
 WITHOUT_ACTOR = (ev.SwarmReady, ev.HostsReady, ev.SteadyReached, ev.EndlessLoopFound, ev.RunEnded, NotFired)
 WEB = {"image": "web:1", "ports": ["80:80"], "deploy": {"replicas": 6}}
 CRASH = {"at": "10s", "crash": "w1"}

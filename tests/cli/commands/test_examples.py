@@ -10,6 +10,7 @@ import pytest
 import swarmsim
 from swarmsim.cli import app
 from swarmsim.scenario.files import shipped
+from tests.support.shipped import example_scenarios
 
 
 @pytest.fixture(autouse=True)
@@ -67,7 +68,7 @@ def test_the_autoscaler_follows_the_load_and_its_export_repeats_the_run(capsys: 
 
 
 def test_every_listed_name_resolves_to_its_scenario() -> None:
-    paths = sorted((shipped.FOLDER / "scenarios").rglob("*.yaml"))
+    paths = example_scenarios()
 
     assert [shipped.resolve_file(path.stem) for path in paths] == list(map(str, paths))
     assert swarmsim.load("voting-app").expect
