@@ -1,0 +1,10 @@
+# Rule:   A longer `dispatcher_heartbeat` lengthens the grace period from each node's next heartbeat on.
+# Source: SwarmKit manager/dispatcher/dispatcher.go
+checks: all
+cluster: {managers: 1, workers: 1}
+timeline:
+  - {at: 5s, update_swarm: default, dispatcher_heartbeat: 20s}
+  - {at: 60s, crash: w1}
+expect:
+  - {node: w1, state: ready, until: crash + 35s}
+  - {node: w1, state: down}

@@ -1,0 +1,16 @@
+# Rule:   A node keeps a secret or config for as long as any of its tasks uses it.
+# Source: SwarmKit manager/dispatcher/assignments.go
+checks: all
+cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
+services:
+  web: {image: app:1, secrets: [key], configs: [site]}
+  slow: {image: big:1, secrets: [key], configs: [site], x-sim: {pull: 20s}}
+secrets:
+  key: {external: true}
+configs:
+  site: {external: true}
+timeline:
+  - {at: 10s, remove: web}
+expect:
+  - {service: slow, running: 1, at: 30s}
+  - {service: slow, started: 1}

@@ -1,0 +1,10 @@
+# Rule:   A node is marked DOWN three heartbeat periods after its last heartbeat.
+# Source: SwarmKit manager/dispatcher/nodes.go
+checks: all
+pins: [grace]
+cluster: {managers: 1, workers: 3}
+timeline:
+  - {at: 20s, crash: workers}
+expect:
+  - {node: workers, state: down, within: 7500ms..17500ms, after: crash}
+  - {node: m1, state: ready, from: 0s}

@@ -1,0 +1,20 @@
+# Rule:   An automatic rollback follows the `rollback_config` of the spec that it restores.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web:
+    image: app:1
+    deploy:
+      replicas: 3
+      update_config: {parallelism: 0, monitor: 30s, failure_action: rollback}
+      rollback_config: {parallelism: 1, delay: 20s}
+    x-sim: {pull: 0s, start: 1s, stop: 1s}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2, deploy: {rollback_config: {parallelism: 0, delay: 0s}}}
+  - {at: update + 10s, kill: web.1}
+expect:
+  - {service: web, running: 1.., from: kill}
+  - {service: web, update: rollback_started, from: kill + 2s, until: kill + 35s}
+  - {service: web, running: 3}
+  - {service: web, update: rollback_completed}

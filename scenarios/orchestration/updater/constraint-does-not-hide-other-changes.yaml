@@ -1,0 +1,11 @@
+# Rule:   A task whose node meets the new constraints is still replaced if something else has changed too.
+# Source: SwarmKit manager/orchestrator/task.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2, deploy: {placement: {constraints: [node.role == manager]}}}
+expect:
+  - {service: web, started: 2}
+  - {service: web, update: completed}

@@ -1,0 +1,14 @@
+# Rule:   Without an `update_config`, an update replaces one task at a time, and stops it before the new one starts.
+# Source: SwarmKit api/defaults/service.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 3}, x-sim: {start: 1s, stop: 3s}}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+expect:
+  - {service: web, running: 2..3, from: steady}
+  - {service: web, update: none, until: update}
+  - {service: web, update: updating, at: update + 2s}
+  - {service: web, started: 6}
+  - {service: web, update: completed}

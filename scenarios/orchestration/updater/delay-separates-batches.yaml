@@ -1,0 +1,16 @@
+# Rule:   After each batch runs, an update waits for `delay` before it begins the next one.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web:
+    image: app:1
+    deploy: {replicas: 6, update_config: {parallelism: 2, delay: 20s}}
+    x-sim: {pull: 0s, start: 8s, stop: 1s}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+expect:
+  - {service: web, started: 2, from: update, until: update + 15s}
+  - {service: web, running: 6, from: update + 15s, until: update + 27s}
+  - {service: web, started: ..4, from: update, until: update + 62s}
+  - {service: web, started: 12}

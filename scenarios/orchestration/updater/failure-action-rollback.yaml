@@ -1,0 +1,15 @@
+# Rule:   With `failure_action: rollback`, a failure restores the previous spec, and only the tasks that were updated
+#         are replaced.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 3, update_config: {failure_action: rollback, delay: 2s}}}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2, x-sim: {fail: start}}
+expect:
+  - {service: web, running: 2.., from: steady}
+  - {service: web, update: rollback_completed}
+  - {service: web, image: app:1}
+  - {service: web, started: 4}
+  - {service: web, running: 3}

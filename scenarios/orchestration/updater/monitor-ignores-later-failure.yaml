@@ -1,0 +1,16 @@
+# Rule:   A new task's failure does not count if it comes after `monitor`, even while the update is still under way.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web:
+    image: app:1
+    deploy: {replicas: 2, update_config: {monitor: 10s, delay: 30s}}
+    x-sim: {pull: 0s, start: 1s, stop: 1s}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+  - {at: update + 18s, kill: web}
+expect:
+  - {service: web, update: updating, at: kill + 2s}
+  - {service: web, update: completed}
+  - {service: web, running: 2}

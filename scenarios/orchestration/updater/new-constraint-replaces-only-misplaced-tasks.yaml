@@ -1,0 +1,12 @@
+# Rule:   A change to only the placement replaces just the tasks whose nodes do not meet the new constraints.
+# Source: SwarmKit manager/orchestrator/task.go
+checks: all
+cluster: {managers: 1, workers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 2, placement: {max_replicas_per_node: 1}}}
+timeline:
+  - {at: steady + 1s, update: web, deploy: {placement: {constraints: [node.role == worker], max_replicas_per_node: 2}}}
+expect:
+  - {service: web, running: 1.., nodes: w1, from: steady}
+  - {service: web, running: 2, nodes: w1}
+  - {service: web, started: 3}

@@ -1,0 +1,13 @@
+# Rule:   A new leader marks an update as completed if all its tasks were replaced already.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
+services:
+  web: {image: app:1, deploy: {update_config: {monitor: 30s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+  - {at: update + 8s, crash: m1, for: 2s}
+expect:
+  - {service: web, update: updating, at: update + 7s}
+  - {service: web, started: 2}
+  - {service: web, update: completed}

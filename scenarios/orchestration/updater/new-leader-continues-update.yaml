@@ -1,0 +1,14 @@
+# Rule:   A new leader finishes an update, and does not replace the tasks that are already up to date.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+pins: [handle]
+cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
+services:
+  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 15s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+  - {at: update + 8s, crash: m1, for: 2s}
+expect:
+  - {service: web, running: 2.., from: steady}
+  - {service: web, started: 6}
+  - {service: web, update: completed}

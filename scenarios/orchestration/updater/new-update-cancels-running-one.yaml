@@ -1,0 +1,14 @@
+# Rule:   A new update cancels the running one at once, so tasks that were not reached skip the version in between.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 30s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2, name: first}
+  - {at: first + 10s, update: web, image: app:3, name: second}
+expect:
+  - {service: web, started: 1, from: second, until: second + 8s}
+  - {service: web, started: 1, from: second, until: second + 30s}
+  - {service: web, started: 7}
+  - {service: web, update: completed}

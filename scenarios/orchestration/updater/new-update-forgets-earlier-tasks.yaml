@@ -1,0 +1,17 @@
+# Rule:   The failure of a task that a canceled update created does not count against the next update.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web:
+    image: app:1
+    deploy: {replicas: 2, update_config: {delay: 20s, monitor: 1m}}
+    x-sim: {pull: 0s, start: 10s, stop: 1s}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2, name: first}
+  - {at: first + 15s, update: web, deploy: {labels: {tier: front}}, name: second}
+  - {at: second + 5s, kill: web}
+expect:
+  - {service: web, update: updating, at: kill + 2s}
+  - {service: web, update: completed}
+  - {service: web, running: 2}

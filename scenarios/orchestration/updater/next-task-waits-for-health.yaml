@@ -1,0 +1,16 @@
+# Rule:   An update goes on to the next task only when the new one is healthy.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web:
+    image: app:1
+    healthcheck: {test: [CMD, check], interval: 1s, start_period: 30s, start_interval: 1s}
+    deploy: {replicas: 2}
+    x-sim: {pull: 0s, start: 1s, stop: 1s, health: 15s}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+expect:
+  - {service: web, started: 1, from: update, until: update + 15s}
+  - {service: web, state: running, tasks: 1.., from: steady}
+  - {service: web, update: completed}

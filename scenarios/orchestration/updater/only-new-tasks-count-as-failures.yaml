@@ -1,0 +1,13 @@
+# Rule:   The failure of a task that the update did not create does not count against the update.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 3}, x-sim: {pull: 0s, start: 10s, stop: 1s}}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+  - {at: update + 5s, kill: web}
+expect:
+  - {service: web, update: updating, at: kill + 2s}
+  - {service: web, update: completed}
+  - {service: web, running: 3}

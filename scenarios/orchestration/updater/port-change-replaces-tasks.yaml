@@ -1,0 +1,11 @@
+# Rule:   A change to the published ports replaces the tasks, although the task's spec is the same.
+# Source: SwarmKit manager/orchestrator/task.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1, ports: ["80:80"]}
+timeline:
+  - {at: steady + 1s, update: web, ports: ["81:81"]}
+expect:
+  - {service: web, started: 2}
+  - {service: web, update: completed}

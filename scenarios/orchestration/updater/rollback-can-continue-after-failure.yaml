@@ -1,0 +1,21 @@
+# Rule:   With `failure_action: continue` in `rollback_config`, a rollback replaces all tasks although the new ones
+#         fail.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web:
+    image: app:1
+    deploy:
+      replicas: 2
+      update_config: {parallelism: 0}
+      rollback_config: {failure_action: continue}
+      restart_policy: {condition: none}
+timeline:
+  - {at: 10s, update: web, image: app:2, x-sim: {fail: start}}
+  - {at: 25s, update: web, image: app:3, x-sim: {fail: none}}
+  - {at: 40s, rollback: web}
+expect:
+  - {service: web, running: 2, at: 39s}
+  - {service: web, update: rollback_completed}
+  - {service: web, running: 0}

@@ -1,0 +1,12 @@
+# Rule:   Without a `rollback_config`, a rollback replaces one task at a time, whatever `update_config` says.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 3, update_config: {parallelism: 0}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+  - {at: update + 15s, rollback: web}
+expect:
+  - {service: web, running: 2..3, from: rollback}
+  - {service: web, started: 9}

@@ -1,0 +1,20 @@
+# Rule:   A rollback is paused when its failures exceed the `max_failure_ratio` of `rollback_config`.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web:
+    image: app:1
+    deploy:
+      replicas: 4
+      update_config: {parallelism: 0, failure_action: continue}
+      rollback_config: {max_failure_ratio: 0.25, delay: 2s}
+      restart_policy: {condition: none}
+timeline:
+  - {at: 10s, update: web, image: app:2, x-sim: {fail: start}}
+  - {at: 25s, update: web, image: app:3, x-sim: {fail: none}}
+  - {at: 40s, rollback: web}
+expect:
+  - {service: web, update: rollback_paused}
+  - {service: web, running: 2}
+  - {convergence: waived}

@@ -1,0 +1,13 @@
+# Rule:   An update that is interrupted by scaling still replaces each old task once, and added tasks have the new spec.
+# Source: SwarmKit manager/orchestrator/replicated/services.go
+checks: all
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 15s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+  - {at: update + 8s, scale: web, replicas: 4}
+expect:
+  - {service: web, started: 7}
+  - {service: web, running: 4}
+  - {service: web, update: completed}

@@ -1,0 +1,16 @@
+# Rule:   With `order: stop-first`, the new task starts only when the old one has stopped.
+# Source: SwarmKit manager/orchestrator/update/updater.go
+checks: all
+cluster: {managers: 1}
+services:
+  web:
+    image: app:1
+    stop_grace_period: 30s
+    deploy: {update_config: {order: stop-first}}
+    x-sim: {pull: 0s, start: 1s, stop: 20s}
+timeline:
+  - {at: steady + 1s, update: web, image: app:2}
+expect:
+  - {service: web, running: ..1, from: steady}
+  - {service: web, started: 0, from: update, until: update + 18s}
+  - {service: web, started: 1, from: update, until: update + 30s}
