@@ -9,7 +9,7 @@ from math import isfinite
 from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, MEMORY, SCENARIO, Unused, unread
+from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, MEMORY, SCENARIO, X_SIM, Unused, unread
 from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
@@ -119,6 +119,8 @@ class Result:
         warnings += [*unused_names(self.scenario, self.history), *unread(self.scenario.unread_files)]
         if {e.nothing_happens for e in self.scenario.expect} == {True} or self.has_crash_point:
             warnings = [w for w in warnings if w.kind != COMPONENT]  # the scenario may show that it stays idle
+        if self.early_violations:  # the run was stopped before these could have an effect
+            warnings = [w for w in warnings if w.kind not in (FAULT, X_SIM)]
         by_subject = {
             w.subject: w for w in warnings if w.kind != FAULT or not has_removed_a_route(w.subject, self.history)
         }

@@ -130,6 +130,9 @@ def test(
     width = max(map(len, files)) + 2
     reports, idle = [], IdleComponents(overrides.with_component if len(files) > 1 else ())
 
+    held: list[FileReport] = []
+    list_file = partial(_list_file, width=width, quiet=quiet, with_cluster=bool(overrides.mtbf))
+
     def run_seeds(file: str, seeds: list[int]) -> list[SuiteRun]:
         [report] = run_all([file], seeds, False, lambda *_: None, overrides, jobs=1, script=script)
         return report.runs
@@ -156,12 +159,14 @@ def test(
         for file, report in zip(files, runs, strict=True):
             baseline_check.judge(report, partial(run_seeds, file))
             idle.hold_back(report)
-            if _is_listed(report, quiet):
-                if overrides.mtbf:  # each file has its own shape, which decides its uptime
-                    _print_notes(report.runs, deployed=[])
-                _print_report(report, width)
             reports.append(report)
+            if held or report.state == "FAIL":  # whether it gets a line depends on the rule that it broke
+                held.append(report)
+            else:
+                list_file(report)
         add_rules(reports, jobs)
+        for report in held:
+            list_file(report)
         add_causes(reports, jobs)
 
     records = [record for report in reports for record in report.runs]
@@ -297,19 +302,24 @@ def _note_inputs(files: list[str], overrides: Overrides, outputs: list[str | Non
             RunSpec.for_one_of_many_files(file, overrides).load()
 
 
-def _is_listed(report: FileReport, quiet: bool) -> bool:
-    if report.is_pinned:
-        return False  # one line counts these
-    return not quiet or bool(report.unused) or report.state not in ("PASS", "SKIPPED")
-
-
-def _print_report(report: FileReport, width: int) -> None:
+def _list_file(report: FileReport, width: int, quiet: bool, with_cluster: bool) -> None:
+    """Print the line of a file, unless it is counted as skipped, or listed under the rules that it broke."""
+    if report.is_pinned or _has_only_broken_rules(report):
+        return
+    if quiet and not report.unused and report.state in ("PASS", "SKIPPED"):
+        return
+    if with_cluster:  # each file has its own shape, which decides its uptime
+        _print_notes(report.runs, deployed=[])
     echo(f"{report.file:<{width}}{report.state:<9}{report.head()}".rstrip())
     if report.state not in _SHOWN_AT_THE_END:
         for line in report.details():
             echo(f"  {line}".rstrip())
     for line in report.warnings:
         echo(f"  {line}".rstrip())
+
+
+def _has_only_broken_rules(report: FileReport) -> bool:
+    return report.state == "FAIL" and all(runs[0].rule is not None for runs in report.failure_groups())
 
 
 def _print_notes(records: list[SuiteRun], deployed: list[str]) -> None:
@@ -334,6 +344,9 @@ def _print_failures(reports: list[FileReport]) -> None:
         for file in group.files:
             if file != report.file:
                 echo(f"  also in {file}")
+    for report in filter(_has_only_broken_rules, reports):
+        for line in report.warnings:
+            echo(f"{report.file}: {line}")
     failed = [report for report in reports if report.state in _SHOWN_AT_THE_END]
     for report in failed:
         if groups := [runs for runs in report.failure_groups() if runs[0].rule is None]:

@@ -208,3 +208,11 @@ def test_a_broken_component_fails_the_suite(command: Command, component: str, pa
     files = (file for file in FILES if file.parent.name == part)
 
     assert any(swarmsim.run(file, components=[component], gossip=False).state == "FAIL" for file in files)
+
+
+def test_the_broken_rule_comes_before_the_files_that_broke_it(command: Command) -> None:
+    ran = command("test orchestration/updater --quiet --with-component choices:HastyCanary --json r.json")
+
+    [first, *_] = json.loads(Path("r.json").read_text(encoding="utf-8"))["broken_rules"]
+    assert (first["part"], first["kind"]) == ("updater", "update-too-fast")
+    assert all(ran.out.index(first["kind"]) < ran.out.index(file) for file in first["files"])
