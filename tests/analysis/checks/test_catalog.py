@@ -49,6 +49,7 @@ def test_the_listed_verdicts_are_those_of_real_runs() -> None:
         *(verdict for verdict in limited.verdicts if not verdict.line),
         *verdicts_of_survive(swarmsim.run(RunSpec("shop").adding(managers=1, workers=0, failure="gone:m1").load())),
         *swarmsim.run(interrupted).verdicts,
+        *swarmsim.run(fragile.but(pins=["choose"], timeline=None), components=["swarmsim.components:BinPack"]).verdicts,
         *_unknown_result(result.trace, "it was cut off").verdicts,
     ]
     varying = {"web running 1": "EXPECTATION", "Holds": "CLASS", "survives gone:m1": "survives NAME"}
