@@ -34,4 +34,5 @@ def find_reservations(result: RunResult) -> dict[str, str]:
 def qualifiers(result: RunResult) -> list[str]:
     """Return what a heading adds to the state: its reservations, and each reason why the swarm did not recover."""
     reasons = [f"{f.outcome.label} ({f.name})" for f in result.judgement.findings if f.outcome is not Outcome.VIOLATION]
-    return [*(f"with {text}" for text in find_reservations(result).values()), *dict.fromkeys(reasons)]
+    reservations = find_reservations(result).values() if result.state == "PASS" else ()
+    return [*(f"with {text}" for text in reservations), *dict.fromkeys(reasons)]
