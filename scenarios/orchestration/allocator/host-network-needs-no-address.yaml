@@ -1,0 +1,9 @@
+# Rule:   A service on a node-local network, such as `host`, needs no virtual IP there.
+# Source: SwarmKit manager/allocator/network.go
+checks: all
+cluster: {managers: 1}
+networks: {outside: {external: true, name: host}}
+services:
+  web: {image: app, networks: [outside], deploy: {replicas: 2}}
+expect:
+  - {service: web, running: 2}

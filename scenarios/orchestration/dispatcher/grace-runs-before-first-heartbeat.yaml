@@ -1,0 +1,8 @@
+# Rule:   A node that fails before the first heartbeat of its session is marked DOWN too.
+# Source: SwarmKit manager/dispatcher/nodes.go
+checks: all
+cluster: {managers: 1, workers: 1, probes: exact}
+timeline:
+  - {at: 1ms, crash: w1}
+expect:
+  - {node: w1, state: down}

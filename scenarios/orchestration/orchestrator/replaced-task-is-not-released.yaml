@@ -1,0 +1,14 @@
+# Rule:   A task that an update shuts down during its restart delay stays shut down when the delay ends.
+# Source: SwarmKit manager/orchestrator/restart/restart.go
+checks: all
+pins: [delay_of]
+cluster: {managers: 1}
+services:
+  web: {image: app:1, deploy: {restart_policy: {delay: 30s}}}
+timeline:
+  - {at: steady + 1s, kill: web}
+  - {at: kill + 5s, update: web, image: app:2}
+expect:
+  - {service: web, running: 1, from: update + 15s, until: kill + 90s}
+  - {service: web, started: 2}
+  - {service: web, state: shutdown, tasks: 1}

@@ -1,0 +1,13 @@
+# Rule:   Two changes of leader within one restart delay neither shorten nor extend it.
+# Source: SwarmKit manager/orchestrator/taskinit/init.go
+checks: all
+pins: [delay_of]
+cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
+services:
+  web: {image: app:1, deploy: {restart_policy: {delay: 120s}}}
+timeline:
+  - {at: steady + 1s, kill: web}
+  - {at: kill + 10s, crash: m1, for: 2s, name: first}
+  - {at: kill + 50s, crash: m1, for: 2s, name: second}
+expect:
+  - {service: web, running: 1, within: 119s..130s, after: kill}

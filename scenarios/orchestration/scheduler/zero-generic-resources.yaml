@@ -1,0 +1,12 @@
+# Rule:   A node may offer zero of a generic resource, and then gets no task that reserves it.
+# Source: SwarmKit manager/scheduler/filter.go
+checks: all
+cluster: {managers: 1, workers: 1, nodes: {m1: {generic_resources: [gpu=0]}, w1: {generic_resources: [gpu=2]}}}
+services:
+  web:
+    image: app
+    deploy:
+      replicas: 2
+      resources: {reservations: {generic_resources: [{discrete_resource_spec: {kind: gpu, value: 1}}]}}
+expect:
+  - {service: web, running: 2, nodes: w1}
