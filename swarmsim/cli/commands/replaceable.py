@@ -94,7 +94,7 @@ _JSON_KEYS = {
 _OTHER_JSON_KEYS = {
     "run json": {"outcome", "findings", "disabled", "unused", "downtime", "error", "again", "caveats", "causes"}
     | {"failures", "outages", "entry_points", "causes_by_entry"},
-    "test json": {"disabled", "unused"},
+    "test json": {"broken_rules", "disabled", "unused"},
     "explore json": {"disabled", "situations", "unused", "write_faults", "components"},
     "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed", "data_places"}
     | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives", "file_kind", "swarmsim"}

@@ -115,7 +115,7 @@ def test_invariant_checks_ignore_refused_commands_but_not_expectations() -> None
     assert not swarmsim.run(refused.but(checks="invariants", expect=[{"leader_changes": 1}])).passed
 
 
-@pytest.mark.parametrize("checks", ["all", ["invariants"], {"leader": "any"}])
+@pytest.mark.parametrize("checks", ["every", ["invariants"], {"leader": "any"}])
 def test_unknown_checks_are_refused_with_the_valid_choices(checks: object) -> None:
     with pytest.raises(SwarmsimError, match="write standard, invariants, compare"):
         swarmsim.Scenario(cluster={"managers": 1}, checks=checks)
