@@ -75,6 +75,18 @@ def test_raft_only_write_that_a_minority_stores_has_a_row() -> None:
     assert [row.first.write.stored_by for row in rows_of(history, WriteStalled)] == [["m1", "m2"]]
 
 
+def test_overwrite_follows_the_entries_that_cause_it() -> None:
+    split = {"at": "1s", "partition": ["m1", "m2"], "for": "2s"}
+    writes = [{"at": "2s", "propose": "m1"}, {"at": "2500ms", "propose": "leader"}]
+    timing = {"rules": "paper", "tick": "clock", "election": "150ms..300ms", "heartbeat": "50ms", "check_quorum": False}
+    history = run(split, *writes, only="raft", managers=5, raft=timing, duration="6s")
+
+    rows = rows_of(history, CatchUp, LogOverwrite)
+    for node in ("m1", "m2"):
+        kinds = [row.kind for row in rows if node in {event.node for event in row.events(history)}]
+        assert kinds == [CatchUp, LogOverwrite]
+
+
 def test_late_commit_has_a_row_and_dates_the_down_that_it_holds() -> None:
     history = run({"at": "10s", "partition": [["m1", "m2"], ["m3", "m4"]], "for": "90s"}, managers=4, workers=0)
 

@@ -141,8 +141,6 @@ class NoteCollector:
         if history.is_raft_only:  # in a swarm, logs and membership change too often to report
             del self.handlers[ev.SteadyReached]
             self.handlers[ev.MembershipChanged] = self._on_membership
-            for overwrite in history.logs.overwritten:
-                self.add_note(overwrite.recorded, overwrite, f"{overwrite.first} {overwrite.lost}")
             for committed in history.logs.committed:
                 self.add_note(committed.recorded, committed, committed.node)
 

@@ -17,6 +17,7 @@ from itertools import groupby
 from typing import Any, Generic, TypeVar
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.logs import LogOverwrite
 from swarmsim.api.grouping import group_by
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, natural_key
@@ -176,6 +177,8 @@ def _group_by_window(notes: list[Note[Any]], trace: Trace) -> list[NoteGroup[Any
             group = NoteGroup([note], is_repeat=group is not None, episode=episode, position=len(groups))
             open_groups[key] = group
             groups.append(group)
+        if kind is LogOverwrite:
+            continue  # it is the result of a catch-up, whose line holds the event and takes the further entries
         if subject:
             last_positions[subject] = group.position
         if cause is not None and cause is not group:

@@ -41,7 +41,7 @@ class LeaderBackoff(NamedTuple):
 
 
 def raft_notes(history: History) -> Iterator[Note[Any]]:
-    """Yield the notes. A Raft-only cluster has a row for every commit, overwrite and change of members anyway."""
+    """Yield the notes. A Raft-only cluster has a row for every commit and change of members anyway."""
     replication = history.derived(Replication)
     for write in filter(replication.has_stalled, replication.writes):
         yield _note(write.appended, WriteStalled(write), f"{write.term} {sorted(write.stored_by)}")
@@ -49,12 +49,12 @@ def raft_notes(history: History) -> Iterator[Note[Any]]:
             yield _note(write.committed, CommittedLate(write), f"{write.term} {write.committed.event.node}")
     for catch_up in replication.catch_ups:
         yield _note(catch_up.recorded, catch_up, f"{catch_up.recorded.event.node} {catch_up.leader}")
-    if history.is_raft_only:
-        return
-    for overwrite in history.logs.overwritten if replication.has_overwrites else ():
-        if overwrite.lost:
-            yield _note(overwrite.recorded, overwrite, str(overwrite.lost))
-    yield from _group_changes(history)
+    # An overwrite is the same event as the catch-up that causes it, and notes of one event keep this order.
+    for overwrite in history.logs.overwritten if replication.has_overwrites or history.is_raft_only else ():
+        if overwrite.lost or history.is_raft_only:
+            yield _note(overwrite.recorded, overwrite, f"{overwrite.first} {overwrite.lost}")
+    if not history.is_raft_only:
+        yield from _group_changes(history)
 
 
 def _group_changes(history: History) -> Iterator[Note[Any]]:
