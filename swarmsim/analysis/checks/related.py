@@ -190,7 +190,8 @@ def _had_effect(history: History, disturbance: Disturbance) -> bool:
         if isinstance(e, events.ServiceChanged):
             update = None if verb == "scale" else e.update  # scaling clears the update's status, which changes no task
             key = e.service
-            value = (e.action == "REMOVE", e.replicas, e.completions, e.iteration, e.template, e.ports, update)
+            tasks = (e.template, e.constraints, e.max_per_node)  # the template leaves out the placement
+            value = (e.action == "REMOVE", e.replicas, e.completions, e.iteration, tasks, e.ports, update)
         else:
             key = e.id
             value = (e.availability, e.labels, e.desired_role)

@@ -6,11 +6,11 @@ This repeats the scheduler's filters on purpose, so that a mistake in the schedu
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any, cast
 
 from swarmsim.api.constraints import node_matches
-from swarmsim.api.objects import Node, Task, Volume
+from swarmsim.api.objects import NETWORK_DRIVERS, Network, Node, Task, Volume
 from swarmsim.api.specs import GenericResource, Mount, Placement, PublishMode, VolumeScope, VolumeSharing
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.swarm.manager.orchestrator.task import constraints_of
@@ -35,12 +35,12 @@ def nodes_that_fit(task: Task, store: MemoryStore, among: Collection[Node] | Non
     return fitting
 
 
-def surely_fits(task: Task, node: Node, tasks: Collection[Task]) -> bool:
+def surely_fits(task: Task, node: Node, tasks: Collection[Task], networks: Mapping[str, Network]) -> bool:
     """Return whether the task certainly fits the node. The result is False if it has needs that are not checked here.
 
     Replicas that are stopping count toward the limit, because the scheduler only retries once they have ended.
     """
-    if not has_simple_needs(task) or cluster_mounts(task):
+    if not has_simple_needs(task, networks) or cluster_mounts(task):
         return False
     if why_ineligible(task, node) or why_no_room(task, node, tasks):
         return False
@@ -68,12 +68,14 @@ def generic_units(resources: Collection[GenericResource], kind: str) -> Counter[
     return sum((Counter(r.names or {"": r.count}) for r in resources if r.kind == kind), Counter())
 
 
-def has_simple_needs(task: Task) -> bool:
+def has_simple_needs(task: Task, networks: Mapping[str, Network]) -> bool:
     """Return whether the task needs no platform, plugin or generic resource, and at most one cluster volume."""
     spec = task.spec
     has_platforms = (spec.placement or DEFAULT_PLACEMENT).platforms
     needs_plugins = any(mount.volume_driver for mount in spec.container.mounts) or spec.log_driver
-    needs_features = has_platforms or needs_plugins or reservations(task).generic
+    drivers = {networks[each.network_id].spec.driver for each in task.networks if each.network_id in networks}
+    needs_network_plugins = not drivers <= {"", *NETWORK_DRIVERS}
+    needs_features = has_platforms or needs_plugins or needs_network_plugins or reservations(task).generic
     return not needs_features and len(cluster_mounts(task)) <= 1
 
 

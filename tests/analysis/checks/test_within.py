@@ -138,6 +138,17 @@ def test_a_related_entry_may_end_a_condition_that_was_reached(entry: dict[str, A
     assert "`next`" in verdict.seen
 
 
+def test_an_update_of_only_the_placement_is_related() -> None:
+    agent = {"image": "agent:1", "deploy": {"mode": "global"}}
+    timeline = [
+        {"at": at, "update": "agent", "deploy": {"placement": {"constraints": [f"node.id != {node}"]}}, "name": name}
+        for at, node, name in (("10s", "w1", "first"), ("20s", "w2", "second"))
+    ]
+    expect = {"service": "agent", "running": 0, "nodes": "w1", "within": "5s", "after": "first"}
+
+    assert first_verdict(timeline, expect, services={"agent": agent}).state == "PASS"
+
+
 def test_an_entry_that_makes_room_for_a_pending_task_is_related() -> None:
     web = {"image": "web:1", "deploy": {"placement": {"constraints": ["node.labels.disk==ssd"]}}}
     timeline = [{"at": "10s", "create": "web"}, {"at": "18s", "label": "w1", "labels": {"disk": "ssd"}}]

@@ -110,7 +110,9 @@ class CapacityMonitor(RunMonitor):
                 fitting[key] = []
             elif key not in fitting:
                 nodes = (node for node in view.nodes.values() if task.node_id in ("", node.id))
-                fitting[key] = [node.id for node in nodes if surely_fits(task, node, view.on_node[node.id].values())]
+                fitting[key] = [
+                    node.id for node in nodes if surely_fits(task, node, view.on_node[node.id].values(), view.networks)
+                ]
             if previous.keys() - fitting[key]:  # a node no longer has room, which ends that wait
                 self._check_wait(task, since)
             self._pending[id] = {node: previous.get(node, since) for node in fitting[key]}

@@ -57,7 +57,11 @@ class SpreadMonitor(RunMonitor):
         if old.node_id or (node := view.nodes.get(task.node_id)) is None:
             return
         key = view.index, task.service_id, task.spec_version
-        if view.write_index[task.id] == view.previous_index and has_simple_needs(task) and not task.volumes:
+        if (
+            view.write_index[task.id] == view.previous_index
+            and has_simple_needs(task, view.networks)
+            and not task.volumes
+        ):
             # The slice is the slot's entry in `starts_on`, or empty if it has none.
             if task.spec.container.behaviour.starts_on[task.slot - 1 : task.slot] != (node.id,):
                 self._check_first(task, node, key)
