@@ -88,7 +88,7 @@ def lacks_every_way_back(history: History, at: int) -> bool:
 
 
 @pytest.mark.parametrize("seed", CASES)
-def test_a_fail_names_the_main_cause_of_its_outage(seed: int) -> None:
+def test_a_fail_names_the_main_cause_of_its_outage_if_that_began_by_the_deadline(seed: int) -> None:
     names = ["web", "db"]
     case = ordinary_case(seed, expect=[{"service": name, "restored_within": "1ms"} for name in names])
 
@@ -99,7 +99,10 @@ def test_a_fail_names_the_main_cause_of_its_outage(seed: int) -> None:
         if len(result.outages[name]) == 1:  # of several, a FAIL explains only one
             [outage] = result.outages[name]
             verb = outage.cause.partition(":")[0]
-            assert all(f"`{verb} {node}" in " ".join(verdict.explanation.sentences) for node in outage.nodes)
+            for node in outage.nodes:
+                began = [int(entry["at"][:-1]) * SECOND for entry in case["timeline"] if entry.get(verb) == node]
+                is_named = f"`{verb} {node}" in " ".join(verdict.explanation.sentences)
+                assert is_named or max(began) > verdict.deadline  # an entry after the deadline cannot be its cause
 
 
 @pytest.mark.parametrize("seed", CASES)
