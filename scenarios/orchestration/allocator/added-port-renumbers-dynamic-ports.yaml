@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app, ports: [{target: 80}]}
+  www: {image: app, ports: [{target: 80}]}
   probe: {image: app, deploy: {replicas: 0}}
 timeline:
-  - {at: 5s, update: web, ports: [{target: 80}, "8080:81"], name: add}
-  - {at: 10s, update: probe, ports: ["30001:80"], refused: in use by service 'web', name: taken}
+  - {at: 5s, update: www, ports: [{target: 80}, "8080:81"], name: add}
+  - {at: 10s, update: probe, ports: ["30001:80"], refused: in use by service 'www', name: taken}
   - {at: 15s, update: probe, ports: ["30000:80"]}
 expect:
-  - {service: web, running: 1}
+  - {service: www, running: 1}

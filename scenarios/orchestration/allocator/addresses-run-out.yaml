@@ -5,10 +5,10 @@ checks: all
 cluster: {managers: 1, workers: 0}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses besides the gateway
 services:
-  web: {image: web, networks: [net]}
+  www: {image: www, networks: [net]}
 timeline:
-  - {at: 5s, scale: web, replicas: 4}
+  - {at: 5s, scale: www, replicas: 4}
 expect:
-  - {service: web, running: 3}
-  - {service: web, tasks: 1, state: new}
+  - {service: www, running: 3}
+  - {service: www, tasks: 1, state: new}
   - {convergence: waived}

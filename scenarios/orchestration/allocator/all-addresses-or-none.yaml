@@ -1,13 +1,16 @@
 # Rule:   A task needs an address on each of its networks, and holds none while one of them is full.
 # Source: SwarmKit manager/allocator/network.go
 checks: all
-cluster: {managers: 1, workers: 0}
+cluster: {managers: 1, workers: 1}
 networks:
   a: {ipam: {config: [{subnet: 10.8.0.0/29}]}}    # five addresses each: the node and four tasks
   b: {ipam: {config: [{subnet: 10.9.0.0/29}]}}
 services:
-  on-a: {image: app, networks: [a], deploy: {endpoint_mode: dnsrr}}
-  on-b: {image: app, networks: [b], deploy: {replicas: 4, endpoint_mode: dnsrr}}
+  on-a: {image: app, networks: [a], deploy: {endpoint_mode: dnsrr, placement: {constraints: [node.id == m1]}}}
+  on-b:
+    image: app
+    networks: [b]
+    deploy: {replicas: 4, endpoint_mode: dnsrr, placement: {constraints: [node.id == w1]}}
   both: {image: app, networks: [a, b], deploy: {endpoint_mode: dnsrr}}
 timeline:
   - {at: 5s, create: both}

@@ -5,11 +5,11 @@ cluster: {managers: 1, workers: 0}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: the node and four tasks
 services:
   idle: {image: app, networks: [net], deploy: {replicas: 0, endpoint_mode: vip}}
-  web: {image: app, networks: [net], deploy: {endpoint_mode: dnsrr}}
+  www: {image: app, networks: [net], deploy: {endpoint_mode: dnsrr}}
 timeline:
   - {at: 5s, update: idle, deploy: {endpoint_mode: dnsrr}}
-  - {at: 10s, scale: web, replicas: 5}
+  - {at: 10s, scale: www, replicas: 5}
 expect:
-  - {service: web, running: 4}
-  - {service: web, tasks: 1, state: new}
-  - {convergence: waived, services: [web]}
+  - {service: www, running: 4}
+  - {service: www, tasks: 1, state: new}
+  - {convergence: waived, services: [www]}

@@ -4,6 +4,6 @@ checks: all
 cluster: {managers: 1}
 networks: {outside: {external: true, name: host}}
 services:
-  web: {image: app, networks: [outside], deploy: {replicas: 2}}
+  www: {image: app, networks: [outside], deploy: {replicas: 2}}
 expect:
-  - {service: web, running: 2}
+  - {service: www, running: 2}

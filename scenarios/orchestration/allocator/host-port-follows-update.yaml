@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1, workers: 0}
 services:
-  web: {image: app}
+  www: {image: app}
   old-port: {image: app, ports: [{target: 80, published: 8080, mode: host}]}
   new-port: {image: app, ports: [{target: 80, published: 8081, mode: host}]}
 timeline:
-  - {at: 5s, update: web, ports: [{target: 80, published: 8080, mode: host}]}
-  - {at: 20s, update: web, ports: [{target: 80, published: 8081, mode: host}]}
+  - {at: 5s, update: www, ports: [{target: 80, published: 8080, mode: host}]}
+  - {at: 20s, update: www, ports: [{target: 80, published: 8081, mode: host}]}
   - {at: 30s, create: old-port}
   - {at: 30s, create: new-port}
 expect:

@@ -3,15 +3,15 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: web, ports: ["8080:80"], deploy: {placement: {constraints: [node.hostname == m1]}}}
+  www: {image: www, ports: ["8080:80"], deploy: {placement: {constraints: [node.hostname == m1]}}}
 timeline:
-  - {at: 1s, remove: web}
+  - {at: 1s, remove: www}
   - {at: 8s, remove_network: ingress}
   - {at: 9s, create_network: ingress}
-  - {at: 10s, create: web}
+  - {at: 10s, create: www}
   - {at: 11s, join: w2}
   - {at: 12s, label: w1, labels: {zone: a}}
-  - {at: 30s, request: web, to: [m1, w1, w2], rate: 3/s, for: 2s}
+  - {at: 30s, request: www, to: [m1, w1, w2], rate: 3/s, for: 2s}
 expect:
-  - {service: web, serving: 1}
-  - {service: web, lost: 0, nothing_happens: true}
+  - {service: www, serving: 1}
+  - {service: www, lost: 0, nothing_happens: true}

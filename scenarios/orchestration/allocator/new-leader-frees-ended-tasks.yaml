@@ -9,9 +9,9 @@ services:
     networks: [net]
     deploy: {mode: replicated-job, replicas: 2, endpoint_mode: dnsrr}
     x-sim: {run: 1s}
-  web: {image: app, networks: [net], deploy: {endpoint_mode: dnsrr}}
+  www: {image: app, networks: [net], deploy: {endpoint_mode: dnsrr}}
 timeline:
   - {at: 15s, stop_engine: m1, for: 1s}
-  - {at: 45s, scale: web, replicas: 4}
+  - {at: 45s, scale: www, replicas: 4}
 expect:
-  - {service: web, running: 4}
+  - {service: www, running: 4}

@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1, workers: 0}
 services:
-  web: {image: app, ports: ["8080:80"]}
+  www: {image: app, ports: ["8080:80"]}
   mesh: {image: app}
   host: {image: app}
 timeline:
   - {at: 5s, update: mesh, ports: ["8080:81"], refused: already in use}
   - {at: 6s, update: host, ports: [{target: 80, published: 8080, mode: host}], refused: already in use}
 expect:
-  - {service: web, running: 1}
+  - {service: www, running: 1}

@@ -5,13 +5,13 @@ cluster: {managers: 1, workers: 1}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: two nodes and three tasks
 services:
   agent: {image: app, networks: [net], deploy: {mode: global, endpoint_mode: dnsrr}}
-  web:
+  www:
     image: app
     networks: [net]
     deploy: {replicas: 3, endpoint_mode: dnsrr, placement: {constraints: [node.hostname == m1]}}
 timeline:
-  - {at: 5s, create: web}
+  - {at: 5s, create: www}
   - {at: 10s, remove_node: w1, force: true}
 expect:
-  - {service: web, tasks: 2, state: new, from: 6s, until: remove_node}
-  - {service: web, running: 3}
+  - {service: www, tasks: 2, state: new, from: 6s, until: remove_node}
+  - {service: www, running: 3}

@@ -4,7 +4,7 @@ checks: all
 cluster: {managers: 1, workers: 0}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: the node, three services and a task
 services:
-  web: {image: app, networks: [net]}
+  www: {image: app, networks: [net]}
   a: {image: app, networks: [net], deploy: {replicas: 0}}
   b: {image: app, networks: [net], deploy: {replicas: 0}}
   new: {image: app, networks: [net]}

@@ -5,10 +5,10 @@ cluster: {managers: 1, workers: 0}
 networks:
   net: {ipam: {config: [{subnet: 10.8.0.0/29}, {subnet: 10.9.0.0/30}]}}    # five addresses and one
 services:
-  web: {image: web, networks: [net]}
+  www: {image: www, networks: [net]}
 timeline:
-  - {at: 5s, scale: web, replicas: 5}
+  - {at: 5s, scale: www, replicas: 5}
 expect:
-  - {service: web, running: 4}
-  - {service: web, tasks: 1, state: new}
+  - {service: www, running: 4}
+  - {service: www, tasks: 1, state: new}
   - {convergence: waived}

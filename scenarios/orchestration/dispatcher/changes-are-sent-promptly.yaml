@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 30s}}
 services:
-  web: {image: app:1, x-sim: {pull: 0s, start: 100ms, stop: 100ms}}
+  www: {image: app:1, x-sim: {pull: 0s, start: 100ms, stop: 100ms}}
 timeline:
-  - {at: 5s, create: web}
-  - {at: 10s, remove: web}
+  - {at: 5s, create: www}
+  - {at: 10s, remove: www}
 expect:
-  - {service: web, running: 1, within: 3s, after: create}
-  - {service: web, running: 0, within: 3s, after: remove}
+  - {service: www, running: 1, within: 3s, after: create}
+  - {service: www, running: 0, within: 3s, after: remove}

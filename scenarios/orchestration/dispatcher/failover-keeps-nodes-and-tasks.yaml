@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {mode: global}}
+  www: {image: app:1, deploy: {mode: global}}
 timeline:
   - {at: steady + 1s, crash: m1}
-  - {at: crash + 70s, kill: web}
+  - {at: crash + 70s, kill: www}
 expect:
-  - {service: web, running: 2, from: steady, until: kill}
-  - {service: web, started: 4}
+  - {service: www, running: 2, from: steady, until: kill}
+  - {service: www, started: 4}
   - {node: [m2, m3, w1, w2], state: ready}
   - {node: m1, state: down}

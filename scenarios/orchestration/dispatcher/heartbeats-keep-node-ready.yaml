@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
 timeline:
   - {at: steady + 1s, freeze: w1, for: 6s, times: 6, every: 13s}
 expect:
   - {node: w1, state: ready, from: 0s}
-  - {service: web, started: 1}
+  - {service: www, started: 1}

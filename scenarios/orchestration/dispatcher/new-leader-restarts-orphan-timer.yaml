@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 50s}}
 services:
-  web: {image: app:1, deploy: {mode: global}}
+  www: {image: app:1, deploy: {mode: global}}
 timeline:
   - {at: steady + 1s, crash: w1}
   - {at: 1h, crash: m1, for: 2s}
 expect:
-  - {service: web, state: running, tasks: 1, at: 24h50m}
-  - {service: web, state: running, tasks: 0, at: 25h10m}
+  - {service: www, state: running, tasks: 1, at: 24h50m}
+  - {service: www, state: running, tasks: 0, at: 25h10m}

@@ -4,7 +4,7 @@ checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
   job: {image: app:1, secrets: [old], deploy: {mode: replicated-job}, x-sim: {run: 2s}}
-  web: {image: app:1, secrets: [live]}
+  www: {image: app:1, secrets: [live]}
 secrets:
   old: {external: true}
   live: {external: true}

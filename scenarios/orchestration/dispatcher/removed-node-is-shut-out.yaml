@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, deploy: {mode: global}}
+  www: {image: app:1, deploy: {mode: global}}
 timeline:
   - {at: steady + 1s, remove_node: w1, force: true}
-  - {at: remove_node + 30s, update: web, image: app:2}
+  - {at: remove_node + 30s, update: www, image: app:2}
 expect:
-  - {service: web, running: 0, nodes: w1, within: 20s, after: remove_node}
-  - {service: web, started: 3}
-  - {service: web, running: 1}
+  - {service: www, running: 0, nodes: w1, within: 20s, after: remove_node}
+  - {service: www, started: 3}
+  - {service: www, running: 1}

@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 50s}}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
 timeline:
   - {at: steady + 1s, crash: w1, for: 3m}
 expect:
   - {node: w1, state: down, at: crash + 179s}
-  - {service: web, state: running, tasks: 1, from: crash + 6m, until: crash + 25h}
-  - {service: web, started: 2}
+  - {service: www, state: running, tasks: 1, from: crash + 6m, until: crash + 25h}
+  - {service: www, started: 2}

@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, x-sim: {starts_on: w1}}
+  www: {image: app:1, x-sim: {starts_on: w1}}
 timeline:
   - {at: steady + 1s, crash: w1, name: lost}
   - {at: lost, crash: m1, for: 2s, name: first}
   - {at: first, when: {node: w1, state: unknown}, wait: 1s, crash: m1, for: 2s, name: second}
 expect:
   - {node: w1, state: down}
-  - {service: web, running: 1, nodes: m1}
+  - {service: www, running: 1, nodes: m1}

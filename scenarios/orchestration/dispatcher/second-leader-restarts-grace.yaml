@@ -5,7 +5,7 @@ checks: all
 pins: [grace, unknown_period]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 10s}}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
 timeline:
   - {at: steady + 1s, freeze: w1}
   - {at: freeze, crash: m1, for: 2s, name: first}
@@ -14,4 +14,4 @@ timeline:
 expect:
   - {node: w1, state: unknown, from: second, until: recover}
   - {node: w1, state: ready}
-  - {service: web, started: 1}
+  - {service: www, started: 1}

@@ -3,17 +3,17 @@
 checks: all
 cluster: {managers: 1, workers: 2}
 services:
-  web: {image: app:1, secrets: [key], configs: [site], deploy: {placement: {constraints: [node.hostname == w1]}}}
+  www: {image: app:1, secrets: [key], configs: [site], deploy: {placement: {constraints: [node.hostname == w1]}}}
 secrets:
   key: {external: true}
 configs:
   site: {external: true}
 timeline:
-  - {at: 10s, scale: web, replicas: 0}
-  - {at: 20s, scale: web, replicas: 1}
+  - {at: 10s, scale: www, replicas: 0}
+  - {at: 20s, scale: www, replicas: 1}
   - {at: 30s, stop_engine: w1, for: 1s}
 expect:
-  - {service: web, running: 1, at: 9s}
-  - {service: web, running: 1, at: 29s}
-  - {service: web, started: 3}
-  - {service: web, running: 1}
+  - {service: www, running: 1, at: 9s}
+  - {service: www, running: 1, at: 29s}
+  - {service: www, started: 3}
+  - {service: www, running: 1}

@@ -3,14 +3,14 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1, secrets: [key], configs: [site]}
+  www: {image: app:1, secrets: [key], configs: [site]}
   slow: {image: big:1, secrets: [key], configs: [site], x-sim: {pull: 20s}}
 secrets:
   key: {external: true}
 configs:
   site: {external: true}
 timeline:
-  - {at: 10s, remove: web}
+  - {at: 10s, remove: www}
 expect:
   - {service: slow, running: 1, at: 30s}
   - {service: slow, started: 1}

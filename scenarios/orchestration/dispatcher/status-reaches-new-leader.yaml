@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
 timeline:
   - {at: steady + 1s, crash: m1, for: 10s}
-  - {at: crash + 2s, kill: web.1}
+  - {at: crash + 2s, kill: www.1}
 expect:
-  - {service: web, state: failed, tasks: 1}
-  - {service: web, started: 2}
-  - {service: web, running: 1}
+  - {service: www, state: failed, tasks: 1}
+  - {service: www, started: 2}
+  - {service: www, running: 1}

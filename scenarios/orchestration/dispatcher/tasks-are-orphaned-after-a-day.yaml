@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 50s}}
 services:
-  web: {image: app:1, deploy: {mode: global}}
+  www: {image: app:1, deploy: {mode: global}}
 timeline:
-  - {at: steady + 1s, kill: web}
+  - {at: steady + 1s, kill: www}
   - {at: kill + 70s, crash: w1}
 expect:
-  - {service: web, state: running, tasks: 1, at: crash + 23h50m}
-  - {service: web, state: running, tasks: 0, at: crash + 24h10m}
-  - {service: web, state: failed, tasks: 1, at: crash + 24h10m}
+  - {service: www, state: running, tasks: 1, at: crash + 23h50m}
+  - {service: www, state: running, tasks: 0, at: crash + 24h10m}
+  - {service: www, state: failed, tasks: 1, at: crash + 24h10m}

@@ -5,12 +5,12 @@ pins: [refusal]
 cluster: {managers: 1}
 services:
   plain: {image: app:1, deploy: {replicas: 2}}
-  web: {image: app:1, deploy: {replicas: 2, restart_policy: {condition: any}}}
+  www: {image: app:1, deploy: {replicas: 2, restart_policy: {condition: any}}}
 timeline:
-  - {at: steady + 1s, kill: [plain.1, web.1]}
-  - {at: steady + 1s, exit: [plain.2, web.2]}
+  - {at: steady + 1s, kill: [plain.1, www.1]}
+  - {at: steady + 1s, exit: [plain.2, www.2]}
 expect:
   - {service: plain, started: 4}
   - {service: plain, running: 2}
-  - {service: web, started: 4}
-  - {service: web, running: 2}
+  - {service: www, started: 4}
+  - {service: www, running: 2}

@@ -4,14 +4,14 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 3, restart_policy: {condition: none}}
     x-sim: {starts_on: [m1, m1, w1]}
 timeline:
-  - {at: steady + 1s, kill: web.1}
-  - {at: steady + 1s, exit: web.2}
+  - {at: steady + 1s, kill: www.1}
+  - {at: steady + 1s, exit: www.2}
   - {at: steady + 5s, drain: w1}
 expect:
-  - {service: web, started: 3}
-  - {service: web, running: 0}
+  - {service: www, started: 3}
+  - {service: www, running: 0}

@@ -4,7 +4,7 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 3}
 services:
-  web:
+  www:
     image: app:1
     deploy:
       replicas: 3
@@ -16,4 +16,4 @@ timeline:
   - {at: steady + 1s, crash: w2}
   - {at: steady + 1s, label: w3, labels: {broken: "yes"}}
 expect:
-  - {service: web, running: 3, nodes: m1}
+  - {service: www, running: 3, nodes: m1}

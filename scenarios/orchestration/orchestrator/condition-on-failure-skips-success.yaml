@@ -4,10 +4,10 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3, restart_policy: {condition: on-failure}}}
+  www: {image: app:1, deploy: {replicas: 3, restart_policy: {condition: on-failure}}}
 timeline:
-  - {at: steady + 1s, kill: [web.1, web.2]}
-  - {at: steady + 1s, exit: web.3}
+  - {at: steady + 1s, kill: [www.1, www.2]}
+  - {at: steady + 1s, exit: www.3}
 expect:
-  - {service: web, started: 5}
-  - {service: web, running: 2}
+  - {service: www, started: 5}
+  - {service: www, running: 2}

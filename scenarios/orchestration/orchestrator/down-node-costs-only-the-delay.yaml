@@ -4,8 +4,8 @@ checks: all
 pins: [grace, delay_of]
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, deploy: {restart_policy: {delay: 20s}}, x-sim: {starts_on: w1}}
+  www: {image: app:1, deploy: {restart_policy: {delay: 20s}}, x-sim: {starts_on: w1}}
 timeline:
   - {at: steady + 1s, crash: w1}
 expect:
-  - {service: web, running: 1, nodes: m1, within: 28s..45s, after: crash}
+  - {service: www, running: 1, nodes: m1, within: 28s..45s, after: crash}

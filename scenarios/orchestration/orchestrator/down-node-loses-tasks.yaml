@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 2}, x-sim: {starts_on: [w1, w1]}}
+  www: {image: app:1, deploy: {replicas: 2}, x-sim: {starts_on: [w1, w1]}}
 timeline:
   - {at: steady + 1s, partition: w1}
-  - {when: {service: web, running: 2, nodes: m1}, wait: 1s, heal: w1}
+  - {when: {service: www, running: 2, nodes: m1}, wait: 1s, heal: w1}
 expect:
-  - {service: web, running: 2}
-  - {service: web, state: shutdown, tasks: 2..}
+  - {service: www, running: 2}
+  - {service: www, state: shutdown, tasks: 2..}

@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3}, x-sim: {starts_on: [w1, w1, m1]}}
+  www: {image: app:1, deploy: {replicas: 3}, x-sim: {starts_on: [w1, w1, m1]}}
   api: {image: app:1, x-sim: {starts_on: w1}}
 timeline:
   - {at: steady + 1s, drain: w1}
 expect:
   - {node: w1, running: 0}
-  - {service: web, running: 3}
-  - {service: web, started: 2, from: drain}
+  - {service: www, running: 3}
+  - {service: www, started: 2, from: drain}
   - {service: api, running: 1}

@@ -3,8 +3,8 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, deploy: {restart_policy: {delay: 30s}}, x-sim: {starts_on: w1}}
+  www: {image: app:1, deploy: {restart_policy: {delay: 30s}}, x-sim: {starts_on: w1}}
 timeline:
   - {at: steady + 1s, drain: w1}
 expect:
-  - {service: web, running: 1, nodes: m1, within: 10s, after: drain}
+  - {service: www, running: 1, nodes: m1, within: 10s, after: drain}

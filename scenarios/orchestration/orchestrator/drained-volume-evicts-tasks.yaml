@@ -4,7 +4,7 @@ checks: all
 cluster: {managers: 1, defaults: {plugins: ["csi:ebs"]}}
 services:
   db: {image: app:1, volumes: [{type: cluster, source: data, target: /data}]}
-  web: {image: app:1}
+  www: {image: app:1}
 volumes:
   data: {external: true}
 timeline:
@@ -16,4 +16,4 @@ expect:
   - {service: db, running: 1, from: 10s, until: evict}
   - {service: db, running: 0, from: evict + 4s, until: resume}
   - {service: db, running: 1}
-  - {service: web, started: 1}
+  - {service: www, started: 1}

@@ -3,15 +3,15 @@
 checks: all
 cluster: {managers: 1, defaults: {cpus: 2, memory: 2G, generic_resources: [gpu=2]}}
 services:
-  web:
+  www:
     image: app:1
     deploy:
       replicas: 2
       resources:
         reservations: {cpus: "1", memory: 1G, generic_resources: [{discrete_resource_spec: {kind: gpu, value: 1}}]}
 timeline:
-  - {at: steady + 1s, kill: web.1}
+  - {at: steady + 1s, kill: www.1}
   - {at: kill + 70s, label: m1, labels: {rack: a}}
 expect:
-  - {service: web, running: 2, from: label}
-  - {service: web, state: rejected, tasks: 0}
+  - {service: www, running: 2, from: label}
+  - {service: www, state: rejected, tasks: 0}

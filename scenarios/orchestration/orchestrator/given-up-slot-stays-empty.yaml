@@ -4,10 +4,10 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 2, restart_policy: {condition: none}}}
+  www: {image: app:1, deploy: {replicas: 2, restart_policy: {condition: none}}}
 timeline:
-  - {at: steady + 1s, kill: web.1}
-  - {at: kill + 5s, scale: web, replicas: 3}
+  - {at: steady + 1s, kill: www.1}
+  - {at: kill + 5s, scale: www, replicas: 3}
 expect:
-  - {service: web, started: 3}
-  - {service: web, running: 2}
+  - {service: www, started: 3}
+  - {service: www, running: 2}

@@ -4,10 +4,10 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1, swarm: {task_history_limit: 2}}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
 timeline:
-  - {at: steady + 1s, exit: web.1}
-  - {at: exit + 70s, kill: web.1}
+  - {at: steady + 1s, exit: www.1}
+  - {at: exit + 70s, kill: www.1}
 expect:
-  - {service: web, state: complete, tasks: 0}
-  - {service: web, state: failed, tasks: 1}
+  - {service: www, state: complete, tasks: 0}
+  - {service: www, state: failed, tasks: 1}

@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 1, swarm: {task_history_limit: 3}}
 services:
-  web: {image: app:1, deploy: {replicas: 2}}
+  www: {image: app:1, deploy: {replicas: 2}}
   agent: {image: app:1, deploy: {mode: global}}
 timeline:
-  - {at: steady + 1s, kill: [web, agent], times: 3, every: 70s}
+  - {at: steady + 1s, kill: [www, agent], times: 3, every: 70s}
 expect:
-  - {service: web, state: failed, tasks: 4}
+  - {service: www, state: failed, tasks: 4}
   - {service: agent, state: failed, tasks: 4}

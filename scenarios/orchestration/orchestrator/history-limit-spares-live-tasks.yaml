@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 1, swarm: {task_history_limit: 0}}
 services:
-  web: {image: app:1, x-sim: {starts_on: w1, stop: 8s}}
+  www: {image: app:1, x-sim: {starts_on: w1, stop: 8s}}
 timeline:
   - {at: steady + 1s, drain: w1}
 expect:
-  - {service: web, state: running, tasks: 1, from: steady, until: drain + 7s}
-  - {service: web, running: 1, nodes: m1, within: 8s..15s, after: drain}
-  - {service: web, state: shutdown, tasks: 0}
+  - {service: www, state: running, tasks: 1, from: steady, until: drain + 7s}
+  - {service: www, running: 1, nodes: m1, within: 8s..15s, after: drain}
+  - {service: www, state: shutdown, tasks: 0}

@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1, swarm: {task_history_limit: 0}}
 services:
-  web: {image: app:1, deploy: {placement: {constraints: [node.labels.disk == ssd]}}}
+  www: {image: app:1, deploy: {placement: {constraints: [node.labels.disk == ssd]}}}
 timeline:
   - {at: 10s, label: m1, labels: {disk: ssd}}
 expect:
-  - {service: web, pending: 1, error: no suitable node, from: 1s, until: label}
-  - {service: web, running: 1}
+  - {service: www, pending: 1, error: no suitable node, from: 1s, until: label}
+  - {service: www, running: 1}

@@ -4,9 +4,9 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 2, restart_policy: {max_attempts: 2}}, x-sim: {run: 2s, exit: 1}}
+  www: {image: app:1, deploy: {replicas: 2, restart_policy: {max_attempts: 2}}, x-sim: {run: 2s, exit: 1}}
   api: {image: app:1, deploy: {restart_policy: {max_attempts: 1}}, x-sim: {run: 2s, exit: 0}}
 duration: 3m
 expect:
-  - {service: web, started: 6}
+  - {service: www, started: 6}
   - {service: api, started: 2}

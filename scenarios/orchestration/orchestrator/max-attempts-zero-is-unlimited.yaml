@@ -4,9 +4,9 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {restart_policy: {max_attempts: 0, delay: 1s}}}
+  www: {image: app:1, deploy: {restart_policy: {max_attempts: 0, delay: 1s}}}
 timeline:
-  - {at: steady + 1s, kill: web.1, times: 7, every: 70s}
+  - {at: steady + 1s, kill: www.1, times: 7, every: 70s}
 expect:
-  - {service: web, started: 8}
-  - {service: web, running: 1}
+  - {service: www, started: 8}
+  - {service: www, running: 1}

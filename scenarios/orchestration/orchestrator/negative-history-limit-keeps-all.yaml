@@ -3,8 +3,8 @@
 checks: all
 cluster: {managers: 1, swarm: {task_history_limit: -1}}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
 timeline:
-  - {at: steady + 1s, update: web, force: true, times: 6, every: 10s}
+  - {at: steady + 1s, update: www, force: true, times: 6, every: 10s}
 expect:
-  - {service: web, state: shutdown, tasks: 6}
+  - {service: www, state: shutdown, tasks: 6}

@@ -4,12 +4,12 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {restart_policy: {max_attempts: 2}}}
+  www: {image: app:1, deploy: {restart_policy: {max_attempts: 2}}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 15s, kill: web.1, name: first}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 15s, kill: www.1, name: first}
   - {at: first + 70s, crash: m1, for: 2s}
-  - {at: crash + 40s, kill: web.1, times: 2, every: 70s, name: later}
+  - {at: crash + 40s, kill: www.1, times: 2, every: 70s, name: later}
 expect:
-  - {service: web, started: 1, from: crash}
-  - {service: web, running: 0}
+  - {service: www, started: 1, from: crash}
+  - {service: www, running: 0}

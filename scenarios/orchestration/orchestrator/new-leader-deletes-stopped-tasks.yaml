@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {restart_policy: {condition: none}}}
+  www: {image: app:1, deploy: {restart_policy: {condition: none}}}
 timeline:
-  - {at: steady + 2s, scale: web, replicas: 0}
+  - {at: steady + 2s, scale: www, replicas: 0}
   - {at: steady + 1s, when: {event: TaskChanged, now: SHUTDOWN}, crash: leader}
 expect:
-  - {service: web, state: shutdown, tasks: 0}
+  - {service: www, state: shutdown, tasks: 0}

@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:
-  web: {image: app:1, x-sim: {starts_on: w1}}
+  www: {image: app:1, x-sim: {starts_on: w1}}
 timeline:
-  - {at: steady + 2s, remove: web}
+  - {at: steady + 2s, remove: www}
   - {at: steady + 1s, when: {event: ServiceChanged}, crash: leader}
 expect:
   - {node: w1, running: 0}
-  - {service: web, state: running, tasks: 0}
+  - {service: www, state: running, tasks: 0}

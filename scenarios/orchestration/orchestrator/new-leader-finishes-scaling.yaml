@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:
-  web: {image: app:1, x-sim: {starts_on: w1}}
+  www: {image: app:1, x-sim: {starts_on: w1}}
 timeline:
-  - {at: steady + 2s, scale: web, replicas: 3}
+  - {at: steady + 2s, scale: www, replicas: 3}
   - {at: steady + 1s, when: {event: ServiceChanged}, crash: leader}
 expect:
-  - {service: web, running: 3}
+  - {service: www, running: 3}

@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1, swarm: {task_history_limit: 2}}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
 timeline:
   - {at: steady + 1s, crash: m1, for: 2s}
-  - {at: crash + 90s, kill: web.1, times: 2, every: 70s}
+  - {at: crash + 90s, kill: www.1, times: 2, every: 70s}
 expect:
-  - {service: web, state: failed, tasks: 1}
+  - {service: www, state: failed, tasks: 1}

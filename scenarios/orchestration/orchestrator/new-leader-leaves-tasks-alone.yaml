@@ -4,7 +4,7 @@ checks: all
 pins: [handle]
 cluster: {managers: 3, workers: 1, nodes: {m1..m3: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {replicas: 2}}
+  www: {image: app:1, deploy: {replicas: 2}}
   agent: {image: app:1, deploy: {mode: global}}
   batch: {image: app:1, deploy: {mode: replicated-job}, x-sim: {run: 1s}}
   sweep: {image: app:1, deploy: {mode: global-job}, x-sim: {run: 1s}}
@@ -13,7 +13,7 @@ timeline:
 expect:
   - {leader: [m2, m3]}
   - {node: w1, running: 3, from: crash}
-  - {service: web, started: 2}
+  - {service: www, started: 2}
   - {service: agent, started: 1}
   - {service: batch, started: 1}
   - {service: sweep, started: 1}

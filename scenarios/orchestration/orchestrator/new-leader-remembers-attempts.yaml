@@ -4,14 +4,14 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {restart_policy: {max_attempts: 2}}}
+  www: {image: app:1, deploy: {restart_policy: {max_attempts: 2}}}
   agent: {image: app:1, deploy: {mode: global, restart_policy: {max_attempts: 2}}}
 timeline:
-  - {at: steady + 1s, kill: [web, agent], name: first}
+  - {at: steady + 1s, kill: [www, agent], name: first}
   - {at: first + 70s, crash: m1, for: 2s}
-  - {at: crash + 40s, kill: [web, agent], times: 2, every: 70s, name: later}
+  - {at: crash + 40s, kill: [www, agent], times: 2, every: 70s, name: later}
 expect:
-  - {service: web, started: 3}
-  - {service: web, running: 0}
+  - {service: www, started: 3}
+  - {service: www, running: 0}
   - {service: agent, started: 3}
   - {service: agent, running: 0}

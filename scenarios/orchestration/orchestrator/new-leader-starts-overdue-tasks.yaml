@@ -3,15 +3,15 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
   agent: {image: app:1, deploy: {mode: global}}
   batch: {image: app:1, deploy: {mode: replicated-job}, x-sim: {run: 8s}}
   sweep: {image: app:1, deploy: {mode: global-job}, x-sim: {run: 8s}}
 timeline:
-  - {at: steady + 1s, kill: [web, agent, batch, sweep]}
+  - {at: steady + 1s, kill: [www, agent, batch, sweep]}
   - {at: kill + 2s, crash: m1, for: 10s}
 expect:
-  - {service: web, running: 1}
+  - {service: www, running: 1}
   - {service: agent, running: 1}
   - {service: batch, completed: 1}
   - {service: sweep, completed: 1}

@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, x-sim: {starts_on: w1}}
+  www: {image: app:1, x-sim: {starts_on: w1}}
 timeline:
   - {at: steady + 1s, crash: w1}
-  - {at: crash + 1s, remove: web}
+  - {at: crash + 1s, remove: www}
   - {at: crash + 5s, remove_node: w1, force: true}
 expect:
-  - {service: web, state: running, tasks: 1, at: crash + 4s}
-  - {service: web, state: running, tasks: 0}
-  - {service: web, state: orphaned, tasks: 0}
+  - {service: www, state: running, tasks: 1, at: crash + 4s}
+  - {service: www, state: running, tasks: 0}
+  - {service: www, state: orphaned, tasks: 0}

@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, x-sim: {starts_on: w1}}
+  www: {image: app:1, x-sim: {starts_on: w1}}
   agent: {image: app:1, deploy: {mode: global}}
 timeline:
   - {at: steady + 1s, pause: w1}
   - {at: pause + 2s, update: agent, deploy: {labels: {tier: back}}}
 expect:
   - {node: w1, running: 2, from: steady}
-  - {service: web, started: 1}
+  - {service: www, started: 1}
   - {service: agent, started: 2}

@@ -4,11 +4,11 @@ checks: all
 pins: [delay_of]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {restart_policy: {delay: 30s}}}
+  www: {image: app:1, deploy: {restart_policy: {delay: 30s}}}
 timeline:
-  - {at: steady + 1s, kill: web}
-  - {at: kill + 5s, update: web, image: app:2}
+  - {at: steady + 1s, kill: www}
+  - {at: kill + 5s, update: www, image: app:2}
 expect:
-  - {service: web, running: 1, from: update + 15s, until: kill + 90s}
-  - {service: web, started: 2}
-  - {service: web, state: shutdown, tasks: 1}
+  - {service: www, running: 1, from: update + 15s, until: kill + 90s}
+  - {service: www, started: 2}
+  - {service: www, state: shutdown, tasks: 1}

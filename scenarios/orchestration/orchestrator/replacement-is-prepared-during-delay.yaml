@@ -4,9 +4,9 @@ checks: all
 pins: [delay_of]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {restart_policy: {delay: 15s}}}
+  www: {image: app:1, deploy: {restart_policy: {delay: 15s}}}
 timeline:
-  - {at: steady + 1s, kill: web.1}
+  - {at: steady + 1s, kill: www.1}
 expect:
-  - {service: web, state: ready, tasks: 1, from: kill + 5s, until: kill + 14s}
-  - {service: web, running: 1}
+  - {service: www, state: ready, tasks: 1, from: kill + 5s, until: kill + 14s}
+  - {service: www, running: 1}

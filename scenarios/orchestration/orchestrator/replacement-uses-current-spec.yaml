@@ -3,15 +3,15 @@
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {labels: {disk: ssd}}}
 services:
-  web: {image: app:1, deploy: {placement: {constraints: [node.role == worker]}}}
+  www: {image: app:1, deploy: {placement: {constraints: [node.role == worker]}}}
 timeline:
-  - {at: steady + 1s, update: web, deploy: {placement: {constraints: [node.role == worker, node.labels.disk == ssd]}}}
+  - {at: steady + 1s, update: www, deploy: {placement: {constraints: [node.role == worker, node.labels.disk == ssd]}}}
   - {at: steady + 3s, pause: w1}
   - {at: steady + 4s, label: w1, labels: {disk: null}}
-  - {at: steady + 6s, kill: web.1}
+  - {at: steady + 6s, kill: www.1}
   - {at: kill + 2s, join: w2}
   - {at: kill + 10s, label: w2, labels: {disk: hdd}, name: wrong-disk}
   - {at: kill + 20s, label: w2, labels: {disk: ssd}, name: right-disk}
 expect:
-  - {service: web, running: 0, from: kill + 1s, until: right-disk}
-  - {service: web, running: 1, nodes: w2}
+  - {service: www, running: 0, from: kill + 1s, until: right-disk}
+  - {service: www, running: 1, nodes: w2}

@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1, workers: 2}
 services:
-  web: {image: app:1, deploy: {placement: {constraints: [node.role == worker]}}, x-sim: {starts_on: w1}}
+  www: {image: app:1, deploy: {placement: {constraints: [node.role == worker]}}, x-sim: {starts_on: w1}}
 timeline:
   - {at: steady + 1s, promote: w1}
 expect:
-  - {service: web, running: 0, nodes: w1}
-  - {service: web, running: 1, nodes: w2}
+  - {service: www, running: 0, nodes: w1}
+  - {service: www, running: 1, nodes: w2}

@@ -4,9 +4,9 @@ checks: all
 pins: [wrong-task-scaled-down]
 cluster: {managers: 1, workers: 2}
 services:
-  web: {image: app:1, deploy: {replicas: 6}, x-sim: {starts_on: [w1, w1, w1, w2, w2, m1]}}
+  www: {image: app:1, deploy: {replicas: 6}, x-sim: {starts_on: [w1, w1, w1, w2, w2, m1]}}
 timeline:
-  - {at: steady + 1s, scale: web, replicas: 3}
+  - {at: steady + 1s, scale: www, replicas: 3}
 expect:
-  - {service: web, running: 1, per: node}
-  - {service: web, started: 6}
+  - {service: www, running: 1, per: node}
+  - {service: www, started: 6}

@@ -4,9 +4,9 @@ checks: all
 pins: [wrong-task-scaled-down]
 cluster: {managers: 1, workers: 3}
 services:
-  web: {image: app:1, deploy: {replicas: 4}, x-sim: {starts_on: [w2, w1, w3, m1]}}
+  www: {image: app:1, deploy: {replicas: 4}, x-sim: {starts_on: [w2, w1, w3, m1]}}
 timeline:
-  - {at: steady + 1s, scale: web, replicas: 2}
+  - {at: steady + 1s, scale: www, replicas: 2}
 expect:
-  - {service: web, running: 2, nodes: [w1, w2]}
-  - {service: web, running: 2}
+  - {service: www, running: 2, nodes: [w1, w2]}
+  - {service: www, running: 2}

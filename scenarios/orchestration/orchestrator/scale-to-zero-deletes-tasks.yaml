@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 2}}
+  www: {image: app:1, deploy: {replicas: 2}}
 timeline:
-  - {at: steady + 1s, scale: web, replicas: 0, name: stop}
-  - {at: stop + 10s, scale: web, replicas: 1, name: resume}
+  - {at: steady + 1s, scale: www, replicas: 0, name: stop}
+  - {at: stop + 10s, scale: www, replicas: 1, name: resume}
 expect:
-  - {service: web, running: 0, within: 5s, after: stop}
-  - {service: web, state: shutdown, tasks: 0, at: stop + 8s}
-  - {service: web, running: 1}
+  - {service: www, running: 0, within: 5s, after: stop}
+  - {service: www, state: shutdown, tasks: 0, at: stop + 8s}
+  - {service: www, running: 1}

@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 2, restart_policy: {delay: 30s}}}
+  www: {image: app:1, deploy: {replicas: 2, restart_policy: {delay: 30s}}}
 timeline:
-  - {at: steady + 1s, scale: web, replicas: 5}
+  - {at: steady + 1s, scale: www, replicas: 5}
 expect:
-  - {service: web, running: 5, within: 8s, after: scale}
-  - {service: web, started: 5}
+  - {service: www, running: 5, within: 8s, after: scale}
+  - {service: www, started: 5}

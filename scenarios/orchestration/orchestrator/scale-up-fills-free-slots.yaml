@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3}, x-sim: {starts_on: [m1, m1, w1]}}
+  www: {image: app:1, deploy: {replicas: 3}, x-sim: {starts_on: [m1, m1, w1]}}
 timeline:
-  - {at: steady + 1s, scale: web, replicas: 2, name: shrink}
-  - {at: shrink + 5s, scale: web, replicas: 4, name: grow}
-  - {at: grow + 8s, kill: [web.1, web.2, web.3, web.4]}
+  - {at: steady + 1s, scale: www, replicas: 2, name: shrink}
+  - {at: shrink + 5s, scale: www, replicas: 4, name: grow}
+  - {at: grow + 8s, kill: [www.1, www.2, www.3, www.4]}
 expect:
-  - {service: web, running: 0, reached_within: 1s, after: kill}
-  - {service: web, running: 4}
+  - {service: www, running: 0, reached_within: 1s, after: kill}
+  - {service: www, running: 4}

@@ -4,10 +4,10 @@ checks: all
 pins: [delay_of]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {restart_policy: {delay: 120s}}}
+  www: {image: app:1, deploy: {restart_policy: {delay: 120s}}}
 timeline:
-  - {at: steady + 1s, kill: web}
+  - {at: steady + 1s, kill: www}
   - {at: kill + 10s, crash: m1, for: 2s, name: first}
   - {at: kill + 50s, crash: m1, for: 2s, name: second}
 expect:
-  - {service: web, running: 1, within: 119s..130s, after: kill}
+  - {service: www, running: 1, within: 119s..130s, after: kill}

@@ -4,13 +4,13 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {restart_policy: {max_attempts: 2}, update_config: {failure_action: continue}}
     x-sim: {run: 2s, exit: 1}
 timeline:
-  - {when: {service: web, state: failed, tasks: 3}, wait: 5s, update: web, image: app:2}
+  - {when: {service: www, state: failed, tasks: 3}, wait: 5s, update: www, image: app:2}
 duration: 6m
 expect:
-  - {service: web, started: 3, until: update}
-  - {service: web, started: 3, from: update}
+  - {service: www, started: 3, until: update}
+  - {service: www, started: 3, from: update}

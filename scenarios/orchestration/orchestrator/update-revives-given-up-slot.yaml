@@ -4,10 +4,10 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {restart_policy: {condition: none}}}
+  www: {image: app:1, deploy: {restart_policy: {condition: none}}}
 timeline:
-  - {at: steady + 1s, kill: web.1}
-  - {at: kill + 5s, update: web, image: app:2}
+  - {at: steady + 1s, kill: www.1}
+  - {at: kill + 5s, update: www, image: app:2}
 expect:
-  - {service: web, running: 0, at: kill + 4s}
-  - {service: web, running: 1}
+  - {service: www, running: 0, at: kill + 4s}
+  - {service: www, running: 1}

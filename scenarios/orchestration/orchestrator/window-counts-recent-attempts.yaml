@@ -4,10 +4,10 @@ checks: all
 pins: [refusal, delay_of]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {restart_policy: {max_attempts: 2, window: 20s, delay: 1s}}}
+  www: {image: app:1, deploy: {restart_policy: {max_attempts: 2, window: 20s, delay: 1s}}}
 timeline:
-  - {at: steady + 1s, kill: web.1, name: early}
-  - {at: early + 30s, kill: web.1, times: 3, every: 7s, name: burst}
+  - {at: steady + 1s, kill: www.1, name: early}
+  - {at: early + 30s, kill: www.1, times: 3, every: 7s, name: burst}
 expect:
-  - {service: web, started: 4}
-  - {service: web, running: 0}
+  - {service: www, started: 4}
+  - {service: www, running: 0}

@@ -4,9 +4,9 @@ checks: all
 pins: [refusal, delay_of]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {restart_policy: {max_attempts: 1, window: 10s, delay: 1s}}}
+  www: {image: app:1, deploy: {restart_policy: {max_attempts: 1, window: 10s, delay: 1s}}}
 timeline:
-  - {at: steady + 1s, kill: web.1, times: 3, every: 14s}
+  - {at: steady + 1s, kill: www.1, times: 3, every: 14s}
 expect:
-  - {service: web, started: 4}
-  - {service: web, running: 1}
+  - {service: www, started: 4}
+  - {service: www, running: 1}

@@ -6,9 +6,9 @@ cluster:
   workers: 2
   nodes: {m1: {labels: {zone: a}}, w1: {labels: {zone: a}}}
 services:
-  web: {image: web, deploy: {replicas: 3, placement: {constraints: [node.labels.zone == a, node.role == worker]}}}
-  typo: {image: web, deploy: {placement: {constraints: [node.zone != b]}}}
+  www: {image: www, deploy: {replicas: 3, placement: {constraints: [node.labels.zone == a, node.role == worker]}}}
+  typo: {image: www, deploy: {placement: {constraints: [node.zone != b]}}}
 expect:
-  - {service: web, running: 3, nodes: w1}
+  - {service: www, running: 3, nodes: w1}
   - {service: typo, pending: 1, error: scheduling constraints not satisfied}
   - {convergence: waived, services: [typo]}

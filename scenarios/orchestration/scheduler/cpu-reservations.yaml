@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {cpus: 2}, w1: {cpus: 4}}}
 services:
-  web: {image: web, deploy: {replicas: 7, resources: {reservations: {cpus: "1"}, limits: {cpus: "2"}}}}
+  www: {image: www, deploy: {replicas: 7, resources: {reservations: {cpus: "1"}, limits: {cpus: "2"}}}}
 expect:
-  - {service: web, running: 2, nodes: m1}
-  - {service: web, running: 4, nodes: w1}
-  - {service: web, pending: 1, error: insufficient resources}
+  - {service: www, running: 2, nodes: m1}
+  - {service: www, running: 4, nodes: w1}
+  - {service: www, pending: 1, error: insufficient resources}
   - {convergence: waived}

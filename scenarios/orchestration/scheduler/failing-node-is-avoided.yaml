@@ -5,13 +5,13 @@ pins: [choose, delay_of, refusal, handle]
 cluster: {managers: 1, workers: 1}
 services:
   load: {image: load, deploy: {replicas: 3, placement: {constraints: [node.hostname == m1]}}}
-  web: {image: web, deploy: {replicas: 0, restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
+  www: {image: www, deploy: {replicas: 0, restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
   other: {image: other}
 timeline:
-  - {at: 5s, scale: web, replicas: 1}
-  - {at: 10s, kill: web, every: 50s, times: 5}
+  - {at: 5s, scale: www, replicas: 1}
+  - {at: 10s, kill: www, every: 50s, times: 5}
   - {at: kill-5 + 10s, create: other}
 expect:
-  - {service: web, running: 1, nodes: w1, at: kill-4 + 10s}
-  - {service: web, running: 1, nodes: m1}
+  - {service: www, running: 1, nodes: w1, at: kill-4 + 10s}
+  - {service: www, running: 1, nodes: m1}
   - {service: other, running: 1, nodes: w1}

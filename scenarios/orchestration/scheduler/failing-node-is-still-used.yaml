@@ -4,9 +4,9 @@ checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 0}
 services:
-  web: {image: web, deploy: {restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
+  www: {image: www, deploy: {restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
 timeline:
-  - {at: 5s, kill: web, every: 70s, times: 6}
+  - {at: 5s, kill: www, every: 70s, times: 6}
 expect:
-  - {service: web, started: 7}
-  - {service: web, running: 1}
+  - {service: www, started: 7}
+  - {service: www, running: 1}

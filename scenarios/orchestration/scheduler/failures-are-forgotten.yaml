@@ -5,12 +5,12 @@ pins: [choose, delay_of, refusal, handle]
 cluster: {managers: 1, workers: 1}
 services:
   load: {image: load, deploy: {replicas: 3, placement: {constraints: [node.hostname == m1]}}}
-  web: {image: web, deploy: {replicas: 0, restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
+  www: {image: www, deploy: {replicas: 0, restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
 timeline:
-  - {at: 5s, scale: web, replicas: 1}
-  - {at: 10s, kill: web, every: 3s, times: 5, name: fail}
-  - {at: fail-5 + 4m, kill: web, name: early}
-  - {at: fail-5 + 6m, kill: web, name: late}
+  - {at: 5s, scale: www, replicas: 1}
+  - {at: 10s, kill: www, every: 3s, times: 5, name: fail}
+  - {at: fail-5 + 4m, kill: www, name: early}
+  - {at: fail-5 + 6m, kill: www, name: late}
 expect:
-  - {service: web, running: 1, nodes: m1, at: early + 10s}
-  - {service: web, running: 1, nodes: w1}
+  - {service: www, running: 1, nodes: m1, at: early + 10s}
+  - {service: www, running: 1, nodes: w1}

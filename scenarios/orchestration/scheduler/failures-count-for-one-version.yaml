@@ -5,11 +5,11 @@ pins: [choose, delay_of, refusal, handle]
 cluster: {managers: 1, workers: 1}
 services:
   load: {image: load, deploy: {replicas: 3, placement: {constraints: [node.hostname == m1]}}}
-  web: {image: "web:1", deploy: {replicas: 0, restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
+  www: {image: "www:1", deploy: {replicas: 0, restart_policy: {delay: 1s}}, x-sim: {pull: 0s, start: 100ms}}
 timeline:
-  - {at: 5s, scale: web, replicas: 1}
-  - {at: 10s, kill: web, every: 3s, times: 5}
-  - {at: 30s, update: web, image: "web:2"}
+  - {at: 5s, scale: www, replicas: 1}
+  - {at: 10s, kill: www, every: 3s, times: 5}
+  - {at: 30s, update: www, image: "www:2"}
 expect:
-  - {service: web, running: 1, nodes: m1, at: 29s}
-  - {service: web, running: 1, nodes: w1}
+  - {service: www, running: 1, nodes: m1, at: 29s}
+  - {service: www, running: 1, nodes: w1}

@@ -4,7 +4,7 @@ checks: all
 cluster: {managers: 1, workers: 1, defaults: {cpus: 2}}
 services:
   big: {image: app, deploy: {resources: {reservations: {cpus: "2"}}, placement: {constraints: [node.hostname == w1]}}}
-  web:
+  www:
     image: app
     ports: [{target: 80, published: 8080, mode: host}]
     deploy: {placement: {constraints: [node.hostname == m1]}}
@@ -15,7 +15,7 @@ services:
 timeline:
   - {at: 5s, create: agent}
   - {at: 10s, remove: big, name: room}
-  - {at: 20s, remove: web, name: port}
+  - {at: 20s, remove: www, name: port}
 expect:
   - {service: agent, pending: 1, error: insufficient resources, from: 6s, until: room}
   - {service: agent, pending: 1, error: host-mode port already in use, from: 6s, until: port}

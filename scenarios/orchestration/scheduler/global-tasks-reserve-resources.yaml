@@ -4,10 +4,10 @@ checks: all
 cluster: {managers: 1, workers: 1, defaults: {cpus: 2}}
 services:
   agent: {image: agent, deploy: {mode: global, resources: {reservations: {cpus: "1"}}}}
-  web: {image: web, deploy: {replicas: 4, resources: {reservations: {cpus: "1"}}}}
+  www: {image: www, deploy: {replicas: 4, resources: {reservations: {cpus: "1"}}}}
 timeline:
-  - {at: 5s, create: web}
+  - {at: 5s, create: www}
   - {at: 15s, remove: agent}
 expect:
-  - {service: web, pending: 2, from: 6s, until: remove}
-  - {service: web, running: 2, per: node}
+  - {service: www, pending: 2, from: 6s, until: remove}
+  - {service: www, running: 2, per: node}

@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1, workers: 0}
 services:
-  web: {image: "web:1", deploy: {placement: {max_replicas_per_node: 1}}, x-sim: {stop: 8s}}
+  www: {image: "www:1", deploy: {placement: {max_replicas_per_node: 1}}, x-sim: {stop: 8s}}
 timeline:
-  - {at: 10s, kill: web}
-  - {at: kill + 1s, when: {service: web, running: 1}, wait: 1s, update: web, image: "web:2"}
+  - {at: 10s, kill: www}
+  - {at: kill + 1s, when: {service: www, running: 1}, wait: 1s, update: www, image: "www:2"}
 expect:
-  - {service: web, pending: 0, at: update + 4s}
-  - {service: web, update: completed}
-  - {service: web, running: 1}
+  - {service: www, pending: 0, at: update + 4s}
+  - {service: www, update: completed}
+  - {service: www, running: 1}

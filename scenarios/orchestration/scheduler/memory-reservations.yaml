@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {memory: 1G}, w1: {memory: 3G}}}
 services:
-  web:
-    image: web
+  www:
+    image: www
     deploy: {replicas: 5, resources: {reservations: {memory: 1G}}}
     x-sim: {memory: 100M}
 expect:
-  - {service: web, running: 1, nodes: m1}
-  - {service: web, running: 3, nodes: w1}
-  - {service: web, pending: 1, error: insufficient resources}
+  - {service: www, running: 1, nodes: m1}
+  - {service: www, running: 3, nodes: w1}
+  - {service: www, pending: 1, error: insufficient resources}
   - {convergence: waived}

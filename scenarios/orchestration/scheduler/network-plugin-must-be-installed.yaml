@@ -4,9 +4,9 @@ checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {plugins: ["network:weave"]}}}
 networks: {net: {driver: weave}}
 services:
-  web: {image: app, networks: [net], deploy: {mode: global}}
+  www: {image: app, networks: [net], deploy: {mode: global}}
 timeline:
   - {at: 10s, drain: w1}
 expect:
-  - {service: web, pending: 1, error: missing plugin, from: 1s, until: drain}
-  - {service: web, running: 1, nodes: m1}
+  - {service: www, pending: 1, error: missing plugin, from: 1s, until: drain}
+  - {service: www, running: 1, nodes: m1}

@@ -4,10 +4,10 @@ checks: all
 pins: [choose, handle]
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}, w2: {availability: pause}}}
 services:
-  web: {image: web, deploy: {replicas: 3}}
+  www: {image: www, deploy: {replicas: 3}}
 timeline:
   - {at: 5s, activate: w2}
   - {at: 10s, crash: leader}
-  - {at: 80s, scale: web, replicas: 6}
+  - {at: 80s, scale: www, replicas: 6}
 expect:
-  - {service: web, running: 3, nodes: workers, per: node}
+  - {service: www, running: 3, nodes: workers, per: node}

@@ -4,10 +4,10 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {placement: {constraints: [node.labels.disk == ssd]}}}
+  www: {image: app:1, deploy: {placement: {constraints: [node.labels.disk == ssd]}}}
 timeline:
-  - {at: 5s, scale: web, replicas: 2}
+  - {at: 5s, scale: www, replicas: 2}
 expect:
-  - {service: web, state: shutdown, tasks: 0, from: scale, until: 30s}
-  - {service: web, pending: 2}
+  - {service: www, state: shutdown, tasks: 0, from: scale, until: 30s}
+  - {service: www, pending: 2}
   - {convergence: waived}

@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 0, defaults: {cpus: 2}}
 services:
-  web: {image: web, deploy: {resources: {reservations: {cpus: "3"}}}}
+  www: {image: www, deploy: {resources: {reservations: {cpus: "3"}}}}
 timeline:
-  - {at: 5s, update: web, deploy: {resources: {reservations: {cpus: "1"}}}}
+  - {at: 5s, update: www, deploy: {resources: {reservations: {cpus: "1"}}}}
 expect:
-  - {service: web, pending: 1, from: 1s, until: update}
-  - {service: web, running: 1, within: 20s, after: update}
-  - {service: web, tasks: 0, state: pending}
+  - {service: www, pending: 1, from: 1s, until: update}
+  - {service: www, running: 1, within: 20s, after: update}
+  - {service: www, tasks: 0, state: pending}

@@ -4,9 +4,9 @@ checks: all
 pins: [choose]
 cluster: {managers: 1, workers: 2, defaults: {labels: {zone: a}}}
 services:
-  web: {image: web, deploy: {replicas: 3, placement: {preferences: [{spread: node.labels.zone}]}}}
+  www: {image: www, deploy: {replicas: 3, placement: {preferences: [{spread: node.labels.zone}]}}}
 timeline:
   - {at: 10s, label: w2, labels: {zone: b}}
-  - {at: 11s, scale: web, replicas: 8}
+  - {at: 11s, scale: www, replicas: 8}
 expect:
-  - {service: web, running: 4, nodes: w2}
+  - {service: www, running: 4, nodes: w2}

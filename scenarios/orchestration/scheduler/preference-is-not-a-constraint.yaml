@@ -9,12 +9,12 @@ cluster:
     w1: {labels: {zone: b}, availability: pause}
     w2: {labels: {zone: c}, cpus: 8}
 services:
-  web:
-    image: web
+  www:
+    image: www
     deploy:
       replicas: 6
       resources: {reservations: {cpus: "1"}}
       placement: {preferences: [{spread: node.labels.zone}]}
 expect:
-  - {service: web, running: 6}
-  - {service: web, running: 5.., nodes: w2}
+  - {service: www, running: 6}
+  - {service: www, running: 5.., nodes: w2}

@@ -10,13 +10,13 @@ cluster:
     w1..w3: {labels: {zone: a}}
     w4: {labels: {zone: b}, engine_labels: {disk: ssd}}
 services:
-  web: {image: web, deploy: {replicas: 6, placement: {preferences: [{spread: node.labels.zone}]}}}
+  www: {image: www, deploy: {replicas: 6, placement: {preferences: [{spread: node.labels.zone}]}}}
   db: {image: db, deploy: {replicas: 6, placement: {preferences: [{spread: engine.labels.disk}]}}}
 timeline:
-  - {at: 10s, scale: web, replicas: 7}
-  - {at: 11s, scale: web, replicas: 9}
+  - {at: 10s, scale: www, replicas: 7}
+  - {at: 11s, scale: www, replicas: 9}
 expect:
-  - {service: web, running: 2, per: zone, at: 9s}
-  - {service: web, running: 3, nodes: [m1, w4], per: node}
-  - {service: web, running: 1, nodes: zone=a, per: node}
+  - {service: www, running: 2, per: zone, at: 9s}
+  - {service: www, running: 3, nodes: [m1, w4], per: node}
+  - {service: www, running: 1, nodes: zone=a, per: node}
   - {service: db, running: 3, nodes: w4}

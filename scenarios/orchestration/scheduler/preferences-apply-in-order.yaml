@@ -10,10 +10,10 @@ cluster:
     w1: {labels: {zone: b, rack: x}}
     w2..w3: {labels: {zone: b, rack: z}}
 services:
-  web:
-    image: web
+  www:
+    image: www
     deploy: {replicas: 8, placement: {preferences: [{spread: node.labels.zone}, {spread: node.labels.rack}]}}
 expect:
-  - {service: web, running: 4, per: zone}
-  - {service: web, running: 2, nodes: w1}
-  - {service: web, running: 1, nodes: [w2, w3], per: node}
+  - {service: www, running: 4, per: zone}
+  - {service: www, running: 2, nodes: w1}
+  - {service: www, running: 1, nodes: [w2, w3], per: node}

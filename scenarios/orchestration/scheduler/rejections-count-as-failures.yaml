@@ -4,10 +4,10 @@ checks: all
 pins: [choose, delay_of, refusal]
 cluster: {managers: 1, workers: 1}
 services:
-  web:
-    image: web
-    volumes: ["/srv/web:/data"]
+  www:
+    image: www
+    volumes: ["/srv/www:/data"]
     deploy: {replicas: 2, restart_policy: {delay: 1s}}
-    x-sim: {pull: 0s, missing: {w1: [/srv/web]}}
+    x-sim: {pull: 0s, missing: {w1: [/srv/www]}}
 expect:
-  - {service: web, running: 2, nodes: m1, within: 1m, after: 0s}
+  - {service: www, running: 2, nodes: m1, within: 1m, after: 0s}

@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: web, deploy: {replicas: 2}}
+  www: {image: www, deploy: {replicas: 2}}
 timeline:
   - {at: 10s, remove_node: w1, force: true}
-  - {at: 12s, scale: web, replicas: 4}
+  - {at: 12s, scale: www, replicas: 4}
 expect:
-  - {service: web, running: 4, nodes: m1}
+  - {service: www, running: 4, nodes: m1}

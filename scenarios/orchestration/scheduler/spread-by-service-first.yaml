@@ -5,9 +5,9 @@ checks: all
 pins: [choose]
 cluster: {managers: 1, workers: 1}
 services:
-  other: {image: other, deploy: {replicas: 5, placement: {constraints: [node.hostname == w1]}}}
-  together: {image: web, deploy: {replicas: 2}}
-  singly: {image: web}
+  other: {image: other, deploy: {replicas: 2, placement: {constraints: [node.hostname == w1]}}}
+  together: {image: www, deploy: {replicas: 2}}
+  singly: {image: www}
 timeline:
   - {at: 5s, create: together}
   - {at: 6s, create: singly}

@@ -4,11 +4,11 @@ checks: all
 pins: [choose]
 cluster: {managers: 1, workers: 2}
 services:
-  web: {image: web, deploy: {replicas: 6}}
+  www: {image: www, deploy: {replicas: 6}}
 timeline:
-  - {at: 10s, scale: web, replicas: 7, name: more}
-  - {at: 11s, scale: web, replicas: 8}
-  - {at: 12s, scale: web, replicas: 9}
+  - {at: 10s, scale: www, replicas: 7, name: more}
+  - {at: 11s, scale: www, replicas: 8}
+  - {at: 12s, scale: www, replicas: 9}
 expect:
-  - {service: web, running: 2, per: node, at: 9s}
-  - {service: web, running: 3, per: node}
+  - {service: www, running: 2, per: node, at: 9s}
+  - {service: www, running: 3, per: node}

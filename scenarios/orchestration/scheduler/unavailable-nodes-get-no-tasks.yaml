@@ -3,8 +3,8 @@
 checks: all
 cluster: {managers: 1, workers: 3, nodes: {m1: {availability: drain}}}
 services:
-  old: {image: web, deploy: {replicas: 1, placement: {constraints: [node.hostname == w2]}}}
-  new: {image: web, deploy: {replicas: 4}}
+  old: {image: www, deploy: {replicas: 1, placement: {constraints: [node.hostname == w2]}}}
+  new: {image: www, deploy: {replicas: 4}}
 timeline:
   - {at: 5s, pause: w1}
   - {at: 6s, crash: w2}

@@ -4,6 +4,6 @@ checks: all
 pins: [choose]
 cluster: {managers: 1, workers: 2, nodes: {m1: {labels: {zone: a}}, w1..w2: {labels: {zone: b}}}}
 services:
-  web: {image: web, deploy: {replicas: 6, placement: {preferences: [{spread: host.labels.zone}]}}}
+  www: {image: www, deploy: {replicas: 6, placement: {preferences: [{spread: host.labels.zone}]}}}
 expect:
-  - {service: web, running: 2, per: node}
+  - {service: www, running: 2, per: node}

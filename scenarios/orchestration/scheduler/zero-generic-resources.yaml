@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {generic_resources: [gpu=0]}, w1: {generic_resources: [gpu=2]}}}
 services:
-  web:
+  www:
     image: app
     deploy:
       replicas: 2
       resources: {reservations: {generic_resources: [{discrete_resource_spec: {kind: gpu, value: 1}}]}}
 expect:
-  - {service: web, running: 2, nodes: w1}
+  - {service: www, running: 2, nodes: w1}

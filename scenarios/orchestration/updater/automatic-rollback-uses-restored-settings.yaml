@@ -3,7 +3,7 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy:
       replicas: 3
@@ -11,10 +11,10 @@ services:
       rollback_config: {parallelism: 1, delay: 20s}
     x-sim: {pull: 0s, start: 1s, stop: 1s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, deploy: {rollback_config: {parallelism: 0, delay: 0s}}}
-  - {at: update + 10s, kill: web.1}
+  - {at: steady + 1s, update: www, image: app:2, deploy: {rollback_config: {parallelism: 0, delay: 0s}}}
+  - {at: update + 10s, kill: www.1}
 expect:
-  - {service: web, running: 1.., from: kill}
-  - {service: web, update: rollback_started, from: kill + 2s, until: kill + 35s}
-  - {service: web, running: 3}
-  - {service: web, update: rollback_completed}
+  - {service: www, running: 1.., from: kill}
+  - {service: www, update: rollback_started, from: kill + 2s, until: kill + 35s}
+  - {service: www, running: 3}
+  - {service: www, update: rollback_completed}

@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, deploy: {placement: {constraints: [node.role == manager]}}}
+  - {at: steady + 1s, update: www, image: app:2, deploy: {placement: {constraints: [node.role == manager]}}}
 expect:
-  - {service: web, started: 2}
-  - {service: web, update: completed}
+  - {service: www, started: 2}
+  - {service: www, update: completed}

@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1}
+  www: {image: app:1}
 timeline:
-  - {at: steady + 1s, update: web, image: app:1, with_registry_auth: true}
+  - {at: steady + 1s, update: www, image: app:1, with_registry_auth: true}
 expect:
-  - {service: web, started: 1}
-  - {service: web, running: 1, from: steady, until: update + 10s}
+  - {service: www, started: 1}
+  - {service: www, running: 1, from: steady, until: update + 10s}

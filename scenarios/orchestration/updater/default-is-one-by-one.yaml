@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3}, x-sim: {start: 1s, stop: 3s}}
+  www: {image: app:1, deploy: {replicas: 3}, x-sim: {start: 1s, stop: 3s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
 expect:
-  - {service: web, running: 2..3, from: steady}
-  - {service: web, update: none, until: update}
-  - {service: web, update: updating, at: update + 2s}
-  - {service: web, started: 6}
-  - {service: web, update: completed}
+  - {service: www, running: 2..3, from: steady}
+  - {service: www, update: none, until: update}
+  - {service: www, update: updating, at: update + 2s}
+  - {service: www, started: 6}
+  - {service: www, update: completed}

@@ -3,14 +3,14 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 6, update_config: {parallelism: 2, delay: 20s}}
     x-sim: {pull: 0s, start: 8s, stop: 1s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
 expect:
-  - {service: web, started: 2, from: update, until: update + 15s}
-  - {service: web, running: 6, from: update + 15s, until: update + 27s}
-  - {service: web, started: ..4, from: update, until: update + 62s}
-  - {service: web, started: 12}
+  - {service: www, started: 2, from: update, until: update + 15s}
+  - {service: www, running: 6, from: update + 15s, until: update + 27s}
+  - {service: www, started: ..4, from: update, until: update + 62s}
+  - {service: www, started: 12}

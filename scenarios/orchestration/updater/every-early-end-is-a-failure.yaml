@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {restart_policy: {condition: none}}}
+  www: {image: app:1, deploy: {restart_policy: {condition: none}}}
   api: {image: app:1, deploy: {update_config: {monitor: 20s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, x-sim: {fail: pull}, name: first}
+  - {at: steady + 1s, update: www, image: app:2, x-sim: {fail: pull}, name: first}
   - {at: first, update: api, image: app:3}
   - {at: first + 8s, exit: api.1}
 expect:
-  - {service: web, update: paused}
+  - {service: www, update: paused}
   - {service: api, update: paused}

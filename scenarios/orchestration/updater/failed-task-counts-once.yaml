@@ -3,13 +3,13 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 2, update_config: {max_failure_ratio: 0.5, parallelism: 0, monitor: 3m}}
     x-sim: {pull: 0s, start: 1s, stop: 1s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 8s, kill: web.1, times: 2, every: 70s}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 8s, kill: www.1, times: 2, every: 70s}
 expect:
-  - {service: web, started: 6}
-  - {service: web, update: completed}
+  - {service: www, started: 6}
+  - {service: www, update: completed}

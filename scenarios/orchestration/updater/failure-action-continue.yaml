@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 3, update_config: {failure_action: continue}, restart_policy: {condition: none}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, x-sim: {fail: start}}
+  - {at: steady + 1s, update: www, image: app:2, x-sim: {fail: start}}
 expect:
-  - {service: web, running: 0}
-  - {service: web, update: completed}
-  - {service: web, image: app:2}
+  - {service: www, running: 0}
+  - {service: www, update: completed}
+  - {service: www, image: app:2}

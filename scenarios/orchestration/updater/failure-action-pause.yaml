@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 2s}, restart_policy: {condition: none}}}
+  www: {image: app:1, deploy: {replicas: 3, update_config: {delay: 2s}, restart_policy: {condition: none}}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, x-sim: {fail: start}}
+  - {at: steady + 1s, update: www, image: app:2, x-sim: {fail: start}}
 expect:
-  - {service: web, running: 2.., from: steady}
-  - {service: web, update: paused, from: update + 10s, until: update + 40s}
-  - {service: web, image: app:2}
+  - {service: www, running: 2.., from: steady}
+  - {service: www, update: paused, from: update + 10s, until: update + 40s}
+  - {service: www, image: app:2}
   - {convergence: waived}

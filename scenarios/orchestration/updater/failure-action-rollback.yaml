@@ -4,12 +4,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3, update_config: {failure_action: rollback, delay: 2s}}}
+  www: {image: app:1, deploy: {replicas: 3, update_config: {failure_action: rollback, delay: 2s}}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, x-sim: {fail: start}}
+  - {at: steady + 1s, update: www, image: app:2, x-sim: {fail: start}}
 expect:
-  - {service: web, running: 2.., from: steady}
-  - {service: web, update: rollback_completed}
-  - {service: web, image: app:1}
-  - {service: web, started: 4}
-  - {service: web, running: 3}
+  - {service: www, running: 2.., from: steady}
+  - {service: www, update: rollback_completed}
+  - {service: www, image: app:1}
+  - {service: www, started: 4}
+  - {service: www, running: 3}

@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 2, update_config: {parallelism: 0}}}
+  www: {image: app:1, deploy: {replicas: 2, update_config: {parallelism: 0}}}
 timeline:
-  - {at: steady + 1s, update: web, force: true, times: 2, every: 20s}
+  - {at: steady + 1s, update: www, force: true, times: 2, every: 20s}
 expect:
-  - {service: web, started: 6}
-  - {service: web, update: completed}
+  - {service: www, started: 6}
+  - {service: www, update: completed}

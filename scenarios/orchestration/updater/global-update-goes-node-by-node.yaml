@@ -4,15 +4,15 @@
 checks: all
 cluster: {managers: 1, workers: 2}
 services:
-  web:
+  www:
     image: app:1
     deploy: {mode: global, update_config: {parallelism: 2, delay: 20s}}
     x-sim: {pull: 0s, start: 1s, stop: 1s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
 expect:
-  - {service: web, started: 2, from: update, until: update + 20s}
-  - {service: web, running: ..1, per: node, from: steady}
-  - {service: web, running: 1, per: node}
-  - {service: web, started: 6}
-  - {service: web, update: completed}
+  - {service: www, started: 2, from: update, until: update + 20s}
+  - {service: www, running: ..1, per: node, from: steady}
+  - {service: www, running: 1, per: node}
+  - {service: www, started: 6}
+  - {service: www, update: completed}

@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1, workers: 2}
 services:
-  web: {image: app:1, deploy: {mode: global, update_config: {failure_action: rollback, delay: 2s}}}
+  www: {image: app:1, deploy: {mode: global, update_config: {failure_action: rollback, delay: 2s}}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, x-sim: {fail: start}}
+  - {at: steady + 1s, update: www, image: app:2, x-sim: {fail: start}}
 expect:
-  - {service: web, running: 2.., from: steady}
-  - {service: web, running: 1, per: node}
-  - {service: web, image: app:1}
-  - {service: web, update: rollback_completed}
+  - {service: www, running: 2.., from: steady}
+  - {service: www, running: 1, per: node}
+  - {service: www, image: app:1}
+  - {service: www, update: rollback_completed}

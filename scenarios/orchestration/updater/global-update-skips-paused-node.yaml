@@ -4,12 +4,12 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, deploy: {mode: global}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {mode: global}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
   - {at: steady, pause: w1}
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
   - {at: update + 20s, activate: w1}
 expect:
-  - {service: web, running: 1, nodes: w1, from: steady, until: activate}
-  - {service: web, started: 1, from: update, until: activate}
-  - {service: web, started: 4}
+  - {service: www, running: 1, nodes: w1, from: steady, until: activate}
+  - {service: www, started: 1, from: update, until: activate}
+  - {service: www, started: 4}

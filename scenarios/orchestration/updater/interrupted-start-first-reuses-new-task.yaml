@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {update_config: {order: start-first}}, x-sim: {pull: 0s, start: 10s, stop: 1s}}
+  www: {image: app:1, deploy: {update_config: {order: start-first}}, x-sim: {pull: 0s, start: 10s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, name: first}
-  - {at: first + 4s, update: web, deploy: {labels: {tier: front}}}
+  - {at: steady + 1s, update: www, image: app:2, name: first}
+  - {at: first + 4s, update: www, deploy: {labels: {tier: front}}}
 expect:
-  - {service: web, started: 2}
-  - {service: web, state: shutdown, tasks: 1}
-  - {service: web, running: 1}
-  - {service: web, update: completed}
+  - {service: www, started: 2}
+  - {service: www, state: shutdown, tasks: 1}
+  - {service: www, running: 1}
+  - {service: www, update: completed}

@@ -5,12 +5,12 @@ checks: all
 pins: [delay_after]
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {update_config: {delay: 20s, monitor: 5s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {update_config: {delay: 20s, monitor: 5s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
   api: {image: app:1, deploy: {update_config: {delay: 20s, monitor: 5s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, name: good}
+  - {at: steady + 1s, update: www, image: app:2, name: good}
   - {at: good, update: api, image: app:3}
   - {at: good + 12s, kill: api.1}
 expect:
-  - {service: web, update: completed, within: 38s..50s, after: good}
+  - {service: www, update: completed, within: 38s..50s, after: good}
   - {service: api, update: paused}

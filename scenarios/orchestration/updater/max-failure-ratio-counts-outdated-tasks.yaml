@@ -3,7 +3,7 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy:
       replicas: 4
@@ -11,8 +11,8 @@ services:
       placement: {max_replicas_per_node: 2}
 timeline:
   - {at: steady, fail_tasks: w1, for: 15s}
-  - {at: steady + 1s, update: web, deploy: {placement: {constraints: [node.role == worker], max_replicas_per_node: 4}}}
+  - {at: steady + 1s, update: www, deploy: {placement: {constraints: [node.role == worker], max_replicas_per_node: 4}}}
 expect:
-  - {service: web, update: paused}
-  - {service: web, running: 1, nodes: m1}
+  - {service: www, update: paused}
+  - {service: www, running: 1, nodes: m1}
   - {convergence: waived}

@@ -4,12 +4,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 5, update_config: {max_failure_ratio: 0.4, delay: 2s}, restart_policy: {condition: none}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, x-sim: {fail: start}}
+  - {at: steady + 1s, update: www, image: app:2, x-sim: {fail: start}}
 expect:
-  - {service: web, update: paused}
-  - {service: web, running: 2}
+  - {service: www, update: paused}
+  - {service: www, running: 2}
   - {convergence: waived}

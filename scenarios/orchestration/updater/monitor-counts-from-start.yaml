@@ -3,13 +3,13 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 2, update_config: {monitor: 15s, delay: 30s}}
     x-sim: {pull: 0s, start: 20s, stop: 1s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 32s, kill: web}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 32s, kill: www}
 expect:
-  - {service: web, update: updating, at: update + 31s}
-  - {service: web, update: paused, within: 2s, after: kill}
+  - {service: www, update: updating, at: update + 31s}
+  - {service: www, update: paused, within: 2s, after: kill}

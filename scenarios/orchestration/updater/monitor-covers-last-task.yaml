@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {update_config: {monitor: 20s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {update_config: {monitor: 20s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 17s, kill: web.1}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 17s, kill: www.1}
 expect:
-  - {service: web, update: paused, within: 2s, after: kill}
-  - {service: web, update: paused, at: update + 40s}
+  - {service: www, update: paused, within: 2s, after: kill}
+  - {service: www, update: paused, at: update + 40s}

@@ -3,14 +3,14 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 2, update_config: {monitor: 10s, delay: 30s}}
     x-sim: {pull: 0s, start: 1s, stop: 1s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 18s, kill: web}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 18s, kill: www}
 expect:
-  - {service: web, update: updating, at: kill + 2s}
-  - {service: web, update: completed}
-  - {service: web, running: 2}
+  - {service: www, update: updating, at: kill + 2s}
+  - {service: www, update: completed}
+  - {service: www, running: 2}

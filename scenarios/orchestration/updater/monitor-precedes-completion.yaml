@@ -3,8 +3,8 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {update_config: {monitor: 20s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {update_config: {monitor: 20s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
 expect:
-  - {service: web, update: completed, within: 20s..28s, after: update}
+  - {service: www, update: completed, within: 20s..28s, after: update}

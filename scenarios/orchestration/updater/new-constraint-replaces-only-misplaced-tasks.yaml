@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 2, placement: {max_replicas_per_node: 1}}}
+  www: {image: app:1, deploy: {replicas: 2, placement: {max_replicas_per_node: 1}}}
 timeline:
-  - {at: steady + 1s, update: web, deploy: {placement: {constraints: [node.role == worker], max_replicas_per_node: 2}}}
+  - {at: steady + 1s, update: www, deploy: {placement: {constraints: [node.role == worker], max_replicas_per_node: 2}}}
 expect:
-  - {service: web, running: 1.., nodes: w1, from: steady}
-  - {service: web, running: 2, nodes: w1}
-  - {service: web, started: 3}
+  - {service: www, running: 1.., nodes: w1, from: steady}
+  - {service: www, running: 2, nodes: w1}
+  - {service: www, started: 3}

@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {update_config: {monitor: 30s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {update_config: {monitor: 30s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
   - {at: update + 8s, crash: m1, for: 2s}
 expect:
-  - {service: web, update: updating, at: update + 7s}
-  - {service: web, started: 2}
-  - {service: web, update: completed}
+  - {service: www, update: updating, at: update + 7s}
+  - {service: www, started: 2}
+  - {service: www, update: completed}

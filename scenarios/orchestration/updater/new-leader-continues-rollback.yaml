@@ -4,15 +4,15 @@ checks: all
 pins: [handle]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 3, update_config: {parallelism: 0}, rollback_config: {delay: 15s}}
     x-sim: {pull: 0s, start: 1s, stop: 1s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 15s, rollback: web}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 15s, rollback: www}
   - {at: rollback + 8s, crash: m1, for: 2s}
 expect:
-  - {service: web, running: 2.., from: rollback}
-  - {service: web, started: 9}
-  - {service: web, update: rollback_completed}
+  - {service: www, running: 2.., from: rollback}
+  - {service: www, started: 9}
+  - {service: www, update: rollback_completed}

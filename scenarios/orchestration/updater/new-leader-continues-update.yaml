@@ -4,11 +4,11 @@ checks: all
 pins: [handle]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 15s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {replicas: 3, update_config: {delay: 15s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
   - {at: update + 8s, crash: m1, for: 2s}
 expect:
-  - {service: web, running: 2.., from: steady}
-  - {service: web, started: 6}
-  - {service: web, update: completed}
+  - {service: www, running: 2.., from: steady}
+  - {service: www, started: 6}
+  - {service: www, update: completed}

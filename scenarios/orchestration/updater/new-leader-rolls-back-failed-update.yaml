@@ -3,14 +3,14 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 3, update_config: {failure_action: rollback, delay: 60s, monitor: 50s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
   - {at: update + 10s, crash: m1, for: 2s}
-  - {at: crash + 1s, when: {event: ContainerStarted}, wait: 3s, kill: web}
+  - {at: crash + 1s, when: {event: ContainerStarted}, wait: 3s, kill: www}
 expect:
-  - {service: web, update: rollback_completed}
-  - {service: web, image: app:1}
-  - {service: web, running: 3}
+  - {service: www, update: rollback_completed}
+  - {service: www, image: app:1}
+  - {service: www, running: 3}

@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 30s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {replicas: 3, update_config: {delay: 30s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, name: first}
-  - {at: first + 10s, update: web, image: app:3, name: second}
+  - {at: steady + 1s, update: www, image: app:2, name: first}
+  - {at: first + 10s, update: www, image: app:3, name: second}
 expect:
-  - {service: web, started: 1, from: second, until: second + 8s}
-  - {service: web, started: 1, from: second, until: second + 30s}
-  - {service: web, started: 7}
-  - {service: web, update: completed}
+  - {service: www, started: 1, from: second, until: second + 8s}
+  - {service: www, started: 1, from: second, until: second + 30s}
+  - {service: www, started: 7}
+  - {service: www, update: completed}

@@ -3,15 +3,15 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {replicas: 2, update_config: {delay: 20s, monitor: 1m}}
     x-sim: {pull: 0s, start: 10s, stop: 1s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, name: first}
-  - {at: first + 15s, update: web, deploy: {labels: {tier: front}}, name: second}
-  - {at: second + 5s, kill: web}
+  - {at: steady + 1s, update: www, image: app:2, name: first}
+  - {at: first + 15s, update: www, deploy: {labels: {tier: front}}, name: second}
+  - {at: second + 5s, kill: www}
 expect:
-  - {service: web, update: updating, at: kill + 2s}
-  - {service: web, update: completed}
-  - {service: web, running: 2}
+  - {service: www, update: updating, at: kill + 2s}
+  - {service: www, update: completed}
+  - {service: www, running: 2}

@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 2}}
+  www: {image: app:1, deploy: {replicas: 2}}
 timeline:
-  - {at: 10s, update: web, deploy: {resources: {reservations: {memory: 64G}}}}
-  - {at: 20s, update: web, deploy: {resources: {reservations: {memory: 1G}}}, name: second}
+  - {at: 10s, update: www, deploy: {resources: {reservations: {memory: 64G}}}}
+  - {at: 20s, update: www, deploy: {resources: {reservations: {memory: 1G}}}, name: second}
 expect:
-  - {service: web, pending: 1, at: 19s}
-  - {service: web, started: 4}
-  - {service: web, running: 2}
-  - {service: web, update: completed}
+  - {service: www, pending: 1, at: 19s}
+  - {service: www, started: 4}
+  - {service: www, running: 2}
+  - {service: www, update: completed}

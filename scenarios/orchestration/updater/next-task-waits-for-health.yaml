@@ -3,14 +3,14 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     healthcheck: {test: [CMD, check], interval: 1s, start_period: 30s, start_interval: 1s}
     deploy: {replicas: 2}
     x-sim: {pull: 0s, start: 1s, stop: 1s, health: 15s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
 expect:
-  - {service: web, started: 1, from: update, until: update + 15s}
-  - {service: web, state: running, tasks: 1.., from: steady}
-  - {service: web, update: completed}
+  - {service: www, started: 1, from: update, until: update + 15s}
+  - {service: www, state: running, tasks: 1.., from: steady}
+  - {service: www, update: completed}

@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3}, x-sim: {pull: 0s, start: 10s, stop: 1s}}
+  www: {image: app:1, deploy: {replicas: 3}, x-sim: {pull: 0s, start: 10s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 5s, kill: web}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 5s, kill: www}
 expect:
-  - {service: web, update: updating, at: kill + 2s}
-  - {service: web, update: completed}
-  - {service: web, running: 3}
+  - {service: www, update: updating, at: kill + 2s}
+  - {service: www, update: completed}
+  - {service: www, running: 3}

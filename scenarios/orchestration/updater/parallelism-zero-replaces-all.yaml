@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 4, update_config: {parallelism: 0}}, x-sim: {start: 4s, stop: 1s}}
+  www: {image: app:1, deploy: {replicas: 4, update_config: {parallelism: 0}}, x-sim: {start: 4s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
 expect:
-  - {service: web, running: 0, at: update + 4s}
-  - {service: web, started: 8}
-  - {service: web, update: completed}
+  - {service: www, running: 0, at: update + 4s}
+  - {service: www, started: 8}
+  - {service: www, update: completed}

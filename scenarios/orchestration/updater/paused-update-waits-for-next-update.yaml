@@ -4,13 +4,13 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 2s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {replicas: 3, update_config: {delay: 2s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
   - {at: steady + 1s, fail_tasks: w1, for: 6s}
-  - {at: steady + 2s, update: web, image: app:2, name: first}
-  - {at: first + 100s, update: web, deploy: {labels: {try: again}}, name: second}
+  - {at: steady + 2s, update: www, image: app:2, name: first}
+  - {at: first + 100s, update: www, deploy: {labels: {try: again}}, name: second}
 expect:
-  - {service: web, update: paused, from: first + 6s, until: second}
-  - {service: web, started: ..1, from: first, until: second}
-  - {service: web, started: 6}
-  - {service: web, update: completed}
+  - {service: www, update: paused, from: first + 6s, until: second}
+  - {service: www, started: ..1, from: first, until: second}
+  - {service: www, started: 6}
+  - {service: www, update: completed}

@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3}}
+  www: {image: app:1, deploy: {replicas: 3}}
 timeline:
-  - {at: steady + 1s, update: web, deploy: {placement: {constraints: [node.labels.disk == ssd]}}, image: app:2}
+  - {at: steady + 1s, update: www, deploy: {placement: {constraints: [node.labels.disk == ssd]}}, image: app:2}
   - {at: update + 5m, label: m1, labels: {disk: ssd}}
 expect:
-  - {service: web, running: 2, from: update + 5s, until: label}
-  - {service: web, update: updating, from: update + 5s, until: label}
-  - {service: web, started: 6}
-  - {service: web, update: completed}
+  - {service: www, running: 2, from: update + 5s, until: label}
+  - {service: www, update: updating, from: update + 5s, until: label}
+  - {service: www, started: 6}
+  - {service: www, update: completed}

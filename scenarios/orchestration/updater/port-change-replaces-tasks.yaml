@@ -3,9 +3,9 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, ports: ["80:80"]}
+  www: {image: app:1, ports: ["80:80"]}
 timeline:
-  - {at: steady + 1s, update: web, ports: ["81:81"]}
+  - {at: steady + 1s, update: www, ports: ["81:81"]}
 expect:
-  - {service: web, started: 2}
-  - {service: web, update: completed}
+  - {service: www, started: 2}
+  - {service: www, update: completed}

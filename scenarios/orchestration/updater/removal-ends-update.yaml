@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 10s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {replicas: 3, update_config: {delay: 10s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 6s, remove: web}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 6s, remove: www}
 expect:
-  - {service: web, started: 0, from: remove, until: remove + 30s}
-  - {service: web, running: 0}
+  - {service: www, started: 0, from: remove, until: remove + 30s}
+  - {service: www, running: 0}

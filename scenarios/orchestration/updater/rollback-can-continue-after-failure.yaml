@@ -4,7 +4,7 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy:
       replicas: 2
@@ -12,10 +12,10 @@ services:
       rollback_config: {failure_action: continue}
       restart_policy: {condition: none}
 timeline:
-  - {at: 10s, update: web, image: app:2, x-sim: {fail: start}}
-  - {at: 25s, update: web, image: app:3, x-sim: {fail: none}}
-  - {at: 40s, rollback: web}
+  - {at: 10s, update: www, image: app:2, x-sim: {fail: start}}
+  - {at: 25s, update: www, image: app:3, x-sim: {fail: none}}
+  - {at: 40s, rollback: www}
 expect:
-  - {service: web, running: 2, at: 39s}
-  - {service: web, update: rollback_completed}
-  - {service: web, running: 0}
+  - {service: www, running: 2, at: 39s}
+  - {service: www, update: rollback_completed}
+  - {service: www, running: 0}

@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3, update_config: {parallelism: 0}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {replicas: 3, update_config: {parallelism: 0}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 15s, rollback: web}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 15s, rollback: www}
 expect:
-  - {service: web, running: 2..3, from: rollback}
-  - {service: web, started: 9}
+  - {service: www, running: 2..3, from: rollback}
+  - {service: www, started: 9}

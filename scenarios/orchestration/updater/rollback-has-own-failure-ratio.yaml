@@ -3,7 +3,7 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy:
       replicas: 4
@@ -11,10 +11,10 @@ services:
       rollback_config: {max_failure_ratio: 0.25, delay: 2s}
       restart_policy: {condition: none}
 timeline:
-  - {at: 10s, update: web, image: app:2, x-sim: {fail: start}}
-  - {at: 25s, update: web, image: app:3, x-sim: {fail: none}}
-  - {at: 40s, rollback: web}
+  - {at: 10s, update: www, image: app:2, x-sim: {fail: start}}
+  - {at: 25s, update: www, image: app:3, x-sim: {fail: none}}
+  - {at: 40s, rollback: www}
 expect:
-  - {service: web, update: rollback_paused}
-  - {service: web, running: 2}
+  - {service: www, update: rollback_paused}
+  - {service: www, running: 2}
   - {convergence: waived}

@@ -3,14 +3,14 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     deploy: {update_config: {order: stop-first, monitor: 2s}, rollback_config: {order: start-first, monitor: 20s}}
     x-sim: {pull: 0s, start: 1s, stop: 1s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 10s, rollback: web}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 10s, rollback: www}
 expect:
-  - {service: web, running: ..1, until: rollback}
-  - {service: web, running: 1.., from: rollback}
-  - {service: web, update: rollback_completed, within: 19s..28s, after: rollback}
+  - {service: www, running: ..1, until: rollback}
+  - {service: www, running: 1.., from: rollback}
+  - {service: www, update: rollback_completed, within: 19s..28s, after: rollback}

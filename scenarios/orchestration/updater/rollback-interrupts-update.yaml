@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 1m}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {replicas: 3, update_config: {delay: 1m}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 10s, rollback: web}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 10s, rollback: www}
 expect:
-  - {service: web, started: 1, from: rollback, until: rollback + 10s}
-  - {service: web, started: 5}
-  - {service: web, update: rollback_completed}
+  - {service: www, started: 1, from: rollback, until: rollback + 10s}
+  - {service: www, started: 5}
+  - {service: www, update: rollback_completed}

@@ -3,11 +3,11 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 3, update_config: {delay: 15s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, deploy: {replicas: 3, update_config: {delay: 15s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
-  - {at: update + 8s, scale: web, replicas: 4}
+  - {at: steady + 1s, update: www, image: app:2}
+  - {at: update + 8s, scale: www, replicas: 4}
 expect:
-  - {service: web, started: 7}
-  - {service: web, running: 4}
-  - {service: web, update: completed}
+  - {service: www, started: 7}
+  - {service: www, running: 4}
+  - {service: www, update: completed}

@@ -3,13 +3,13 @@
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
-  web: {image: app:1, deploy: {replicas: 4, update_config: {delay: 60s}}}
+  www: {image: app:1, deploy: {replicas: 4, update_config: {delay: 60s}}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
   - {at: update + 10s, crash: m1, for: 2s, name: first}
   - {at: update + 50s, crash: m1, for: 2s, name: second}
 expect:
-  - {service: web, update: updating, at: second}
-  - {service: web, update: completed}
-  - {service: web, started: 8}
-  - {service: web, running: 4}
+  - {service: www, update: updating, at: second}
+  - {service: www, update: completed}
+  - {service: www, started: 8}
+  - {service: www, running: 4}

@@ -3,12 +3,12 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {replicas: 2}}
+  www: {image: app:1, deploy: {replicas: 2}}
 timeline:
-  - {at: 10s, update: web, deploy: {labels: {tier: front}}}
-  - {at: 15s, update: web, deploy: {update_config: {parallelism: 2}, rollback_config: {parallelism: 2}}}
-  - {at: 20s, scale: web, replicas: 3}
+  - {at: 10s, update: www, deploy: {labels: {tier: front}}}
+  - {at: 15s, update: www, deploy: {update_config: {parallelism: 2}, rollback_config: {parallelism: 2}}}
+  - {at: 20s, scale: www, replicas: 3}
 expect:
-  - {service: web, started: 3}
-  - {service: web, running: 2.., from: steady}
-  - {service: web, update: none, from: steady}
+  - {service: www, started: 3}
+  - {service: www, running: 2.., from: steady}
+  - {service: www, update: none, from: steady}

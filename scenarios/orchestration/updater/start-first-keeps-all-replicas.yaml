@@ -3,16 +3,16 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     healthcheck: {test: [CMD, check], interval: 1s, start_period: 20s, start_interval: 1s}
     deploy: {replicas: 2, update_config: {order: start-first}}
     x-sim: {pull: 0s, start: 1s, stop: 1s, health: 10s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
 expect:
-  - {service: web, running: 3, at: update + 8s}
-  - {service: web, state: running, tasks: 2.., from: steady}
-  - {service: web, started: 4}
-  - {service: web, running: 2}
-  - {service: web, update: completed}
+  - {service: www, running: 3, at: update + 8s}
+  - {service: www, state: running, tasks: 2.., from: steady}
+  - {service: www, started: 4}
+  - {service: www, running: 2}
+  - {service: www, update: completed}

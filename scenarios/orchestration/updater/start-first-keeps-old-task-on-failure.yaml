@@ -3,10 +3,10 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, deploy: {update_config: {order: start-first}, restart_policy: {condition: none}}}
+  www: {image: app:1, deploy: {update_config: {order: start-first}, restart_policy: {condition: none}}}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2, x-sim: {fail: start}}
+  - {at: steady + 1s, update: www, image: app:2, x-sim: {fail: start}}
 expect:
-  - {service: web, running: 1, from: steady}
-  - {service: web, update: paused}
+  - {service: www, running: 1, from: steady}
+  - {service: www, update: paused}
   - {convergence: waived}

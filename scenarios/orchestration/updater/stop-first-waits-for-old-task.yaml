@@ -3,14 +3,14 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web:
+  www:
     image: app:1
     stop_grace_period: 30s
     deploy: {update_config: {order: stop-first}}
     x-sim: {pull: 0s, start: 1s, stop: 20s}
 timeline:
-  - {at: steady + 1s, update: web, image: app:2}
+  - {at: steady + 1s, update: www, image: app:2}
 expect:
-  - {service: web, running: ..1, from: steady}
-  - {service: web, started: 0, from: update, until: update + 18s}
-  - {service: web, started: 1, from: update, until: update + 30s}
+  - {service: www, running: ..1, from: steady}
+  - {service: www, started: 0, from: update, until: update + 18s}
+  - {service: www, started: 1, from: update, until: update + 30s}

@@ -4,15 +4,15 @@
 checks: all
 cluster: {managers: 1}
 services:
-  web: {image: app:1, x-sim: {pull: 0s, start: 1s, stop: 1s}}
+  www: {image: app:1, x-sim: {pull: 0s, start: 1s, stop: 1s}}
 networks:
   back: {}
 timeline:
-  - {at: 10s, update: web, environment: {MODE: fast}}
-  - {at: 20s, update: web, labels: {tier: front}}
-  - {at: 30s, update: web, deploy: {resources: {limits: {memory: 1G}}}}
-  - {at: 40s, update: web, deploy: {restart_policy: {delay: 1s}}}
-  - {at: 50s, update: web, networks: [back]}
+  - {at: 10s, update: www, environment: {MODE: fast}}
+  - {at: 20s, update: www, labels: {tier: front}}
+  - {at: 30s, update: www, deploy: {resources: {limits: {memory: 1G}}}}
+  - {at: 40s, update: www, deploy: {restart_policy: {delay: 1s}}}
+  - {at: 50s, update: www, networks: [back]}
 expect:
-  - {service: web, started: 6}
-  - {service: web, running: 1}
+  - {service: www, started: 6}
+  - {service: www, running: 1}

@@ -14,7 +14,6 @@ from swarmsim.analysis.checks.outcome import EXPECTED, Outcome
 
 if TYPE_CHECKING:
     from swarmsim.runner.result import Result
-    from swarmsim.scenario.loader import Scenario
 
 #: The kinds of violation of each part of the swarm. A part depends mostly on those before it.
 KINDS_BY_PART = {
@@ -71,8 +70,12 @@ def broken_invariant(result: Result) -> Rule | None:
     return Rule(first.kind, PART_OF_KIND.get(first.kind, "raft"), text)
 
 
-def own_rule(scenario: Scenario) -> Rule | None:
+def own_rule(result: Result) -> Rule | None:
     """Return the rule that a file of the suite states. A copy of the suite can have any name."""
+    scenario = result.scenario
+    of_the_user = {kind.__name__ for kind in scenario.components}
+    if any(verdict.state == "FAIL" and verdict.name in of_the_user for verdict in result.verdicts):
+        return None  # a user's invariant says nothing about the file's rule, and has ended the run
     path = Path(scenario.file).resolve()
     if path.parent.name in SUITE_FOLDERS and scenario.keeps_standard_checks and scenario.question:
         return Rule(path.stem, path.parent.name, f"this no longer holds: {scenario.question}", is_invariant=False)

@@ -151,7 +151,7 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     if not result.passed:
         record.causes = frozenset(causes_of(result))
     if result.state == "FAIL":
-        record.rule, record.event_count = broken_invariant(result) or own_rule(result.scenario), len(result.trace)
+        record.rule, record.event_count = broken_invariant(result) or own_rule(result), len(result.trace)
         record.can_repeat_with_invariants = record.rule is None and _can_repeat_with_invariants(result)
     history = history.as_desired
     downtimes = history.downtime.items()

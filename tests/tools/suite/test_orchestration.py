@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -17,6 +18,8 @@ from tests.support import nightly
 from tests.support.command import Command
 
 FILES = sorted(shipped.SUITE.rglob("*.yaml"))
+DOCS = Path(__file__).parents[3] / "docs"
+PYTHON_BLOCK = re.compile(r"^```python\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 BIN_PACK = "swarmsim.components:BinPack"
 WEB = {"cluster": {"managers": 1}, "services": {"web": {"image": "web:1"}}}
 COMPONENTS = """
@@ -34,14 +37,6 @@ class SlowDispatcher(Dispatcher):
     def grace(self, period):
         return max(super().grace(period), 60_000_000)
 
-class Canary(Updater):
-    def order(self, slots):
-        self.first = slots[0]
-        return slots
-
-    def delay_after(self, slot):
-        return max(20_000_000, self.config.delay) if slot is self.first else self.config.delay
-
 class HastyCanary(Canary):
     def delay_after(self, slot):
         return "20s" if slot is self.first else 0
@@ -49,6 +44,17 @@ class HastyCanary(Canary):
 class Picky(Placement):
     def choose(self, task, nodes):
         return nodes[0] if len(nodes) > 1 else None
+
+class ScalerOfAllServices(Scaler):
+    def loop(self, out):
+        yield out.sleep("10s")
+        for service in list(self.store.services.values()):
+            if service.spec.mode != Replicated(2):
+                yield from self.api.scale(service, 2, out)
+
+class AtMostNonePerNode(AtMostSixPerNode):
+    def check(self, swarm):
+        return "a container runs" if swarm.containers() else None
 
 class Waiving(RestartSupervisor):
     waives = ["restart-too-soon"]
@@ -60,7 +66,11 @@ class Waiving(RestartSupervisor):
 
 @pytest.fixture(autouse=True)
 def components(tmp_path: Path) -> None:
-    (tmp_path / "choices.py").write_text(COMPONENTS, encoding="utf-8")
+    """Write the manual's classes and those above into one module."""
+    pages = (DOCS / name for name in ("components.md", "first-scheduler.md"))
+    blocks = [block for page in pages for block in PYTHON_BLOCK.findall(page.read_text(encoding="utf-8"))]
+    classes = [block for block in blocks if "\nclass " in block]
+    (tmp_path / "choices.py").write_text("\n".join([*classes, COMPONENTS]), encoding="utf-8")
 
 
 def write(name: str, **keys: Any) -> None:
@@ -193,6 +203,9 @@ CORRECT = [
     "choices:SlowUpdate",
     "choices:SlowDispatcher",
     "choices:Canary",
+    "choices:BinPack",
+    "choices:Scaler",
+    "choices:AtMostSixPerNode",
 ]
 
 
@@ -203,7 +216,16 @@ def test_a_correct_component_passes_the_suite(command: Command, component: str) 
     assert ran.code == 0, ran.out
 
 
-@pytest.mark.parametrize(("component", "part"), [("choices:HastyCanary", "updater"), ("choices:Picky", "allocator")])
+@pytest.mark.parametrize(
+    ("component", "part"),
+    [
+        ("choices:HastyCanary", "updater"),
+        ("choices:Picky", "allocator"),
+        ("choices:Hasty", "orchestrator"),
+        ("choices:ScalerOfAllServices", "updater"),
+        ("choices:AtMostNonePerNode", "scheduler"),
+    ],
+)
 def test_a_broken_component_fails_the_suite(command: Command, component: str, part: str) -> None:
     files = (file for file in FILES if file.parent.name == part)
 

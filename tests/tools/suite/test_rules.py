@@ -114,6 +114,17 @@ def test_a_copied_file_of_the_suite_names_its_own_rule(command: Command) -> None
     assert "It is quick" in ran.text
 
 
+def test_an_invariant_of_the_user_does_not_break_the_rule_of_a_file(command: Command) -> None:
+    source = (
+        "from swarmsim.components import Invariant\nclass Never(Invariant):\n    check = lambda self, swarm: 'no'\n"
+    )
+    write("never.py", source)
+
+    ran = command("test orchestration/updater/parallelism --with-component never:Never --json r.json")
+
+    assert (ran.code, report()["broken_rules"]) == (1, [])
+
+
 def test_a_run_beyond_the_limit_is_not_repeated(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     spec = RunSpec(str(tmp_path / "a.yaml"))
     write(spec.file, TOO_HASTY)
