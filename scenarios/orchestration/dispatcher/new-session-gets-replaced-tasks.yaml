@@ -1,0 +1,11 @@
+# Rule:   A node that returns is also sent the tasks that were replaced meanwhile, so that it reports their end.
+# Source: SwarmKit manager/dispatcher/dispatcher.go
+checks: all
+cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
+services:
+  db: {image: db:1, deploy: {resources: {reservations: {memory: 6G}}}}    # the node has room for only one task
+timeline:
+  - {at: 20s, partition: w1, for: 90s}
+expect:
+  - {service: db, started: 2}
+  - {service: db, running: 1}
