@@ -279,9 +279,16 @@ class Outbox:
         """Return whether this manager's messages to the manager on `node` time out before their answers arrive."""
         return False
 
-    def is_one_way(self, node: str) -> bool:
-        """Return whether this manager can connect to the manager on `node`, which cannot connect to this one."""
+    def accept(self, sender: int, receiver: int) -> None:
+        """Let a call between two Raft members succeed. Its empty answer is not simulated as a packet."""
+
+    def has_timed_out(self, called_at: Micros) -> bool:
+        """Return whether a call between two Raft members that began at that time, and is still open, has failed."""
         return False
+
+    def accepted_at(self, sender: int, receiver: int) -> Micros:
+        """Return when a call between two Raft members last succeeded, or -1."""
+        return -1
 
     def disturbed_hosts(self) -> Collection[str] | None:
         """Return all hosts for which `quiet` is false, or None if it is false for every host."""

@@ -37,6 +37,7 @@ from swarmsim.machine import (
 )
 from . import rng
 from .clock import ImmediateProcess, LightEvent, Wakeup, fire
+from .links import STALL_LIMIT
 from .network import CALL, MESSAGE, Packet, port_of
 
 if TYPE_CHECKING:
@@ -425,9 +426,14 @@ class DriverOutbox(Outbox):
     def is_slow(self, node: str) -> bool:
         return self.network.peers.is_slow(self.host.name, node)
 
-    def is_one_way(self, node: str) -> bool:
-        peers = self.network.peers
-        return peers.can_connect(self.host.name, node) and not peers.can_connect(node, self.host.name)
+    def accept(self, sender: int, receiver: int) -> None:
+        self.network.peers.accepted_at[sender, receiver] = self.now
+
+    def has_timed_out(self, called_at: Micros) -> bool:
+        return self.network.env.now >= called_at + STALL_LIMIT
+
+    def accepted_at(self, sender: int, receiver: int) -> Micros:
+        return self.network.peers.accepted_at.get((sender, receiver), -1)
 
     def disturbed_hosts(self) -> Collection[str] | None:
         return self.network.disturbed_for_gossip(self.host.name)

@@ -259,7 +259,7 @@ class Network:
             delay += extra
         if stream and not gossip:  # each gossip exchange has its own connection
             delay = link.ordered_delay(self.env.now, delay)
-        if uses_peer_connection and (delay > HARMLESS_DELAY or self.peers.delays):
+        if uses_peer_connection and (delay > HARMLESS_DELAY or self.peers.delays or self.peers.slowdowns):
             self.peers.note_delay(src, dst, delay)
         self._schedule_arrival(packet, delay)
 

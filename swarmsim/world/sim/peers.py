@@ -71,14 +71,16 @@ class Peers:
         self.power_lost: dict[str, Micros] = {}  # the time of each host's last power loss
         self._streams: dict[tuple[str, str], Random] = {}
         self.delays: dict[tuple[str, str], Micros] = {}  # of each connection's last message, once any has been late
+        self.slowdowns: dict[str, Micros] = {}  # how long each slow host took over its last message
+        self.accepted_at: dict[tuple[int, int], Micros] = {}  # by the Raft IDs of the sender and the receiver
         self.on_slow: Callable[[], None] = lambda: None
         self._times_out_at: dict[frozenset[str], Micros] = {}  # for each slow pair, when its first message fails
 
     def note_delay(self, src: str, dst: str, delay: Micros) -> None:
         """Time a message. Its sender waits only `STALL_LIMIT` for the answer (transport/peer.go)."""
-        self.delays[src, dst] = delay
+        self.delays[src, dst] = delay + self.slowdowns.get(dst, 0)
         pair = frozenset((src, dst))
-        if delay + self.delays.get((dst, src), 0) > STALL_LIMIT:
+        if self.delays[src, dst] + self.delays.get((dst, src), 0) > STALL_LIMIT:
             self._times_out_at.setdefault(pair, self.network.env.now + STALL_LIMIT)
             self.on_slow()
         else:

@@ -60,6 +60,7 @@ class Throttle:
 
     def speed_up(self, slowdown: Slowdown) -> None:
         self._slowdowns = [other for other in self._slowdowns if other is not slowdown]
+        self.host.network.peers.slowdowns.pop(self.host.name, None)
         self.host.network.note_delayed_until(self._earliest_delivery)
 
     # -- frozen --
@@ -114,6 +115,8 @@ class Throttle:
             slowdown.effect_count += 1
             delay += slowdown.rng.randint(*slowdown.by)
         self._earliest_delivery = max(self._earliest_delivery, now + delay)
+        if self._slowdowns:
+            self.host.network.peers.slowdowns[self.host.name] = self._earliest_delivery - now
         if self._earliest_delivery == now:
             self._deliver(packet)
             return

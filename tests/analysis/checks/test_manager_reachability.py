@@ -10,6 +10,7 @@ import swarmsim
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.manager_status import reachability_of
 from swarmsim.analysis.report.tables import manager_status, node_ls
+from swarmsim.trace.events import StepAnswered
 from swarmsim.trace.reader import read_trace
 
 Data = dict[str, Any]
@@ -88,6 +89,8 @@ def test_a_manager_is_reachable_only_once_the_leader_has_connected_again(limit: 
         ({"delay": "m3", "by": "900ms"}, "reachable"),
         ({"loss": "m3", "share": "95%"}, "unreachable"),
         ({"loss": "m3", "share": "1%"}, "reachable"),
+        ({"slow": "m3", "by": "2500ms"}, "unreachable"),
+        ({"slow": "m3", "by": "1500ms"}, "reachable"),
     ],
 )
 def test_a_manager_is_unreachable_while_its_round_trip_exceeds_two_seconds(fault: Data, value: str) -> None:
@@ -126,6 +129,38 @@ def test_node_ls_gives_the_answer_of_the_api_without_an_expectation(fault: Data)
         assert node_ls(stored) == swarm.node_ls()
         assert repeated.trace.events == swarm.result().trace.events
     assert answers == {True, False}
+
+
+@pytest.mark.parametrize("disk", [{"is": "stalled"}, {"is": "slow", "by": "8s"}])
+@pytest.mark.parametrize("node", ["m1", "m2"], ids=["replaced leader", "follower"])
+def test_a_manager_whose_disk_hangs_stays_reachable(node: str, disk: Data) -> None:
+    timeline = [{"at": "5s", "disk": node, **disk, "for": "90s"}, {"at": "6s", "drain": "w1"}]
+
+    result = run(timeline, expect=[{"node": node, "reachability": "reachable", "from": "50s", "until": "90s"}])
+
+    assert result.verdicts[0].passed
+
+
+@pytest.mark.parametrize(
+    ("fault", "is_refused"),
+    [({"disk": "m2", "is": "stalled"}, False), ({"freeze": "m2"}, True), ({"slow": "m2", "by": "3s"}, True)],
+)
+def test_the_guard_of_a_demotion_counts_the_managers_that_accept_calls(fault: Data, is_refused: bool) -> None:
+    timeline = [{"at": "10s", **fault}, {"at": "10s", "crash": "m3"}, {"at": "12s", "drain": "m5"}]
+    timeline.append({"at": "30s", "demote": "m4"})
+
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 5, "workers": 0}, timeline=timeline, duration="32s"))
+
+    *_, answer = result.trace.of(StepAnswered)
+    assert bool(answer.event.error) == is_refused
+
+
+def test_a_new_leader_lists_a_dead_manager_as_reachable_until_its_first_call_fails() -> None:
+    """Docker 29.7.2 did so for 2.1 s."""
+    history = run([{"at": "10s", "crash": "m1"}], expect=[{"node": "m1", "reachability": "unreachable"}]).history
+
+    status = reachability_of(history, history.nodes.by_name["m1"])
+    assert status.times[-1] - history.nodes.leader.times[-1] == pytest.approx(2_100_000, abs=200_000)
 
 
 def test_a_run_without_duration_waits_for_the_leader_to_connect_again() -> None:

@@ -29,8 +29,7 @@ def test_manager_is_not_removed_if_the_others_would_lose_their_majority(monkeypa
     )
     assert not _violations(*timeline)
 
-    contact = "id in self._last_contact and self.now - self._last_contact[id]"
-    Slip(RaftNodeState, "is_active", contact, "self.now - self._last_contact.get(id, self.now)").plant(monkeypatch)
+    Slip(RaftNodeState, "is_active", "self._last_call_succeeded(id)", "id not in self._disconnected").plant(monkeypatch)
     Slip(Peers, "has_failed", "outage is not None and", "False and").plant(monkeypatch)
 
     assert (

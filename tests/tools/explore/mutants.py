@@ -75,7 +75,6 @@ RUNS = 2_000
 
 _RESET = "self.host.network.reset_connections(self.host.name, out.cause)"
 _SAME_EPOCH = "if epoch == self._manager_epoch:\n        self._awaits_role"
-_LAST_CONTACT = "id in self._last_contact and self.now - self._last_contact[id]"
 _POLL = "self._poll_certificate(identity.node_id, "
 
 #: Bugs that swarmsim once had, and two of SwarmKit's with volumes.
@@ -90,7 +89,7 @@ REINTRODUCED: dict[str, tuple[Slip, ...]] = {
     ),
     "demotion-missed-while-joining": (Slip(Supervisor, "_join_raft", "if epoch != self._manager_epoch:", "if False:"),),
     "unheard-manager-counts-as-reachable": (
-        Slip(RaftNodeState, "is_active", _LAST_CONTACT, "self.now - self._last_contact.get(id, self.now)"),
+        Slip(RaftNodeState, "is_active", "self._last_call_succeeded(id)", "id not in self._disconnected"),
         Slip(Peers, "has_failed", "outage is not None and", "False and"),
     ),
     "closed-session-registers": (

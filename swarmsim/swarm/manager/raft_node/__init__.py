@@ -20,8 +20,8 @@ changes. The differences from SwarmKit are:
 - SwarmKit sends no datagrams. Here a snapshot sent as a datagram is not acknowledged, and counts as lost after 2 s.
 - A snapshot is rebuilt before it is sent if the log has a joint configuration.
 - During a leadership transfer, SwarmKit rejects all writes. Here the components' writes wait for the outcome.
-- A peer is active if messages can be sent to it and also arrive from it. SwarmKit requires only the former, which
-  matters when a firewall blocks port 2377 in one direction.
+- A leader counts a peer as active if its last call succeeded, as in SwarmKit. For any other member, a message must
+  also have arrived from the peer in the last 3 s.
 """
 
 from .formation import FIRST_TERM, form_group

@@ -134,9 +134,9 @@ class RaftNode(ReadyLoop):
         if rpc.dst != self.id:  # addressed to the Raft ID that this host had before it lost its disk
             out.count("raft message for another member")
             return None
+        out.accept(rpc.src, self.id)
         self._record_contact(rpc.src, out)
-        # This member does not know the sender's address, so Raft's response may never be sent. The acknowledgment lets
-        # the sender list this member as `Reachable` anyway.
+        # This member does not know the sender's address, so Raft's response may never be sent.
         if rpc.src not in self.group.members:
             out.acknowledge(src, Received())
         kind = type(rpc)
@@ -190,7 +190,7 @@ class RaftNode(ReadyLoop):
                 # Wake the leader too, because a delayed connection reset may have reached only this follower.
                 if leader not in ("", self.node):
                     out.send(Address(leader, "raft"), ResumeHeartbeats(), OUT_OF_BAND)
-            self._disconnected[id] = None
+            self._disconnected[id] = out.now
             self.raw.report_unreachable(id)
         self._process_ready(out)
         return None

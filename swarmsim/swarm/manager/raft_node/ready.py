@@ -129,6 +129,8 @@ class ReadyLoop(ExperimentsLayer):
                 continue
             if type(rpc) is RequestVoteResponse and not rpc.vote_granted:
                 self._record_refusal(rpc, host, out)
+            if self._called_at.get(rpc.dst, -1) <= out.accepted_at(self.id, rpc.dst):
+                self._called_at[rpc.dst] = out.now
             if type(rpc) is InstallSnapshot:
                 out.start(self._send_snapshot(_raft_address(host), rpc, out))
             else:

@@ -26,9 +26,9 @@ from ..membership import Member, RaftMembership
 from ..proposer import Proposer
 from .storage import RaftStorage, Recovered
 
-#: A peer that has sent nothing for this long counts as inactive. A send times out after 2 s.
+#: For a member that does not lead, a peer that has sent nothing for this long is inactive.
 INACTIVE_AFTER: Micros = 3 * SECOND
-#: How long the first message to a silent peer takes to fail.
+#: How long a message to a silent peer takes to fail (raft.go `SendTimeout`).
 FIRST_FAILURE_AFTER: Micros = 2 * SECOND
 
 
@@ -86,7 +86,8 @@ class RaftNodeState(Machine):
         self._pending_proposals: dict[int, tuple[Proposal, Callable[[int], None]]] = {}  # by `id(proposal)`
         self._last_contact: dict[int, Micros] = {}  # Raft ID -> when that peer's last message arrived
         self._assumes_active_until: Micros = 0  # until then, this former follower cannot know that a peer is silent
-        self._disconnected: dict[int, None] = {}  # the Raft IDs of the peers whose connections broke
+        self._disconnected: dict[int, Micros] = {}  # Raft ID -> when the connection to that peer broke
+        self._called_at: dict[int, Micros] = {}  # Raft ID -> when the first call began after one that had succeeded
         self._last_observed: tuple[Any, int, int] = (None, 0, 0)  # (role, term, leader) as last traced
         self._term_raised_by: Any = None  # the last message that raised the term
         self._dropped_requests: list[tuple[str, int]] = []  # for `BecameCandidate`
@@ -156,22 +157,34 @@ class RaftNodeState(Machine):
         return self.group.can_remove(node_id)
 
     def is_active(self, id: int) -> bool:
-        """Return whether the peer was reachable recently. That is assumed while heartbeats are skipped.
+        """Return whether the peer is active, which it is until a call to it fails (transport/peer.go `run`).
 
-        A peer is active until a message to it fails (transport/peer.go `run`). A follower only answers its leader, so
-        it notices a silent peer only when its first vote request times out. By then it may already be the leader.
+        A follower only answers its leader, so it notices a silent peer only when its first vote request times out. By
+        then it may already be the leader.
         """
-        if id in self._disconnected or not self._out.can_send(self.group.host(id)):
-            return False
-        if self.raw.role is LEADER and self._out.is_slow(self.group.host(id)):
+        host = self.group.host(id)
+        if self.raw.role is LEADER:
+            return not self._out.is_slow(host) and self._last_call_succeeded(id)
+        if id in self._disconnected or not self._out.can_send(host):
             return False
         if self._skipping_since is not None:
             return id not in self._absent
         if self.now < self._assumes_active_until:
             return True
-        if id in self._last_contact and self.now - self._last_contact[id] <= INACTIVE_AFTER:
+        return id in self._last_contact and self.now - self._last_contact[id] <= INACTIVE_AFTER
+
+    def _last_call_succeeded(self, id: int) -> bool:
+        """A call succeeds once the peer has passed the message to Raft, even if Raft's response never comes."""
+        accepted_at = self._out.accepted_at(self.id, id)
+        if accepted_at < self._called_at.get(id, -1) and self._out.has_timed_out(self._called_at[id]):
+            return False
+        if id in self._disconnected:
+            return accepted_at > self._disconnected[id]
+        if id in self._last_contact:
             return True
-        return self.raw.role is LEADER and self._out.is_one_way(self.group.host(id))
+        # Nothing has arrived from the peer since this member started, so a call may have failed at once.
+        is_assumed = self.now < self._assumes_active_until
+        return (accepted_at >= 0 or is_assumed) and self._out.can_send(self.group.host(id))
 
 
 def recover(
