@@ -17,26 +17,13 @@ from .story import S, Story, us
 class OutageStory(Story):
     """A run of 100 s that begins with a steady `web`. An entry causes the events that follow it at the same time."""
 
+    causing = (ev.FaultStarted, ev.StepSent)
+
     def __init__(self, managers: int = 3, workers: int = 2, is_steady: bool = True, **spec: Any) -> None:
-        self._cause = 0
-        self._newest: dict[str, str] = {}  # the ID of each replica's task
         super().__init__(managers, workers)
         self.deploy("web", **spec)
         if is_steady:
             self.add(ev.SteadyReached())
-
-    def at(self, seconds: float) -> Self:
-        self._cause = 0
-        super().at(seconds)
-        return self
-
-    def add(self, *events: Any) -> Self:
-        for event in events:
-            if isinstance(event, ev.FaultStarted | ev.StepSent):
-                self._cause = self.trace.record(event, self.now, 0)
-            else:
-                self.trace.record(event, self.now, self._cause)
-        return self
 
     def deploy(self, service: str, **spec: Any) -> Self:
         """Start a service. Its replicas go to w1, w2 and so on, and those of a global service to all nodes."""
@@ -45,12 +32,8 @@ class OutageStory(Story):
         is_global = spec.get("mode") == "global"
         for slot, node in enumerate(nodes if is_global else nodes[: spec.get("replicas", 1)], 1):
             name = f"{service}.{node if is_global else slot}"
-            self._newest[name] = name
             self.running(name, node, service=service, slot=0 if is_global else slot)
         return self
-
-    def newest(self, name: str = "web.1") -> ev.TaskChanged:
-        return self.tasks[self._newest[name]]
 
     def container(self, kind: type, *fields: Any, name: str = "web.1") -> Self:
         """Record an event of the replica's newest container."""
@@ -79,14 +62,14 @@ class OutageStory(Story):
         return self.add(fault, ev.PortBlocked("partition", VXLAN))
 
     def becomes(self, state: S, name: str = "web.1", **changes: Any) -> Self:
-        self.task(self._newest[name], state, **{"desired": S.RUNNING, **changes})
+        self.task(self.newest(name).task, state, **{"desired": S.RUNNING, **changes})
         return self
 
     def restart(self, name: str = "web.1", error: str = "", **changes: Any) -> Self:
         """Fail the replica's task, and create one that waits for the restart delay."""
         old = self.newest(name)
         self.becomes(max(old.now, S.FAILED), name, desired=S.SHUTDOWN, error=error or old.error)
-        new = self._newest[name] = f"t{self.index}"
+        new = f"t{self.index}"
         node = "" if old.slot else old.node
         self.task(new, S.NEW, name=name, service=old.service, slot=old.slot, desired=S.READY, node=node, **changes)
         return self.add(ev.RestartScheduled(old.task, new, name, us(5), "failed"))

@@ -37,27 +37,14 @@ def leader_restored(limit: float, **fields: Any) -> BoundExpectation:
 class RecoveryStory(Story):
     """A steady swarm in which replica N of `web` runs on wN. An entry causes the events until the next `at`."""
 
+    causing = (events.FaultStarted, events.StepSent)
+
     def __init__(self, replicas: int = 2, **spec: Any) -> None:
-        self.cause = 0
-        self.entries: dict[str, int] = {}  # the seq at which each began
-        self.newest: dict[int, str] = {}  # the task of each replica
         super().__init__(workers=3)
         self.service(replicas=replicas, **spec)
         for number in range(1, replicas + 1):
             self.gains(number)
         self.at(1).add(events.SteadyReached())
-
-    def at(self, seconds: float, because: str = "") -> Self:
-        super().at(seconds)
-        self.cause = self.entries[because] if because else 0
-        return self
-
-    def add(self, *new: Any) -> Self:
-        for event in new:
-            seq = self.trace.record(event, self.now, self.cause)
-            if isinstance(event, events.FaultStarted | events.StepSent):
-                self.cause = self.entries[event.entry] = seq
-        return self
 
     def history(self, end: float = 100) -> History:
         self.at(end)
@@ -96,16 +83,15 @@ class RecoveryStory(Story):
 
     # -- its effects --
     def loses(self, number: int = 1, why: str = "killed", code: int = 1) -> Self:
-        task = self.tasks[self.newest[number]]
+        task = self.newest(f"web.w{number}" if self.services["web"].mode == "global" else f"web.{number}")
         self.add(events.ContainerExited(task.node, task.task, task.name, "web", code, why))
         self.task(task.task, S.FAILED if code else S.COMPLETE, desired=S.SHUTDOWN)
         return self
 
     def gains(self, number: int = 1) -> Self:
         spec = self.services["web"]
-        self.newest[number] = f"t{len(self.tasks) + 1}"
         slot = 0 if spec.mode == "global" else number
-        self.running(self.newest[number], f"w{number}", slot=slot, template=spec.template)
+        self.running(f"t{len(self.tasks) + 1}", f"w{number}", slot=slot, template=spec.template)
         return self
 
     def loses_leader(self) -> Self:

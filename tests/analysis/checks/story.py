@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, ClassVar, Self
 
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState, UpdateState
 from swarmsim.trace.events import (
@@ -30,10 +30,16 @@ def us(seconds: float) -> int:
 class Story:
     """A trace builder. `at(3.5)` sets the time of the events that follow."""
 
+    #: The types of the events that cause those after them, until the next `at`.
+    causing: ClassVar[tuple[type, ...]] = ()
+
     def __init__(self, managers: int = 3, workers: int = 2, **ready: Any) -> None:
         self.trace = Trace()
         self.now = 0
         self.index = 2
+        self.cause = 0
+        self.entries: dict[str, int] = {}  # the seq at which each causing entry began
+        self._newest: dict[str, str] = {}  # the ID of each replica's newest task
         self.tasks: dict[str, TaskChanged] = {}
         self.nodes: dict[str, NodeChanged] = {}
         self.services: dict[str, ServiceChanged] = {}
@@ -44,14 +50,17 @@ class Story:
             for name in (*self.managers, *self.workers):
                 self.node(name, action="CREATE")
 
-    def at(self, seconds: float) -> Story:
+    def at(self, seconds: float, because: str = "") -> Self:
         assert us(seconds) >= self.now, "a story goes forward"
         self.now = us(seconds)
+        self.cause = self.entries[because] if because else 0
         return self
 
-    def add(self, *events: Any) -> Story:
+    def add(self, *events: Any) -> Self:
         for event in events:
-            self.trace.record(event, self.now, 0)
+            seq = self.trace.record(event, self.now, self.cause)
+            if isinstance(event, self.causing):
+                self.cause = self.entries[event.entry] = seq
         return self
 
     def end(self, seconds: float) -> Trace:
@@ -100,6 +109,7 @@ class Story:
                 "w1" if now >= S.ASSIGNED else "", "", "", 1, "t1", None, None,
             )  # fmt: skip
             changed = previous._replace(**changes)
+            self._newest[changed.name] = id
         else:
             defaults = {"index": self.index, "action": "UPDATE", "was": previous.now, "now": now}
             if now >= S.ASSIGNED and not previous.node:
@@ -107,6 +117,9 @@ class Story:
             changed = previous._replace(**{**defaults, **changes})
         self.tasks[id] = changed
         return self.add(changed)
+
+    def newest(self, name: str = "web.1") -> TaskChanged:
+        return self.tasks[self._newest[name]]
 
     # -- containers --
     def runs(self, id: str = "t1", node: str = "w1", name: str = "web.1", service: str = "web") -> Story:

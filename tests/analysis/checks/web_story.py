@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Self
 
 import yaml
 
@@ -23,16 +23,16 @@ class WebStory(Story):
     """
 
     def __init__(self, **service: Any) -> None:
-        self.cause = 0
+        self._latest_entry = 0
         super().__init__()
         self.service(**service).running().at(1).add(SteadyReached())
 
-    def add(self, *events: Any) -> Story:
+    def add(self, *events: Any) -> Self:
         for event in events:
             is_entry = isinstance(event, FaultStarted | FaultEnded | StepSent)
-            self.trace.record(event, self.now, 0 if is_entry else self.cause)
+            self.trace.record(event, self.now, 0 if is_entry else self._latest_entry)
             if is_entry:
-                self.cause = self.trace.events[-1].seq
+                self._latest_entry = self.trace.events[-1].seq
         return self
 
 
