@@ -163,8 +163,10 @@ def with_outages(*outages: tuple[float, float | None, int], story: Story | None 
 def test_the_first_period_is_explained_and_the_others_are_counted(
     outages: Any, until: int | None, count: int, period: str, more: str
 ) -> None:
-    explanation = judged(running((3, None), from_=us(2), until=until), with_outages(*outages)).explanation
+    verdict = judged(running((3, None), from_=us(2), until=until), with_outages(*outages))
 
+    explanation = verdict.explanation
+    assert (verdict.state, verdict.at) == ("FAIL", us(10))
     assert explanation.headline.endswith(f"had {count}")
     assert period in explanation.facts[0]
     assert more in explanation.facts[0] if more else "more time" not in explanation.facts[0]
@@ -181,8 +183,10 @@ def test_the_first_period_is_explained_and_the_others_are_counted(
 def test_the_first_late_outage_is_explained_and_the_others_are_counted(outages: Any, length: str, others: str) -> None:
     e = BoundExpectation("service", ("web",), "restored_within", restored_within=us(5), from_=us(2))
 
-    explanation = judged(e, with_outages(*outages)).explanation
+    verdict = judged(e, with_outages(*outages))
 
+    explanation, first_began = verdict.explanation, outages[0][0]
+    assert (verdict.state, verdict.deadline) == ("FAIL", us(first_began + 5))
     assert length in explanation.headline
     assert others in explanation.facts[0]
 

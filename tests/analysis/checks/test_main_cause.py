@@ -36,6 +36,7 @@ def test_a_second_fault_is_named_if_it_begins_in_time_and_keeps_the_service_down
     result = swarmsim.run(scenario, gossip=False)
 
     (failure,) = (verdict for verdict in result.verdicts if not verdict.passed)
+    assert failure.state == "FAIL"
     assert result.outages["web"][0].cause.startswith(verb)
     is_named = verb == "partition" and len(later) == 1  # the last of many begins after the deadline
     assert "`crash w1`" in str(failure.explanation)

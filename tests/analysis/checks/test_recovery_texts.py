@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from swarmsim.analysis.checks.expectations.evaluation import evaluate
-from swarmsim.analysis.checks.verdict import BoundExpectation, Explanation
+from swarmsim.analysis.checks.verdict import BoundExpectation, Explanation, Verdict
 from swarmsim.trace import events as ev
 from .outage_story import OutageStory
 from .story import us
@@ -16,11 +16,15 @@ ACCEPT = "If that loss is acceptable, expect `{service: web, running: 4.., from:
 ONLY_REQUESTS = "At 15.0 s, all replicas ran, but requests through some nodes were lost."
 
 
-def explain(story: OutageStory, **keys: Any) -> Explanation:
+def failure(story: OutageStory, **keys: Any) -> Verdict:
     keys = {"subject": "service", "names": ("web",), "property": "restored_within", "at_end": True, **keys}
     verdict = evaluate(BoundExpectation(restored_within=us(5), **keys), story.history(), us(100))
     assert verdict.state == "FAIL"
-    return verdict.explanation
+    return verdict
+
+
+def explain(story: OutageStory, **keys: Any) -> Explanation:
+    return failure(story, **keys).explanation
 
 
 def node_away(entry: str = "") -> OutageStory:
@@ -59,10 +63,11 @@ def test_further_outages_name_their_service_unless_the_expectation_does(names: t
 def test_the_first_late_outage_is_explained_although_a_later_one_has_no_end() -> None:
     story = OutageStory(replicas=2).deploy("db").down(10, 50, "db.1").at(80).kill()
 
-    explanation = explain(story, names=())
+    verdict = failure(story, names=())
 
-    assert explanation.headline == "db was not restored within 5 s; it took 40.0 s"
-    assert "80.0 s lasted to the end" in explanation.facts[0]
+    assert verdict.deadline == us(15)
+    assert verdict.explanation.headline == "db was not restored within 5 s; it took 40.0 s"
+    assert "80.0 s lasted to the end" in verdict.explanation.facts[0]
 
 
 def test_a_leader_that_cannot_commit_is_named() -> None:
