@@ -21,10 +21,10 @@ def read_path(value: object, argument: str, expected: str = "the name of a file"
     return os.fsdecode(value)
 
 
-def read_count(value: object, argument: str) -> int:
+def read_count(value: object, argument: str, least: int = 0) -> int:
     count = plain_value(value)
-    if not is_integer(count) or count < 0:
-        raise wrong_argument(argument, value, "a positive integer")
+    if not is_integer(count) or count < least:
+        raise wrong_argument(argument, value, f"an integer of at least {least}")
     return count
 
 

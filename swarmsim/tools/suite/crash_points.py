@@ -54,10 +54,8 @@ def crash_points(
 
     The result is true if the undisturbed run and all interrupted runs pass, so `assert` works on it.
     """
-    max_points = read_count(max_points, "max_points")
+    max_points = read_count(max_points, "max_points", least=1)
     jobs = None if jobs is None else read_count(jobs, "jobs")
-    if max_points < 1:
-        raise SwarmsimError(f"max_points must be at least 1, not {max_points}")
     result = run(scenario, seed, components=components, gossip=False, strict=strict)
     report = CrashPoints(result.scenario.file, result.seed, result.is_strict)
     if result.scenario.crash_point is not None:
