@@ -1,8 +1,10 @@
 """Runs the interaction data from etcd/raft's own test suite against our core.
 
-The harness and its data are in `../shared/conformance/raft`, outside the project; the tests are skipped without them.
-They run in a subprocess, because the harness has modules named `model` and `adapter`. The subprocess writes no
-bytecode, because the folder is read-only.
+The harness is in `../shared/conformance/raft`, outside the project. It is not published, so a contributor cannot get
+it, and these tests are then skipped. Its data comes from the `testdata` folders of github.com/etcd-io/raft at cdfbeed.
+
+The tests run in a subprocess, because the harness has modules named `model` and `adapter`. The subprocess writes
+no bytecode, because the folder is read-only.
 """
 
 import os
