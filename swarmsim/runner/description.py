@@ -10,7 +10,7 @@ from swarmsim.api.objects import NodeCsiInfo
 from swarmsim.api.specs import ClusterSpec, ServiceSpec
 from swarmsim.api.states import Availability
 from swarmsim.components.invariant import Invariant
-from swarmsim.scenario.faults import Fault
+from swarmsim.scenario.faults.base import Fault, has_effect
 from swarmsim.scenario.language.cluster_schema import CSI, HostConfig
 from swarmsim.scenario.language.network_and_raft import timer_ticks
 from swarmsim.scenario.language.properties import RECOVERY_KEYS
@@ -18,6 +18,7 @@ from swarmsim.scenario.language.resolved import EventCondition, Expectation
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.request import Request
 from swarmsim.trace.application import PathStep
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import GOSSIP_EVENTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 
@@ -47,7 +48,9 @@ def _uses_routes(scenario: Scenario) -> bool:
 
 def uptime_counts_routes(scenario: Scenario) -> bool:
     """Return False if nodes only crash at a rate and nothing is published. Such a year is faster without gossip."""
-    others = (entry for entry in scenario.timeline if not (entry.rate and entry.verb == "crash"))
+    others = (
+        entry for entry in scenario.timeline if not (entry.rate and has_effect(entry.action, Effect.CRASHES_ENGINE))
+    )
     return (
         not scenario.has_rates or any(not entry.action.keeps_routes for entry in others) or _has_entry_points(scenario)
     )

@@ -23,12 +23,13 @@ import simpy
 
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.scenario.faults.base import Fault, Injection, Repair
+from swarmsim.scenario.faults.base import Fault, Injection, Repair, has_effect
 from swarmsim.scenario.language.resolved import Expectation, TimelineEntry
 from swarmsim.scenario.language.selectors import NODE_OF_EVENT
 from swarmsim.scenario.language.time_refs import STEADY, TimeRef
 from swarmsim.scenario.steps.base import SentSpecs, Step, StepContext
 from swarmsim.scenario.steps.init_swarm import InitSwarm
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import RepairMade
 from swarmsim.world.sim.clock import ImmediateProcess, trigger
 from .choices import EntryChoices
@@ -391,4 +392,5 @@ class TimelineRunner(TimelineProgress):
 
 def _is_part_of_state(entry: TimelineEntry) -> bool:
     """Return whether the entry crashes the nodes that are down from the start."""
-    return entry.verb == "crash" and entry.when is None and entry.at.anchor is None and entry.at.high == 0
+    is_crash = has_effect(entry.action, Effect.CRASHES_ENGINE)
+    return is_crash and entry.when is None and entry.at.anchor is None and entry.at.high == 0

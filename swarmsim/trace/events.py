@@ -14,7 +14,7 @@ from typing import NamedTuple
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
-from .disturbs import Disturbs, recorded_disturbs
+from .disturbs import Disturbs, Effect, recorded_disturbs, recorded_effect
 
 
 # ---- the run ---------------------------------------------------------------------------------------------
@@ -268,6 +268,7 @@ class FaultStarted(NamedTuple):
     unmountable: tuple[str, ...] | None = None
     #: The groups of a partition that is written with groups. `nodes` then lacks the last one, and `peers` the first.
     groups: tuple[tuple[str, ...], ...] = ()
+    declared_effect: str = ""  # the `effect` of its verb. Empty in traces of 0.9.0 and earlier
 
     @property
     def targets(self) -> tuple[str, ...]:
@@ -285,6 +286,10 @@ class FaultStarted(NamedTuple):
         return recorded_disturbs(self.declared, self.kind)
 
     @property
+    def effect(self) -> Effect:
+        return recorded_effect(self.declared_effect, self.kind)
+
+    @property
     def disturbs_links(self) -> bool:
         return bool(self.peers) and self.disturbs is Disturbs.LINKS
 
@@ -298,7 +303,12 @@ class FaultStarted(NamedTuple):
     def disk_state(self) -> str:
         """`stalled` or `full` if the fault keeps its nodes from writing to their disks, and otherwise ""."""
         state = self.is_ or self.detail  # older traces have it only in the text
-        return state if self.kind == "disk" and state in ("stalled", "full") else ""
+        return state if self.effect is Effect.IMPAIRS_DISK and state in ("stalled", "full") else ""
+
+    @property
+    def stops_manager(self) -> bool:
+        """True if a manager on its nodes cannot work, because it is off, frozen or unable to write."""
+        return bool(self.off or self.disk_state) or self.effect is Effect.FREEZES_ENGINE
 
     @property
     def hit_nodes(self) -> tuple[str, ...]:
@@ -349,6 +359,11 @@ class FaultEnded(NamedTuple):
     nodes: tuple[str, ...]
     off: str = ""
     remaining: tuple[str, ...] = ()  # the nodes for which it goes on, because a `recover` named only the others
+    declared_effect: str = ""  # the `effect` of its verb. Empty in traces of 0.9.0 and earlier
+
+    @property
+    def effect(self) -> Effect:
+        return recorded_effect(self.declared_effect, self.kind)
 
 
 class RepairMade(NamedTuple):
@@ -1267,8 +1282,17 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     BecameCandidate: ("asked_by", "check_quorum", "dropped_requests"),
     SteppedDown: ("peer", "peer_term"),
     ManagerStopped: ("disk_problem",),
-    FaultStarted: ("direction", "share_ppm", "declared", "is_", "pull_delay", "unmountable", "groups"),
-    FaultEnded: ("remaining",),
+    FaultStarted: (
+        "direction",
+        "share_ppm",
+        "declared",
+        "is_",
+        "pull_delay",
+        "unmountable",
+        "groups",
+        "declared_effect",
+    ),
+    FaultEnded: ("remaining", "declared_effect"),
     RepairMade: ("faults",),
     ObjectChanged: ("encrypted",),
     ServiceChanged: ("has_host_port", "rollback_pace", "labels"),

@@ -32,7 +32,7 @@ from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.trace.recorder import Recorded
 from ..history import History, StepFunction, View
 from ..history.crash_loops import has_reached_run_time
@@ -284,18 +284,18 @@ def _to_one_service(name: str, history: History, disturbance: Disturbance, chang
         return True
     tasks = [task for task in history.tasks.by_id.values() if task.last.service == name]
     # A leak can fill the memory of its node, so `oom` is treated as a fault of that node.
-    if isinstance(event, events.FaultStarted) and event.tasks and event.kind != "oom":
+    if isinstance(event, events.FaultStarted) and event.tasks and event.effect is not Effect.LEAKS_MEMORY:
         return any(task.last.name in event.tasks or task.last.task in event.tasks for task in tasks)
-    verb = disturbance.action.verb
-    if verb == "registry":
+    effect = disturbance.action.effect
+    if effect is Effect.IMPAIRS_PULLS:
         return any(_pulls_during(task, disturbance.action, change) for task in tasks)
-    if verb == "fail_tasks":
+    if effect is Effect.FAILS_NEW_TASKS:
         failures = _caused_by(disturbance, events.NodeFailedTask, history)
         return any(failure.event.service == name and failure.at <= change for failure in failures)
-    if verb == "storage":
+    if effect is Effect.REMOVES_STORAGE:
         return _hangs_or_cannot_mount(tasks, history, disturbance)
     nodes = {task.last.node for task in tasks if _occupies_its_node(task, disturbance.at, change)}
-    if _can_affect_placement(verb, service):
+    if _can_affect_placement(disturbance.action.verb, service):
         if any(_gets_a_node(task, disturbance.at, change) for task in tasks):
             return True
         if not nodes.isdisjoint(_nodes(disturbance)):

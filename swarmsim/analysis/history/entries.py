@@ -8,6 +8,7 @@ from dataclasses import replace
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.recorder import Recorded
 from .step_function import Period
 
@@ -35,6 +36,10 @@ class TimelineAction:
         if isinstance(self.event, events.HostCrashed):
             return "crash"
         return self.event.verb if isinstance(self.event, events.StepSent) else self.event.kind
+
+    @property
+    def effect(self) -> Effect:
+        return self.event.effect if isinstance(self.event, events.FaultStarted) else Effect.OTHER
 
     @property
     def nodes(self) -> tuple[str, ...]:

@@ -21,7 +21,7 @@ from itertools import pairwise, permutations
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.trace.events import ConnectionDelayed, FaultStarted, HostCrashed, HostsReady
 from swarmsim.trace.partitions import CONTROL
 from .entries import TimelineAction
@@ -130,7 +130,7 @@ def _stops_a_manager(action: TimelineAction, members: set[str], period: Period, 
     if not managers or event.disturbs is not Disturbs.ENGINE or action.error:
         return False
     if isinstance(event, FaultStarted) and not event.at_once:
-        return bool(event.off or event.disk_state or event.kind == "freeze") and action.is_active_in(period)
+        return event.stops_manager and action.is_active_in(period)
     # A command such as `leave`, or a damaged disk, counts if the manager is missing although its host is on.
     last = period.until - 1
     nodes = [history.nodes.by_name[name] for name in managers]
@@ -190,11 +190,11 @@ def stalls_by_node(history: History, *, with_disks: bool) -> dict[str, list[Peri
         fault = action.event
         if not isinstance(fault, FaultStarted):
             continue
-        if fault.kind == "freeze" or (with_disks and fault.disk_state):
+        if fault.effect is Effect.FREEZES_ENGINE or (with_disks and fault.disk_state):
             for name in fault.nodes:
                 until = FOREVER if action.ended_at is None else action.ended_at
                 # A freeze ends when the frozen process dies. A spare server has no history until it is added.
-                if fault.kind == "freeze" and name in history.nodes.by_name:
+                if fault.effect is Effect.FREEZES_ENGINE and name in history.nodes.by_name:
                     spans = history.nodes.by_name[name].on.spans(action.at, until)
                     until = next((since for since, _, is_on in spans if not is_on), until)
                 stalls.setdefault(name, []).append(Period(action.at, until))

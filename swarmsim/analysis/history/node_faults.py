@@ -109,7 +109,7 @@ class NodeFaults:
     def _on_node(self, name: str, at: Micros) -> TimelineAction | None:
         """Return the oldest fault that stops the node. A second one adds nothing while that lasts."""
         faults = self._faults_on(name, at)
-        stopping = [f.seq for f in faults if f.event.off or f.event.disk_state or f.event.kind == "freeze"]
+        stopping = [f.seq for f in faults if f.event.stops_manager]
         if partition := self._history.reachability.partitions.at(at).cut_off.get(name):
             stopping.append(partition.seq)
         if stopping:

@@ -32,6 +32,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from swarmsim.api.states import Availability, Component, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.recorder import Recorded
 from .reasons import ON_A_LOST_NODE, Reason, Status, TaskRecord, View, why_no_answer
 from .routes import ClientRoutes, Destination
@@ -116,7 +117,7 @@ class Replicas:
         self._former: set[str] = set()  # the tasks of removed services whose name is in use again
         self._on_node: dict[str, dict[str, TaskRecord]] = {}  # the tasks whose status depends on the node
         self._no_address: dict[str, Recorded] = {}  # by node
-        self._faults: dict[tuple[str, str], dict[str, Recorded]] = {}  # by node and kind, and then by entry
+        self._faults: dict[tuple[str, Effect], dict[str, Recorded]] = {}  # by node and effect, and then by entry
         self._clients = ClientRoutes()
         self._unrouted: dict[str, dict[str, Destination]] = {}  # the tasks without a route, by service and ID
         self._timers: list[tuple[Micros, int, str]] = []  # a heap of (time, seq, task)
@@ -220,7 +221,7 @@ class Replicas:
         status = why_no_answer(task, self._node_status(task.node), self._at)
         if status.reason is Reason.PULLING and (no_address := self._no_address.get(task.node)):
             return Status(Reason.NO_ADDRESS, no_address, no_address.event.explanation)
-        if status.reason is Reason.PULLING and (faults := self._faults.get((task.node, "registry"))):
+        if status.reason is Reason.PULLING and (faults := self._faults.get((task.node, Effect.IMPAIRS_PULLS))):
             return Status(Reason.NO_REGISTRY, min(faults.values()))
         return status
 
@@ -234,7 +235,7 @@ class Replicas:
         if node in off.by_node and (period := off.at(node, self._at)):
             return Status(Reason.NODE_OFF, period.crash, node=node)
         status = self._cut_off_status(node)
-        if status is None and (freezes := self._faults.get((node, "freeze"))):
+        if status is None and (freezes := self._faults.get((node, Effect.FREEZES_ENGINE))):
             return Status(Reason.FROZEN, min(freezes.values()), node=node)
         return status
 
@@ -540,20 +541,20 @@ class Replicas:
     def _on_node_event(self, recorded: Recorded) -> None:
         node = recorded.event.node
         if type(recorded.event) is ev.HostCrashed:
-            self._faults.pop((node, "freeze"), None)  # a freeze ends when the frozen process dies
+            self._faults.pop((node, Effect.FREEZES_ENGINE), None)  # a freeze ends when the frozen process dies
         elif type(recorded.event) is ev.NodeNotAllocated:
             self._no_address[node] = recorded
         self._changed.update(self._on_node.get(node, {}))
 
     def _on_fault(self, recorded: Recorded) -> None:
         e: ev.FaultStarted | ev.FaultEnded = recorded.event
-        if e.kind not in ("freeze", "registry"):
+        if e.effect not in (Effect.FREEZES_ENGINE, Effect.IMPAIRS_PULLS):
             return
         for node in e.nodes:
             if type(e) is ev.FaultStarted:
-                self._faults.setdefault((node, e.kind), {})[e.entry] = recorded
+                self._faults.setdefault((node, e.effect), {})[e.entry] = recorded
             else:
-                self._faults.get((node, e.kind), {}).pop(e.entry, None)
+                self._faults.get((node, e.effect), {}).pop(e.entry, None)
             self._changed.update(self._on_node.get(node, {}))
 
 

@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING
 
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerRecovered, TaskChanged
 from .reasons import View
 from .replicas import Loss
@@ -41,7 +42,7 @@ Spans = Mapping[str, Sequence[Span]]  # by node
 def interruptions(history: History, view: View) -> dict[str, list[Loss]]:
     """Return, for each service and in order, the starts that were interrupted before their task was available."""
     unavailable = _unavailable_spans(history)
-    no_registry = _fault_spans(history, "registry")
+    no_registry = _fault_spans(history, Effect.IMPAIRS_PULLS)
     failed_at = _container_failures(history)
     losses: dict[str, list[Loss]] = {}
     previous_tasks: dict[str, TaskHistory] = {}  # by slot
@@ -65,7 +66,7 @@ def interruptions(history: History, view: View) -> dict[str, list[Loss]]:
 
 def _unavailable_spans(history: History) -> Spans:
     """Return when each node was frozen, cut off or off. The spans may overlap, and are not sorted."""
-    unavailable = _fault_spans(history, "freeze")
+    unavailable = _fault_spans(history, Effect.FREEZES_ENGINE)
     changes = history.reachability.partitions.changes
     for (since, state), until in zip(changes, [*(at for at, _ in changes[1:]), FOREVER], strict=True):
         for name in state.cut_off:
@@ -75,11 +76,11 @@ def _unavailable_spans(history: History) -> Spans:
     return unavailable
 
 
-def _fault_spans(history: History, kind: str) -> dict[str, list[Span]]:
-    """Return when each node had a fault of this kind."""
+def _fault_spans(history: History, effect: Effect) -> dict[str, list[Span]]:
+    """Return when each node had a fault with this effect."""
     spans: dict[str, list[Span]] = {}
     for action in history.entries.actions:
-        if action.verb != kind:
+        if action.effect is not effect:
             continue
         until = FOREVER if action.ended_at is None else action.ended_at
         for name in action.nodes:

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.partitions import CONTROL, ESP, VXLAN, Partitions
 from swarmsim.trace.recorder import Recorded, Trace
 from .nodes import OffPeriod, OffPeriods
@@ -147,7 +148,7 @@ class Traffic:
 
     def _on_fault_started(self, recorded: Recorded) -> None:
         e: events.FaultStarted = recorded.event
-        if e.kind == "eavesdrop":
+        if e.effect is Effect.READS_TRAFFIC:
             self._taps.setdefault(e.entry, []).append(TappedPeriod(recorded.seq, e.nodes, e.peers, recorded.at))
 
     def _on_fault_ended(self, recorded: Recorded) -> None:

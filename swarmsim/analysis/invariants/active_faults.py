@@ -12,6 +12,7 @@ from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB as FAULTS_BY_VERB
 from swarmsim.scenario.steps import BY_VERB as STEPS_BY_VERB
 from swarmsim.trace import events
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.partitions import CONTROL, Partitions
 from swarmsim.trace.recorder import Recorded
 from ..checks.verdict import Handlers
@@ -159,7 +160,7 @@ class ActiveFaults:
             kinds |= Disturbance.SLOW_WORK
         if fault.holds_messages:
             kinds |= Disturbance.HELD_MESSAGES
-        if e.kind == "clock":
+        if e.effect is Effect.SKEWS_CLOCK:
             kinds |= Disturbance.WRONG_CLOCK
         if not e.at_once:
             kinds |= Disturbance.NODE_OFF if e.off else Disturbance.FAULT
@@ -228,7 +229,7 @@ class ActiveFaults:
 
 
 def _affects_link(fault: events.FaultStarted, node: str, other: str) -> bool:
-    if fault.kind == "duplicate":
+    if fault.effect is Effect.DUPLICATES_PACKETS:
         return False  # every message still arrives on time
     if not fault.peers:
         return node in fault.nodes or other in fault.nodes

@@ -14,6 +14,7 @@ from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.states import UPDATE_PAUSED, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store import MemoryStore
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import (
     BecameLeader,
     DelayChosen,
@@ -217,7 +218,7 @@ class RunSnapshot:
                 lasting[event.entry] = lasting[event.entry]._replace(nodes=event.remaining)
             elif isinstance(event, FaultEnded):
                 lasting.pop(event.entry, None)
-            elif not event.tasks and (event.kind != "change_address" or event.entry in stale):
+            elif not event.tasks and (event.effect is not Effect.CHANGES_ADDRESS or event.entry in stale):
                 lasting[event.entry] = event
         return list(lasting.values())
 

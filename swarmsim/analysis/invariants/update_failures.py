@@ -15,6 +15,7 @@ from swarmsim.api.objects import Service, Task
 from swarmsim.api.specs import FailureAction, UpdateConfig, monitor_period
 from swarmsim.api.states import UPDATE_IN_PROGRESS, TaskState, UpdateState
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import FaultStarted, LeadershipGained, RestartScheduled, ServiceChanged
 from ..checks.violation import Violation, violation
 from .snapshot import RunSnapshot
@@ -151,7 +152,7 @@ def _why_unnoticed(
     """Return the reason why SwarmKit would have overlooked these failures, or "" if it must have seen them."""
     if any(since <= r.at <= until for r in final.events(LeadershipGained)):
         return "new-leader"
-    if any(r.event.kind == "clock" and r.at <= until for r in final.events(FaultStarted)):
+    if any(r.event.effect is Effect.SKEWS_CLOCK and r.at <= until for r in final.events(FaultStarted)):
         return "leader-delayed"
     counted = failures.certainly_counted(until)
     if state is UpdateState.UPDATING or not failures.exceeds_ratio(len(counted), failures.slots):

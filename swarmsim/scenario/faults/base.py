@@ -21,7 +21,7 @@ from pydantic import BeforeValidator, ConfigDict, Field, StrictBool, StrictStr, 
 
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_times, parse_duration_range
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.trace.events import FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.links import PORT_GOSSIP
@@ -103,6 +103,8 @@ class Fault(action.Action):
     it, and a packet arrives only if no fault drops it.
     """
 
+    #: Checks read this instead of the verb, and so treat all faults with the same effect alike.
+    effect: ClassVar[Effect] = Effect.OTHER
     includes_internal_links: ClassVar[bool] = False  # the links between the target nodes are affected too
     #: True if gossip has no side effects under this fault, so that `swarmsim test` can skip gossip. False for a fault
     #: that draws a random number for each packet, or that puts all packets of a host into one queue.
@@ -173,7 +175,7 @@ class Fault(action.Action):
     def release(self, cluster: Cluster, injection: Injection, nodes: tuple[str, ...]) -> None:
         """End the fault for these nodes. Only the faults that `recover` ends can go on for others."""
         injection.released += nodes
-        ended = FaultEnded(injection.entry, self.verb, nodes, self.crash_kind, injection.held)
+        ended = FaultEnded(injection.entry, self.verb, nodes, self.crash_kind, injection.held, self.effect.value)
         end_seq = cluster.trace.record(ended, int(cluster.env.now), injection.start_seq)
         part = replace(injection, nodes=nodes) if len(nodes) < len(injection.nodes) else injection
         self.undo(cluster, part, injection.state, end_seq)
@@ -181,6 +183,11 @@ class Fault(action.Action):
     def active(self, cluster: Cluster, injection: Injection) -> AbstractContextManager[None]:
         """Apply the fault for the duration of a `with` block. If the run ends first, the fault stays active."""
         return _active(self, cluster, injection)
+
+
+def has_effect(candidate: action.Action, effect: Effect) -> bool:
+    """Return whether an action is a fault that declares this effect."""
+    return isinstance(candidate, Fault) and candidate.effect is effect
 
 
 @contextmanager
@@ -205,6 +212,7 @@ def _active(fault: Fault, cluster: Cluster, injection: Injection) -> Iterator[No
         pull_delay=fault.pull_delay,
         unmountable=(),
         groups=injection.groups,
+        declared_effect=fault.effect.value,
     )
     if isinstance(fault, LinkFault):
         started = started._replace(direction=fault.direction, share_ppm=fault.share_ppm)

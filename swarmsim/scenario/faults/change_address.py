@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.states import NodeRole
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.trace.events import (
     AddressChanged,
     HostCrashed,
@@ -66,6 +66,7 @@ class ChangeAddress(Fault):
     verb: ClassVar[str] = "change_address"
     title: ClassVar[str] = "Change the IP address of nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.LINKS
+    effect: ClassVar[Effect] = Effect.CHANGES_ADDRESS
     example: ClassVar[str] = "change_address: w1"
     selector_fields: ClassVar[dict[str, str]] = {"change_address": "nodes"}
     generated: ClassVar[bool] = False  # the swarm does not recover from it without an operator

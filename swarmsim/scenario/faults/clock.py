@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated, ClassVar
 from pydantic import BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
 
 from swarmsim.api.values import Micros, format_duration, parse_duration
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -29,6 +29,7 @@ class Clock(Fault):
     verb: ClassVar[str] = "clock"
     title: ClassVar[str] = "Set clocks wrong"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
+    effect: ClassVar[Effect] = Effect.SKEWS_CLOCK
     example: ClassVar[str] = "clock: w1, ahead: 6m, per: 1d"
     recovery_text: ClassVar[tuple[str, str]] = ("has the correct time again", "have the correct time again")
     selector_fields: ClassVar[dict[str, str]] = {"clock": "nodes"}

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field, model_validator
 
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.world.sim import rng
 from .base import AfterWrite, AwayUntil, CrashPoint, HostFault, Injection, RawSelector
 
@@ -33,6 +33,7 @@ class Crash(HostFault):
     verb: ClassVar[str] = "crash"
     title: ClassVar[str] = "Crash nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
+    effect: ClassVar[Effect] = Effect.CRASHES_ENGINE
     example: ClassVar[str] = "crash: w1, for: 30s"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"crash": "nodes"}

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
 
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.defects import Defect
 from .base import Injection, RawSelector, SlowFault
@@ -35,6 +35,7 @@ class Disk(SlowFault):
     verb: ClassVar[str] = "disk"
     title: ClassVar[str] = "Slow down or fill disks"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
+    effect: ClassVar[Effect] = Effect.IMPAIRS_DISK
     example: ClassVar[str] = "disk: leader, is: stalled, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("can write again", "can write again")
     in_raft_viewer: ClassVar[bool] = True

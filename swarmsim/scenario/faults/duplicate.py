@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from .base import Injection, LinkFault, RawSelector, Times
 from .loss import Percentage, format_percentage
 from .reorder import SamplingRule
@@ -24,6 +24,7 @@ class Duplicate(LinkFault):
     verb: ClassVar[str] = "duplicate"
     title: ClassVar[str] = "Duplicate packets"
     disturbs: ClassVar[Disturbs] = Disturbs.LINKS
+    effect: ClassVar[Effect] = Effect.DUPLICATES_PACKETS
     example: ClassVar[str] = "duplicate: workers, share: 10%, for: 1m"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"duplicate": "nodes", "peers": "nodes"}

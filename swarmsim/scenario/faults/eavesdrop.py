@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -25,6 +25,7 @@ class Eavesdrop(Fault):
     verb: ClassVar[str] = "eavesdrop"
     title: ClassVar[str] = "Listen to the traffic"
     disturbs: ClassVar[Disturbs] = Disturbs.NOTHING
+    effect: ClassVar[Effect] = Effect.READS_TRAFFIC
     example: ClassVar[str] = "eavesdrop: w1, for: 1m"
     recovery_text: ClassVar[tuple[str, str]] = ("is no longer eavesdropped on", "are no longer eavesdropped on")
     selector_fields: ClassVar[dict[str, str]] = {"eavesdrop": "nodes", "peers": "nodes"}

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import ConfigDict, Field
 
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.world.sim.defects import Defect
 from .base import Fault, Injection, RawSelector, Times
 
@@ -30,6 +30,7 @@ class FailTasks(Fault):
     verb: ClassVar[str] = "fail_tasks"
     title: ClassVar[str] = "Make new tasks fail on nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
+    effect: ClassVar[Effect] = Effect.FAILS_NEW_TASKS
     example: ClassVar[str] = "fail_tasks: w1, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("can start containers again", "can start containers again")
     selector_fields: ClassVar[dict[str, str]] = {"fail_tasks": "nodes"}

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from .base import AfterWrite, AwayUntil, CrashPoint, Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -24,6 +24,7 @@ class Freeze(Fault):
     verb: ClassVar[str] = "freeze"
     title: ClassVar[str] = "Freeze nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
+    effect: ClassVar[Effect] = Effect.FREEZES_ENGINE
     example: ClassVar[str] = "freeze: leader, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("resumes", "resume")
     in_raft_viewer: ClassVar[bool] = True

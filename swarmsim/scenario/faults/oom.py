@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from .base import Fault, Injection, RawSelector
 
 if TYPE_CHECKING:
@@ -23,6 +23,7 @@ class Oom(Fault):
     verb: ClassVar[str] = "oom"
     title: ClassVar[str] = "Make containers leak memory"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
+    effect: ClassVar[Effect] = Effect.LEAKS_MEMORY
     example: ClassVar[str] = "oom: web.1"
     independent_of_gossip: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"oom": "tasks"}

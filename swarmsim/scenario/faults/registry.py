@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 from pydantic import Field
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.world.sim import rng
 from swarmsim.world.sim.registry import REGISTRY_TIMEOUT, CredentialExpiry, PullFault
 from .base import Injection, RawSelector, SlowFault
@@ -31,6 +31,7 @@ class RegistryFault(SlowFault):
     verb: ClassVar[str] = "registry"
     title: ClassVar[str] = "Break the image registry"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
+    effect: ClassVar[Effect] = Effect.IMPAIRS_PULLS
     example: ClassVar[str] = "registry: nodes, is: unreachable, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("can pull images again", "can pull images again")
     selector_fields: ClassVar[dict[str, str]] = {"registry": "nodes"}

@@ -12,10 +12,9 @@ from typing import ClassVar
 from pydantic import Field
 
 from swarmsim.text import join_and
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from ..action import Action, Topic
-from .base import Fault, HostFault, Injection, RawSelector, Repair
-from .freeze import Freeze
+from .base import Fault, HostFault, Injection, RawSelector, Repair, has_effect
 
 
 class Recover(Repair):
@@ -38,7 +37,7 @@ class Recover(Repair):
         return Topic.NODE
 
     def can_end(self, action: Action) -> bool:
-        return isinstance(action, HostFault | Freeze)
+        return isinstance(action, HostFault) or has_effect(action, Effect.FREEZES_ENGINE)
 
     def nodes_to_release(self, injection: Injection, nodes: Sequence[str]) -> tuple[str, ...]:
         return tuple(name for name in injection.held if name in nodes)

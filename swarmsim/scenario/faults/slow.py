@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, ClassVar, NamedTuple
 from pydantic import Field
 
 from swarmsim.api.values import Micros, format_times
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.world.sim import rng
 from .base import Fault, Injection, LinkRule, RawSelector, Times
 
@@ -32,6 +32,7 @@ class Slow(Fault):
     verb: ClassVar[str] = "slow"
     title: ClassVar[str] = "Slow down nodes"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
+    effect: ClassVar[Effect] = Effect.SLOWS_ENGINE
     example: ClassVar[str] = "slow: m1, by: 200ms, for: 30s"
     recovery_text: ClassVar[tuple[str, str]] = ("is back to normal speed", "are back to normal speed")
     in_raft_viewer: ClassVar[bool] = True

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import Field
 
 from swarmsim.api.mounts import StorageOutage
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -29,6 +29,7 @@ class StorageFault(Fault):
     verb: ClassVar[str] = "storage"
     title: ClassVar[str] = "Take shared storage away"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
+    effect: ClassVar[Effect] = Effect.REMOVES_STORAGE
     example: ClassVar[str] = "storage: nodes, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = ("has its storage again", "have their storage again")
     independent_of_gossip: ClassVar[bool] = True

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field
 
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from .base import Fault, Injection, RawSelector, Times
 
 if TYPE_CHECKING:
@@ -28,6 +28,7 @@ class Unkillable(Fault):
     verb: ClassVar[str] = "unkillable"
     title: ClassVar[str] = "Make containers unkillable"
     disturbs: ClassVar[Disturbs] = Disturbs.CONTAINERS
+    effect: ClassVar[Effect] = Effect.BLOCKS_KILLS
     example: ClassVar[str] = "unkillable: web.1, for: 2m"
     recovery_text: ClassVar[tuple[str, str]] = (
         "has no unkillable container any more",

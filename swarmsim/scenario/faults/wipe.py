@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
 
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.trace.events import DiskWiped
 from .base import DataLossFault, Injection, RawSelector
 
@@ -40,6 +40,7 @@ class Wipe(DataLossFault):
     verb: ClassVar[str] = "wipe"
     title: ClassVar[str] = "Erase a node's swarm data"
     disturbs: ClassVar[Disturbs] = Disturbs.ENGINE
+    effect: ClassVar[Effect] = Effect.ERASES_STATE
     example: ClassVar[str] = "wipe: m3, what: swarm"
     in_raft_viewer: ClassVar[bool] = True
     selector_fields: ClassVar[dict[str, str]] = {"wipe": "nodes"}

@@ -17,7 +17,7 @@ from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.engine import KILL_TIMEOUT
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace import events
-from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.trace.recorder import Recorded
 from ..verdict import Handlers, merge_handlers
 from .activity import ComponentActivity
@@ -261,7 +261,7 @@ class ConvergenceBound:
             return
         self.has_fault = True
         self.stops_tasks = self.stops_tasks or e.stops
-        if e.kind == "unkillable":
+        if e.effect is Effect.BLOCKS_KILLS:
             self._kill_time = KILL_TIMEOUT
         if not e.disturbs.affects_nodes:
             return

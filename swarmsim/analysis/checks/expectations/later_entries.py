@@ -23,6 +23,7 @@ from swarmsim.api.grouping import group_by
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
+from swarmsim.trace.disturbs import Effect
 from .. import related
 from ..verdict import BoundExpectation
 
@@ -113,7 +114,7 @@ class LaterEntries:
         history = self.history
         if any(history.trace[fault.seq].at < self.since for fault in history.reachability.partitions.at(at).faults):
             return True
-        slowdowns = (action for action in history.entries.actions if getattr(action.event, "kind", "") == "slow")
+        slowdowns = (action for action in history.entries.actions if action.effect is Effect.SLOWS_ENGINE)
         return any(action.at < self.since and action.is_active_in(Period(at, at + 1)) for action in slowdowns)
 
 

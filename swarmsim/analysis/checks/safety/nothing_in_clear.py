@@ -10,6 +10,7 @@ from swarmsim.analysis.history import History
 from swarmsim.analysis.history.requests import ClientRequests, InterceptedRequests
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import FaultStarted
 from swarmsim.trace.recorder import Recorded
 from ..verdict import PASS, Handlers, Verdict, event_violation, verdict_from_violations
@@ -52,7 +53,7 @@ class NothingInClear:
         return Verdict(self.name, PASS, f"{count_of(encrypted, 'request')} crossed the link, all encrypted")
 
     def _on_fault_started(self, recorded: Recorded) -> None:
-        self.applies = self.applies or recorded.event.kind == "eavesdrop"
+        self.applies = self.applies or recorded.event.effect is Effect.READS_TRAFFIC
 
 
 def _describe_links(intercepted: InterceptedRequests) -> str:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from swarmsim.api.states import NodeRole, NodeState, TaskState
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import FaultEnded, HostCrashed, NodeChanged, SecretsHeld, SecretsUsed, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..verdict import Handlers, Verdict, event_violation, verdict_from_violations
@@ -115,7 +116,7 @@ class SecretsStay:
 
     def _on_fault_ended(self, recorded: Recorded) -> None:
         """Restart the grace period after a freeze, in which a node could not act, or a manager could not tell it to."""
-        frozen = recorded.event.nodes if recorded.event.kind == "freeze" else ()
+        frozen = recorded.event.nodes if recorded.event.effect is Effect.FREEZES_ENGINE else ()
         has_manager = any(self._roles.get(name) is NodeRole.MANAGER for name in frozen)
         for host, secret in self._unneeded_since:
             if has_manager or host in frozen:

@@ -18,6 +18,7 @@ from swarmsim.errors import EXPIRED
 from swarmsim.swarm.gossip.swim import Gossip
 from swarmsim.swarm.raft.quorum import VoteResult, joint_vote
 from swarmsim.trace import events
+from swarmsim.trace.disturbs import Effect
 from swarmsim.world.cluster import Cluster
 from swarmsim.world.node.swarm_node import SwarmNode
 from .. import endpoints
@@ -178,7 +179,7 @@ def _failed_to_start(node: SwarmNode, run: RunSnapshot) -> bool:
     stops = [r.event for r in run.events(events.ManagerStopped, events.NodeStopped) if r.event.node == node.host.name]
     if not (stops and node.has_given_up and node.identity is not None):
         return False
-    skewed = (r.event.nodes for r in run.events(events.FaultStarted) if r.event.kind == "clock")
+    skewed = (r.event.nodes for r in run.events(events.FaultStarted) if r.event.effect is Effect.SKEWS_CLOCK)
     return type(stops[-1]) is events.ManagerStopped or any(node.host.name in nodes for nodes in skewed)
 
 
@@ -222,7 +223,7 @@ def _has_early_certificate(node: SwarmNode, run: RunSnapshot) -> bool:
 
 def _certificate_is_early(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether a certificate that is not valid yet explains the problem, on its own node or on others."""
-    skewed = [r.at for r in run.events(events.FaultStarted) if r.event.kind == "clock"]
+    skewed = [r.at for r in run.events(events.FaultStarted) if r.event.effect is Effect.SKEWS_CLOCK]
     if not skewed:
         return False
     members = _members(run.cluster)
