@@ -14,7 +14,6 @@ from swarmsim.analysis.history.step_function import FOREVER, Period
 from swarmsim.api.grouping import group_by
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.scenario.language.properties import PROPERTIES, PropertyKind
 from swarmsim.text import capitalize_first, count_of, format_length, format_seconds, join_and
 from ..convergence.bound import SECOND
 from ..verdict import BoundExpectation, Explanation
@@ -141,7 +140,7 @@ def explain_onset(q: Quantity, name: str, history: History, at: Micros) -> list[
     return explain_change(history, name, since) if since else []
 
 
-def _count_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+def count_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     """Return the wording for a number of tasks or containers, of a service or on a node."""
     error = f" with the error `{e.error}`" if e.error else ""
     condition = f"{q.node or e.names[0]} to have {describe_wanted(e)}{error}"
@@ -173,7 +172,7 @@ def _explain_count(e: BoundExpectation, q: Quantity, history: History, at: Micro
     return [*entries, *(causes or explain_desired(history, name, at))]
 
 
-def _update_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+def update_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     name, state = e.names[0], e.expected.replace("_", " ")
 
     def describe(value: object) -> str:
@@ -187,7 +186,7 @@ def _update_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordi
     return Wording(condition, describe, causes)
 
 
-def _spec_field_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+def spec_field_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def describe(value: object) -> str:
         return f"it {'had' if isinstance(value, dict) else 'was'} {q.format_value(value)}"
 
@@ -199,7 +198,7 @@ def _spec_field_wording(e: BoundExpectation, q: Quantity, history: History) -> W
     return Wording(f"{e.names[0]} to have the {e.property} {q.format_value(e.expected)}", describe, causes)
 
 
-def _node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+def node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def describe(value: object) -> str:
         return f"it was {q.format_value(value) if value is None else q.format_value(value).capitalize()}"
 
@@ -210,7 +209,7 @@ def _node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> W
     return Wording(f"{q.node} to be {e.expected.capitalize()}", describe, causes)
 
 
-def _reachability_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+def reachability_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def causes(_: Micros, at: Micros) -> list[str]:
         sentences = explain_leader(history, at) or explain_onset(q, q.node, history, at)
         if not sentences and (off := history.nodes.off.at(q.node, at)):  # the leader notices that only later
@@ -222,7 +221,7 @@ def _reachability_wording(e: BoundExpectation, q: Quantity, history: History) ->
     return Wording(f"{q.node} to be {e.expected}", lambda value: f"it was {value}", causes)
 
 
-def _node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+def node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def describe(value: str) -> str:
         return f"it was a {value}" if value in ("manager", "worker") else f"it was {value}"
 
@@ -248,7 +247,7 @@ def _node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wo
     return Wording(f"{q.node} {condition}", describe, causes)
 
 
-def _leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
+def leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def causes(_: Micros, at: Micros) -> list[str]:
         leader, sentences = history.nodes.leader.at(at), explain_leader(history, at)
         if leader and sentences:
@@ -258,18 +257,3 @@ def _leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordi
     names = " or ".join(e.names)
     condition = {"any": "a leader", "none": "no leader"}.get(names, f"{names} to lead")
     return Wording(condition, lambda leader: f"{leader} was the leader" if leader else "there was none", causes)
-
-
-#: The wording for each kind of property that is not a number.
-_WORDINGS = {
-    PropertyKind.UPDATE_STATE: _update_wording,
-    PropertyKind.SPEC_FIELD: _spec_field_wording,
-    PropertyKind.NODE_STATE: _node_state_wording,
-    PropertyKind.REACHABILITY: _reachability_wording,
-    PropertyKind.NODE_VIEW: _node_view_wording,
-    PropertyKind.LEADER: _leader_wording,
-}
-
-
-def wording_of(e: BoundExpectation, q: Quantity, history: History) -> Wording:
-    return _WORDINGS.get(PROPERTIES[e.subject][e.property].kind, _count_wording)(e, q, history)

@@ -52,11 +52,15 @@ class Window(NamedTuple):
 
 
 class LevelProperty(Property):
-    """A property with a value at every instant. A subclass says how to read it, and may refine the answer."""
+    """A property with a value at every instant. A subclass reads and words it, and may refine the answer."""
 
     @abstractmethod
     def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
         """Return one quantity, or one for each node that the expectation names."""
+
+    @abstractmethod
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        """Return the texts for a failure. Import `level_texts` in this method, since passing runs do not need it."""
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         """Return the outages of the subject."""
@@ -77,11 +81,6 @@ class LevelProperty(Property):
         if self.holds_now(e, history):
             return answer._replace(variant="met-at-end")
         return answer._replace(variant="not-met")
-
-    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
-        from .level_texts import wording_of
-
-        return wording_of(e, q, history)
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
         from .level_texts import explain_level

@@ -7,14 +7,15 @@ from functools import partial
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.node_views import ALIVE, BEHIND, CAUGHT_UP, DEAD, NOT_RUNNING
 from swarmsim.api.values import Micros
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import HostCrashed
 from ..related import Disturbance, to_reachability
 from ..verdict import BoundExpectation
 from .answer import nodes_in
 from .levels import LevelProperty
-from .quantity import Quantity
+from .quantity import Quantity, Wording
 
-_ROLE_VERBS = ("promote", "demote", "join", "leave", "remove_node", "wipe", "api")
+_ROLE_VERBS = ("promote", "demote", "join", "leave", "remove_node", "api")
 
 
 class NodeView(LevelProperty):
@@ -35,6 +36,11 @@ class NodeView(LevelProperty):
         read = history.node_views.gossip_at if e.property == "gossip" else history.node_views.progress_at
         return all(_is_met(e, read(node, history.end)) for node in nodes_in(e, history).values())
 
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        from .level_texts import node_view_wording
+
+        return node_view_wording(e, q, history)
+
 
 def _is_met(e: BoundExpectation, value: str) -> bool:
     if e.property == "caught_up":
@@ -49,9 +55,9 @@ def _involved(disturbance: Disturbance) -> set[str]:
 
 def _to_role(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
     """An entry is related if it changes the node's role or membership, or forms a new cluster."""
-    event = disturbance.action.event
-    verb = getattr(event, "verb", "") or getattr(event, "kind", "")
-    return verb == "init_swarm" or (verb in _ROLE_VERBS and name in _involved(disturbance))
+    action = disturbance.action
+    changes_role = action.verb in _ROLE_VERBS or action.effect is Effect.ERASES_STATE
+    return action.verb == "init_swarm" or (changes_role and name in _involved(disturbance))
 
 
 def _to_gossip(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:

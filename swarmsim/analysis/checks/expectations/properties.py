@@ -28,7 +28,7 @@ from .counters import EventCount, LeaderChanges, LostRequests
 from .later_entries import LaterEntries
 from .levels import LevelProperty, is_counted
 from .node_views import NodeView
-from .quantity import Quantity
+from .quantity import Quantity, Wording
 from .restored import RestoredWithin
 from .spec_fields import SpecField
 from .uptime import UptimeLimit
@@ -64,6 +64,11 @@ class ServiceCount(LevelProperty):
         outage = period_at(outage_periods(history, e.names[0], outage_view(e)), at)
         return answer._replace(lacks_replicas=outage is not None and outage.until > end)
 
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        from .level_texts import count_wording
+
+        return count_wording(e, q, history)
+
 
 class UpdateStateProperty(LevelProperty):
     """The state of a service's rolling update."""
@@ -79,6 +84,11 @@ class UpdateStateProperty(LevelProperty):
 
     def outages(self, e: BoundExpectation, history: History) -> list[Period]:
         return outage_periods(history, e.names[0])
+
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        from .level_texts import update_wording
+
+        return update_wording(e, q, history)
 
 
 class NodeStateProperty(LevelProperty):
@@ -96,6 +106,11 @@ class NodeStateProperty(LevelProperty):
             quantities.append(Quantity(node.state, lambda state: state is expected, text, relation, node=name))
         return quantities
 
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        from .level_texts import node_state_wording
+
+        return node_state_wording(e, q, history)
+
 
 class ManagerReachability(LevelProperty):
     """A manager's status in `docker node ls`."""
@@ -111,6 +126,11 @@ class ManagerReachability(LevelProperty):
         """Read only the present, because a trigger asks after every event."""
         return all(reachability_at(history, node, history.end) == e.expected for node in nodes_in(e, history).values())
 
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        from .level_texts import reachability_wording
+
+        return reachability_wording(e, q, history)
+
 
 class NodeContainers(LevelProperty):
     """The number of containers that run on a node."""
@@ -121,6 +141,11 @@ class NodeContainers(LevelProperty):
             return Quantity(node.running, partial(_has_count, e), str, relation, name, lambda c: c.node == name)
 
         return [quantity(name, node) for name, node in nodes_in(e, history).items()]
+
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        from .level_texts import count_wording
+
+        return count_wording(e, q, history)
 
 
 class LeaderProperty(LevelProperty):
@@ -175,6 +200,11 @@ class LeaderProperty(LevelProperty):
             if has_new_leader or period.until > e.after + latest:
                 outages.append(period)
         return outages
+
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        from .level_texts import leader_wording
+
+        return leader_wording(e, q, history)
 
 
 def _has_count(e: BoundExpectation, value: int) -> bool:

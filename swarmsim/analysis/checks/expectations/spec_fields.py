@@ -15,7 +15,7 @@ from ..related import ToSpecField
 from ..verdict import UNKNOWN, BoundExpectation
 from .answer import Answer, service_in
 from .levels import LevelProperty
-from .quantity import Quantity
+from .quantity import Quantity, Wording
 
 
 class SpecField(LevelProperty):
@@ -27,6 +27,11 @@ class SpecField(LevelProperty):
         if e.property == "labels" and last is not None and e.expected.keys() - dict(last.labels).keys():
             return Answer(UNKNOWN, "the run recorded only the labels that its scenario names in `expect` or `when`")
         return super().judge(e, history, end)
+
+    def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
+        from .level_texts import spec_field_wording
+
+        return spec_field_wording(e, q, history)
 
 
 def _quantity(e: BoundExpectation, name: str, history: History) -> Quantity:
