@@ -21,7 +21,7 @@ VERBS = (*LASTING, "drain", "activate", "pause", "kill", "scale", "update", "lab
 
 class Recipe(NamedTuple):
     condition: Data  # what is expected; it holds in an undisturbed swarm
-    harms: list[Data]  # entries that are likely to break it
+    harms: list[Data]  # entries that are likely to break it; the first one must, in `short_scenario`
     managers: int = 0  # 0 if any number will do
 
 
@@ -33,7 +33,7 @@ _LOSSES = [{"crash": "w1"}, {"crash": "w2"}, {"stop_engine": "w1"}, {"drain": "w
 _DB_LOSSES = [*_outages("w2"), {"drain": "w2"}, {"kill": "db"}]
 _RELEASE = {"update": "web", "image": "web:2", "deploy": {"labels": {"release": "2"}}}
 
-#: By subject and property, as in `PROPERTIES`.
+#: By subject and property, as in `PROPERTIES`. `tests/project/test_additions.py` requires one for each.
 RECIPES = {
     ("service", "running"): Recipe({"service": "web", "running": 3}, [*_LOSSES, {"scale": "web", "replicas": 2}]),
     ("service", "serving"): Recipe({"service": "db", "serving": 1}, _DB_LOSSES),
@@ -78,6 +78,23 @@ def failing_scenario(number: int) -> Data:
         if is_played and result.verdicts[0].state == "FAIL":
             break
     return data
+
+
+def short_scenario(subject: str, key: str) -> Data:
+    """Return a scenario in which the recipe's first harm breaks the expectation."""
+    recipe = RECIPES[subject, key]
+    timeline = [{"at": "10s", **recipe.harms[0]}]
+    if key == "lost":
+        timeline.append({"at": "8s", "request": "web", "rate": "2/s", "for": "10s"})
+    has_period = key != "lost" and not key.endswith("_within")
+    return {
+        "seed": 1,
+        "duration": "35s",
+        "cluster": {"managers": recipe.managers or 1, "workers": 2},
+        "services": _services(has_job=key == "completed"),
+        "timeline": timeline,
+        "expect": [recipe.condition | ({"from": "9s", "until": "35s"} if has_period else {})],
+    }
 
 
 def verbs_of(entry: Data) -> list[str]:

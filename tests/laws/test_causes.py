@@ -15,10 +15,9 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.report.failures import find_failures
-from swarmsim.scenario.language.properties import PROPERTIES
 from tests.support import nightly
 from . import runbooks
-from .failures import RECIPES, failing_scenario, verbs_of
+from .failures import failing_scenario, verbs_of
 from .runbooks import Data
 
 CASES = runbooks.seeds(300)
@@ -161,10 +160,6 @@ def named_in(sentences: Sequence[str], timeline: list[Data]) -> list[str]:
 @cache
 def case_of(number: int) -> Case:
     return Case(failing_scenario(number))
-
-
-def test_the_cases_cover_every_property() -> None:
-    assert set(RECIPES) == {(subject, key) for subject, rows in PROPERTIES.items() for key in rows}
 
 
 @pytest.mark.parametrize("number", nightly.sample(SAMPLE_SIZE, CASES))

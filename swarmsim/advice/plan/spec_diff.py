@@ -28,7 +28,7 @@ _CONTAINER_KEYS = {
     "Mounts": "volumes", "StopGracePeriod": "stop_grace_period", "Healthcheck": "healthcheck", "Hosts": "extra_hosts",
     "DNSConfig": "dns", "Secrets": "secrets", "Configs": "configs",
     "Isolation": "isolation", "Sysctls": "sysctls", "CapabilityAdd": "cap_add", "CapabilityDrop": "cap_drop",
-    "Ulimits": "ulimits",
+    "Ulimits": "ulimits", "OomScoreAdj": "oom_score_adj",
 }  # fmt: skip
 #: The Compose key that sets each field of a service spec.
 COMPOSE_KEYS = {
