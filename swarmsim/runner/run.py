@@ -41,8 +41,8 @@ def run(
         scenario = scenario.using(components)
     with infrequent_gc(), attribute_errors_to(scenario.components):
         gossip = gossip or needs_gossip(scenario)
-        if scenario.crash_point is not None and scenario.crash_point_settings.after_write:
-            scenario = _with_point_at_its_write(scenario, scenario.crash_point, seed)
+        if scenario.crash_point and (point := scenario.crash_point_settings) and point.after_write:
+            scenario = _with_point_at_its_write(scenario, scenario.crash_point, point.after_write, seed)
         if scenario.is_session:
             from .replay import replay
 
@@ -55,13 +55,13 @@ def run(
         return _run_to_end(simulation, until)
 
 
-def _with_point_at_its_write(scenario: Scenario, point: TimelineEntry, seed: int | None) -> Scenario:
+def _with_point_at_its_write(scenario: Scenario, point: TimelineEntry, write: str, seed: int | None) -> Scenario:
     """Move a saved crash point to the time at which its write now happens, if it still does."""
     from swarmsim.analysis.judging.commits import commits_of
 
     others = [entry for entry in scenario.timeline if entry is not point]
     for commit in commits_of(run(scenario.copy_with(timeline=others, compares=False), seed, gossip=False)):
-        if commit.name == scenario.crash_point_settings.after_write:
+        if commit.name == write:
             moved = replace(point, at=TimeRef(None, low=commit.at + 1, high=commit.at + 1))
             return scenario.copy_with(timeline=[moved if entry is point else entry for entry in scenario.timeline])
     return scenario

@@ -77,8 +77,8 @@ class TimelineRunner(TimelineProgress):
         self.env.process(self._create())
         for entry in self.scenario.timeline:
             self.env.process(self._run_entry(entry))
-        if self._pause is not None and (period := getattr(self.scenario.crash_point_settings, "timeline_waits", None)):
-            self.env.process(self._pause.run_between(*period))
+        if self._pause is not None and (point := self.scenario.program_crash_point) and point.timeline_waits:
+            self.env.process(self._pause.run_between(*point.timeline_waits))
 
     # -- the life of an entry --
     def _run_entry(self, entry: TimelineEntry) -> ProcessBody:
@@ -377,7 +377,7 @@ class TimelineRunner(TimelineProgress):
     # -- the interruptions of `test --crash-points`, during which the timeline stands still (pause.py) --
     def _begin_pause(self, pause: Pause, entry: TimelineEntry, duration: Micros) -> None:
         ImmediateProcess(self.env, pause.run(self.targets[entry.label], duration), "pause").start()
-        if label := self.scenario.crash_point_settings.away_until:
+        if (point := self.scenario.crash_point_settings) and (label := point.away_until):
             self.env.process(pause.keep_orchestrators_away(self.states[label].happened))
 
     def _make_up_for_pause(self, since: Micros, priority: float) -> ProcessBody:

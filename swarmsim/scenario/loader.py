@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any, cast
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.image_names import normalize_reference
@@ -35,7 +35,7 @@ from .language.problems import ProblemCollector, no_line, yaml_syntax_hint
 from .language.repetition import EntryDraft
 from .language.resolved import Expectation, TimelineEntry
 from .language.runbooks import literal_each_warnings
-from .language.schema import TEN_YEARS, BudgetConfig, CommandConfig, as_list
+from .language.schema import TEN_YEARS, BudgetConfig, CommandConfig, ProgramCrashPoint, as_list
 from .language.selectors import KnownNames
 from .language.time_refs import AnchorResolver, OptionEntryName
 from .language.vocabulary import VERBS
@@ -51,6 +51,10 @@ from .sections.live_entries import LiveEntryReader
 from .sections.manager_conditions import check_manager_conditions
 from .sections.run_size import check_size, heartbeat_warnings
 from .steps.deploy import Deploy
+
+if TYPE_CHECKING:
+    from .faults.crash import Crash
+    from .faults.freeze import Freeze
 
 #: The `file` of a scenario that exists only in Python.
 IN_PYTHON = "Scenario"
@@ -561,10 +565,13 @@ class Scenario:
         return next((entry for entry in self.timeline if entry.is_crash_point), None)
 
     @property
-    def crash_point_settings(self) -> Any:
+    def crash_point_settings(self) -> Crash | Freeze | ProgramCrashPoint | None:
         """That entry's fault, or else `command.crash_point`, or None. Both have `after_write` and `away_until`."""
-        if self.crash_point is not None:
-            return self.crash_point.action
+        return cast("Crash | Freeze", self.crash_point.action) if self.crash_point else self.program_crash_point
+
+    @property
+    def program_crash_point(self) -> ProgramCrashPoint | None:
+        """The interruption of the user's command, if there is one."""
         return self.command.crash_point if self.command else None
 
     @property

@@ -120,7 +120,7 @@ def same_end_verdict(run: FinishedRun) -> Verdict:
         return Verdict(SAME_END, UNKNOWN, seen)
     if point.away_until:
         return _passed_if_in_rhythm(run, f"not compared, because the logic was away until `{point.away_until}`")
-    if getattr(point, "effect", "") == "kill_task":
+    if (of_program := run.scenario.program_crash_point) and of_program.effect == "kill_task":
         return _passed_if_in_rhythm(run, "not compared, because a container was killed")
     texts = _differences(run)
     if not texts:

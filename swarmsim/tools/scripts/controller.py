@@ -117,7 +117,8 @@ def with_clock_caveat(verdict: Verdict, problems: list[str]) -> Verdict:
 def is_stuck(done: FinishedCommand) -> bool:
     """Return whether the controller only crashes in the extra time of a crash point, after the end of the timeline."""
     simulation = done.server.simulation
-    extended_from = getattr(simulation.scenario.crash_point_settings, "extended_from", None)
+    point = simulation.scenario.program_crash_point
+    extended_from = point.extended_from if point else None
     if extended_from is None or simulation.now < extended_from:
         return False
     states = simulation.timeline.states.values()

@@ -104,7 +104,7 @@ class ProgramPoints:
         return run.result, [f"Its last output: {' '.join(dict.fromkeys(run.last_lines))}"] if run.last_lines else []
 
     def _run_point(self, scenario: Scenario, seed: int, undisturbed: Undisturbed) -> CommandRun:
-        point = scenario.crash_point_settings
+        point = _point_of(scenario)
         commit = undisturbed.commits.get(point.after_write)
         if commit is None:
             _, run = self._run(scenario, seed)
@@ -139,7 +139,7 @@ class ProgramPoints:
 
         That is not done at once, because correct logic may also react differently to a state that lasts longer.
         """
-        point, undisturbed = scenario.crash_point_settings, run.result.undisturbed
+        point, undisturbed = _point_of(scenario), run.result.undisturbed
         last_change = max([self.last_fault_end, *(entry.at for entry in undisturbed.entries.values())])
         _, at = self._settings(point, commit)
         if point.away_until or last_change < at or (run.passed and not run.result.judgement.findings):
@@ -198,9 +198,9 @@ class ProgramPoints:
     def _run_interrupted(
         self, scenario: Scenario, seed: int, commit: Commit, undisturbed: Undisturbed
     ) -> tuple[FinishedCommand, CommandRun]:
-        settings, at = self._settings(scenario.crash_point_settings, commit)
+        settings, at = self._settings(_point_of(scenario), commit)
         scenario = scenario.but(command=settings)
-        point, (done, run) = scenario.crash_point_settings, self._run(scenario, seed)
+        point, (done, run) = _point_of(scenario), self._run(scenario, seed)
         was_hit = point.at is not None or done.log.hit is not None or done.read_log.was_hit
         result = _with_program(run.result, interrupted_after=commit.at if was_hit else None)
         if is_at_read(point):
@@ -226,7 +226,7 @@ class ProgramPoints:
         return done, replace(run, result=result, notes=[f"warning: {text}" for text in done.clock_problems])
 
     def describe(self, scenario: Scenario) -> str:
-        return f"The program was interrupted at `{scenario.crash_point_settings.after_write}`."
+        return f"The program was interrupted at `{_point_of(scenario).after_write}`."
 
     def why_no_point(self, reference: Result) -> str:
         return "the program changes nothing in the swarm"
@@ -278,3 +278,8 @@ def _script_verdict(done: FinishedCommand) -> Verdict:
 def _with_program(result: Result, **changes: Any) -> Result:
     assert result.program is not None, "the run has no program"
     return replace(result, program=result.program._replace(**changes))
+
+
+def _point_of(scenario: Scenario) -> ProgramCrashPoint:
+    assert scenario.program_crash_point is not None, "the command has no crash point"
+    return scenario.program_crash_point

@@ -121,7 +121,7 @@ async def _perform_write(
         entry["names"] = names
     if conflicts_on:
         entry["conflicts_on"] = conflicts_on
-        if getattr(server.simulation.scenario.crash_point_settings, "adds_label", False):
+        if (point := server.simulation.scenario.program_crash_point) and point.adds_label:
             entry["adds_label"] = True
     state = server.simulation.act(entry)
     await call.pacer.wait_until(lambda: state.ended_at is not None)
