@@ -98,6 +98,7 @@ ALIASES = {
     "Cluster.chronicle": "store_recorder",
     "Cluster.common": "gossip_state",
     "Cluster.take_out": "leave",
+    "Expectation.aspect": "property",
     "Experiment.samples.told": "progress",
     "Measure.hear": "on_event",
     "Outbox.tell": "send_local",

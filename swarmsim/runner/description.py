@@ -36,9 +36,10 @@ def needs_gossip(scenario: Scenario) -> bool:
 def _uses_routes(scenario: Scenario) -> bool:
     """Return True if an expectation, a condition, an uptime or a container's `needs` depends on routes."""
     for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
-        if isinstance(e, Expectation) and e.subject == "service" and e.aspect in ("serving", *RECOVERY_KEYS):
+        if isinstance(e, Expectation) and e.subject == "service" and e.property in ("serving", *RECOVERY_KEYS):
             return True
-    if any(e.aspect == "uptime" and e.subject == "service" for e in scenario.expect) and uptime_counts_routes(scenario):
+    limits_uptime = any(e.property == "uptime" and e.subject == "service" for e in scenario.expect)
+    if limits_uptime and uptime_counts_routes(scenario):
         return True
     if _reports_uptime(scenario) and _has_entry_points(scenario):
         return True
@@ -101,7 +102,7 @@ def _has_key(data: object, key: str) -> bool:
 def _reads_gossip_members(scenario: Scenario) -> bool:
     """Return True if an expectation, a trigger or a lesson needs the `PeersListed` events."""
     for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
-        if getattr(e, "aspect", "") == "gossip" or getattr(e, "event", "") == "PeersListed":
+        if getattr(e, "property", "") == "gossip" or getattr(e, "event", "") == "PeersListed":
             return True
     return _has_key(scenario.data.get("x-lesson"), "gossip")
 
@@ -109,7 +110,7 @@ def _reads_gossip_members(scenario: Scenario) -> bool:
 def _asks_about(scenario: Scenario) -> tuple[str, ...]:
     """Return which of `gossip` and `caught_up` an expectation or a trigger uses. The report then shows more of them."""
     conditions = (*scenario.expect, *(entry.when for entry in scenario.timeline))
-    used = {getattr(e, "aspect", "") or getattr(e, "event", "") for e in conditions}
+    used = {getattr(e, "property", "") or getattr(e, "event", "") for e in conditions}
     if any(kind.__name__ in used for kind in GOSSIP_EVENTS):
         used.add("gossip")
     return tuple(topic for topic in ("gossip", "caught_up") if topic in used)

@@ -104,9 +104,9 @@ class Simulation:
         self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)
         self.manager_list = ManagerListRecorder(self.cluster)
         for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
-            if getattr(e, "aspect", "") == "reachability" or getattr(e, "event", "") == "ManagersListed":
+            if getattr(e, "property", "") == "reachability" or getattr(e, "event", "") == "ManagersListed":
                 self.manager_list.start()
-            if isinstance(e, Expectation) and (e.subject, e.aspect) == ("service", "labels"):
+            if isinstance(e, Expectation) and (e.subject, e.property) == ("service", "labels"):
                 self.cluster.store_recorder.expected_labels.setdefault(e.target, []).extend(e.value.items())
         self.env = self.cluster.env
         if live:

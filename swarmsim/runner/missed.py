@@ -77,9 +77,9 @@ def _before_steady(scenario: Scenario, history: History, passed: Sequence[Expect
 def _ended_before_exit(scenario: Scenario, history: History, passed: Sequence[Expectation]) -> Iterator[Unused]:
     if scenario.duration is not None:
         return
-    counts = (e for e in passed if e.subject == "service" and e.aspect in ("running", "serving", "started"))
+    counts = (e for e in passed if e.subject == "service" and e.property in ("running", "serving", "started"))
     for e in counts:
-        has_period = e.from_ is not None or e.aspect == "started"
+        has_period = e.from_ is not None or e.property == "started"
         if not has_period or e.until is not None or e.nothing_happens:
             continue
         if any(c.service == e.target and not c.has_precedent for c in history.crash_loops.timed_containers()):

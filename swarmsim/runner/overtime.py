@@ -114,9 +114,9 @@ class Overtime:
     def _may_need_more(self, scenario: Scenario, converged: bool) -> bool:
         """Return whether an expectation might need more time. This test spares most runs a second `History`."""
         is_settled = converged and not any(service.ends_alone for service in self._bound.services.values())
-        if any(e.restored_within is not None or e.aspect == "reachability" for e in scenario.expect):
+        if any(e.restored_within is not None or e.property == "reachability" for e in scenario.expect):
             return True
-        if any(e.aspect == "serving" and not (e.after or e.from_ or e.until) for e in scenario.expect):
+        if any(e.property == "serving" and not (e.after or e.from_ or e.until) for e in scenario.expect):
             return True
         return not is_settled and any(e.within is not None for e in scenario.expect)
 

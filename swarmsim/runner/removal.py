@@ -35,7 +35,7 @@ def premises(scenario: Scenario, e: Expectation) -> set[int]:
     positions = {scenario.anchors.find(name).index for name in names}
     for entry in scenario.timeline:
         creates_subject = entry.verb == "create" and entry.targets.get("create") == e.target
-        if creates_subject or (entry.verb == "request" and e.aspect == "lost"):
+        if creates_subject or (entry.verb == "request" and e.property == "lost"):
             positions.add(entry.index)
     return positions
 

@@ -285,7 +285,7 @@ class TimelineRunner(TimelineProgress):
 
     def _unanswered_update(self, entry: TimelineEntry) -> EntryState | None:
         """If the entry waits for a state of an update, return a command that is about to begin a new update."""
-        if not isinstance(entry.when, Expectation) or entry.when.aspect != "update":
+        if not isinstance(entry.when, Expectation) or entry.when.property != "update":
             return None
         for state in self.states.values():
             targets = state.entry.targets

@@ -53,7 +53,7 @@ class Triggers:
         self._check_scheduled = False
         self._timer_at: Micros = FOREVER  # the time of the next check that no event calls for
         cluster.trace.listeners.append(self.on_event)
-        if any(isinstance(e.when, Expectation) and e.when.aspect == "caught_up" for e in scenario.timeline):
+        if any(isinstance(e.when, Expectation) and e.when.property == "caught_up" for e in scenario.timeline):
             cluster.trace.listeners.append(self._watch_commits)
         awaited = {entry.when.event for entry in scenario.timeline if isinstance(entry.when, EventCondition)}
         cluster.standstill.skips_elections = awaited.isdisjoint(ELECTION_EVENTS)

@@ -64,7 +64,7 @@ def _references(scenario: Scenario) -> Iterator[_Reference]:
         followed = scenario.anchors.find(str(e.batches[0].anchor)).index if follows_steps else None
         values = {"from": e.from_, "until": e.until, e.subject: e.target, "nodes": e.nodes}
         for key, text in _written(values, followed, scenario):
-            yield _Reference(key, text, e.line, (e.subject, e.aspect))
+            yield _Reference(key, text, e.line, (e.subject, e.property))
 
 
 def _written(values: dict[str, Any], except_index: int | None, scenario: Scenario) -> Iterator[tuple[str, str]]:

@@ -98,3 +98,9 @@ def test_a_cluster_waits_for_a_node_only_as_long_as_it_is_told() -> None:
         swarm.await_ready("w9", within=2_000_000)
 
     assert swarm.now == pytest.approx(2, abs=0.01)
+
+
+def test_an_expectation_still_has_its_property_as_aspect() -> None:
+    [expectation] = swarmsim.Scenario(cluster={"managers": 1}, expect=[{"node": "m1", "state": "ready"}]).expect
+
+    assert expectation.aspect == expectation.property == "state"

@@ -126,7 +126,7 @@ def _is_about_swarmkits_placement(problem: Violation, run: FinishedRun) -> bool:
     if problem.kind != EXPECTATION:
         return False
     e = next(e for e in run.scenario.expect if e.text == problem.facts["wanted"])
-    is_about_places = e.nodes or e.per or (e.subject, e.aspect) in (("node", "running"), ("service", "pending"))
+    is_about_places = e.nodes or e.per or (e.subject, e.property) in (("node", "running"), ("service", "pending"))
     if not is_about_places or run.scenario.without:
         return False
     written = written_by_components(run) | run.undisturbed.written

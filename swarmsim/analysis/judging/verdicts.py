@@ -56,7 +56,7 @@ def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[t
     # Invariants allow a service that cannot be satisfied, because generated scenarios have many.
     if not result.scenario.by_invariants:
         yield from ((problem.text, problem) for problem in _services_left_down(result))
-    about_availability = {e.text for e in result.scenario.expect if e.aspect == "restored_within"}
+    about_availability = {e.text for e in result.scenario.expect if e.property == "restored_within"}
     judged = verdicts if result.has_crash_point else result.standard_verdicts
     for verdict in (verdict for verdict in judged if verdict.caveat):
         reason = verdict.caveat
@@ -72,7 +72,7 @@ def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[t
 def _services_left_down(result: FinishedRun) -> Iterator[Violation]:
     """Yield the services that a fault or command left without any replica, unless the scenario allows that."""
     history = result.history
-    counts = [e for e in result.scenario.expect if e.subject == "service" and e.aspect in ("running", "serving")]
+    counts = [e for e in result.scenario.expect if e.subject == "service" and e.property in ("running", "serving")]
     allowed = {e.target for e in counts if e.counts in ((0, 0), (0, None)) and e.must_last and not (e.until or e.nodes)}
     for name, downtime in history.downtime.items():
         if name in allowed:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import builtins
 from typing import Any
 
+from swarmsim._compat import accepts_old_names
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from .properties import PROPERTIES, RECOVERY_KEYS, PropertyKind
 from .time_refs import TimeRef
 
 
+@accepts_old_names
 @dataclass(frozen=True)
 class Expectation:
     """An item of `expect`, or the `when` condition of an entry (docs/scenarios.md#expectations)."""
@@ -20,7 +23,7 @@ class Expectation:
     subject: str  # service, node, leader, leader_changes, convergence, violates
     #: A service's full name; a node selector; for `leader` a selector, "any" or "none"; the `services` of a waiver.
     target: Any = None
-    aspect: str = ""  # the property to check, a key of `PROPERTIES[subject]`; "" if the subject needs none
+    property: str = ""  # a key of `PROPERTIES[subject]`; "" if the subject needs none
     value: Any = None  # the parsed value of the property's key, or of the subject's key if there is no property
     state: str = ""  # for `tasks`: the task state to count
     error: str = ""
@@ -36,25 +39,25 @@ class Expectation:
     #: True for `at`, which is stored as a deadline of 0s `after` that time. `at: end` is stored as no time at all.
     is_moment: bool = False
 
-    @property
+    @builtins.property
     def kind(self) -> PropertyKind | None:
         """The kind of its property; None for `convergence` and `violates`, which modify a check."""
-        return PROPERTIES[self.subject][self.aspect].kind if self.subject in PROPERTIES else None
+        return PROPERTIES[self.subject][self.property].kind if self.subject in PROPERTIES else None
 
-    @property
+    @builtins.property
     def counts(self) -> tuple[int, int | None] | None:
         return self.value if isinstance(self.value, tuple) and self.subject != "leader" else None
 
-    @property
+    @builtins.property
     def restored_within(self) -> Micros | None:
         """The limit of `restored_within` or `reachable_within`. It covers all services if `target` is None."""
-        return self.value if self.aspect in RECOVERY_KEYS else None
+        return self.value if self.property in RECOVERY_KEYS else None
 
-    @property
+    @builtins.property
     def waived(self) -> bool:
         return self.subject == "convergence" and self.value == "waived"
 
-    @property
+    @builtins.property
     def bound(self) -> Micros | None:
         """For `convergence`: the time that replaces the default bound."""
         return self.value if self.subject == "convergence" and not self.waived else None

@@ -48,7 +48,7 @@ def check_raft_only(
         if data.get(key):
             problems.add((key,), f"`only: raft` runs no services; remove `{key}`")
     for item in expect:
-        if item.subject in ("service", "node") and item.aspect != "caught_up":
+        if item.subject in ("service", "node") and item.property != "caught_up":
             hint = "use leader, leader_changes or caught_up"
             text = f"`{item.subject}` needs a swarm, which `only: raft` does not have; {hint}"
             problems.add(("expect", item.index), text)

@@ -1,7 +1,7 @@
 """Parses the items of `expect` and the `when` conditions of timeline entries (docs/scenarios.md#expectations).
 
-An expectation has a subject (`service: web`), an aspect, which is the property to check (`running: 3`), and optional
-timing (`within: 30s, after: crash`).
+An expectation has a subject (`service: web`), a property (`running: 3`), and optional timing
+(`within: 30s, after: crash`).
 """
 
 from __future__ import annotations
@@ -164,10 +164,10 @@ def _parse_expectation(
     if model is None:
         return None
 
-    aspect = _find_aspect(model, subject, path, problems)
-    _check_timing(model, subject, aspect, path, problems)
+    prop = _find_property(model, subject, path, problems)
+    _check_timing(model, subject, prop, path, problems)
     target = _expected_target(model, subject, known, path, problems) if known and not covers_all else None
-    nodes = _parse_places(model, aspect, known, path, problems)
+    nodes = _parse_places(model, prop, known, path, problems)
     if known and check_anchors:
         _check_time_refs(model, known.entries, path, problems)
     if len(problems.collected) > problems_before:
@@ -187,16 +187,16 @@ def _parse_expectation(
     return Expectation(
         index=index,
         line=problems.line(path),
-        text=_format_expectation(model, subject, aspect),
+        text=_format_expectation(model, subject, prop),
         subject=subject,
         target=target,
-        aspect=aspect,
-        value=getattr(model, aspect or subject),
+        property=prop,
+        value=getattr(model, prop or subject),
         state=getattr(model, "state", None) or "",
         error=getattr(model, "error", None) or "",
         within=_within_range(getattr(model, "within", None) or reached_within),
         after=after,
-        from_=_period_start(model, aspect),
+        from_=_period_start(model, prop),
         until=getattr(model, "until", None),
         nothing_happens=getattr(model, "nothing_happens", False),
         must_last=reached_within is None,
@@ -282,7 +282,7 @@ def _find_subject(data: Mapping[Any, Any], path: KeyPath, problems: ProblemColle
     return None
 
 
-def _find_aspect(model: Any, subject: str, path: KeyPath, problems: ProblemCollector) -> str:
+def _find_property(model: Any, subject: str, path: KeyPath, problems: ProblemCollector) -> str:
     """Return the one property that the expectation checks, or "" if its subject needs none."""
     properties = PROPERTIES.get(subject, {"": None})
     present = [key for key in properties if getattr(model, key, None) is not None]
@@ -307,12 +307,12 @@ def _find_aspect(model: Any, subject: str, path: KeyPath, problems: ProblemColle
     return present[0] if present else ""
 
 
-def _parse_places(model: Any, aspect: str, known: KnownNames | None, path: KeyPath, problems: ProblemCollector) -> Any:
+def _parse_places(model: Any, prop: str, known: KnownNames | None, path: KeyPath, problems: ProblemCollector) -> Any:
     """Check the keys `nodes` and `per`, and return the selector of `nodes` if there is one."""
     given = [key for key in ("nodes", "per") if key in model.model_fields_set]
     for key in given:
-        if aspect and aspect not in PLACED_KEYS:
-            problems.add((*path, key), f"`{key}` applies only to `running` and `serving`, not to `{aspect}`")
+        if prop and prop not in PLACED_KEYS:
+            problems.add((*path, key), f"`{key}` applies only to `running` and `serving`, not to `{prop}`")
         elif getattr(model, key) is None:
             problems.add((*path, key), f"`{key}`: the value is missing; for example, write nodes: w1 or per: node")
     if known is None or not given:
@@ -325,30 +325,30 @@ def _parse_places(model: Any, aspect: str, known: KnownNames | None, path: KeyPa
     return nodes
 
 
-def _check_timing(model: Any, subject: str, aspect: str, path: KeyPath, problems: ProblemCollector) -> None:
+def _check_timing(model: Any, subject: str, prop: str, path: KeyPath, problems: ProblemCollector) -> None:
     """Record a problem if the timing keys do not fit each other or the property."""
     present = {key for key in TimingKeys.model_fields if getattr(model, key, None) is not None} - {"nothing_happens"}
     within_key = "reached_within" if "reached_within" in present else "within"
-    row = PROPERTIES.get(subject, {}).get(aspect)
-    if aspect == "uptime" and present & {within_key, "after"}:
+    row = PROPERTIES.get(subject, {}).get(prop)
+    if prop == "uptime" and present & {within_key, "after"}:
         problems.add(path, "`uptime` has no deadline; use from: and until: to set its period")
-    elif aspect == "uptime" and getattr(model, "leader", "any") != "any":
-        problems.add((*path, aspect), "`uptime` applies to a service, or to leader: any")
+    elif prop == "uptime" and getattr(model, "leader", "any") != "any":
+        problems.add((*path, prop), "`uptime` applies to a service, or to leader: any")
     elif present >= {"within", "reached_within"}:
         problems.add((*path, within_key), "`within` and `reached_within` in one expectation; keep one of them")
     elif present & {within_key, "after"} and present & {"from_", "until"}:
         text = f"`{within_key}` and `after` cannot be combined with `from` and `until`; write two expectations"
         problems.add(path, text)
-    elif aspect == "lost" and present:
+    elif prop == "lost" and present:
         hint = "to limit the period, set `at` and `for` on the `request` entry"
         problems.add(path, f"`lost` counts the requests of the whole run; {hint}")
     elif within_key in present and "after" not in present:
         text = f"`{within_key}` needs `after`, the time or the entry from which it counts"
         problems.add((*path, within_key), text)
-    elif "after" in present and within_key not in present and aspect not in RECOVERY_KEYS:
+    elif "after" in present and within_key not in present and prop not in RECOVERY_KEYS:
         problems.add((*path, "after"), "`after` needs `within`; write within: 30s")
     elif within_key in present and row is not None and row.kind.is_counter:
-        text = f"`{aspect}` is a counter and cannot be used with `{within_key}`; use from: and until: to set the period"
+        text = f"`{prop}` is a counter and cannot be used with `{within_key}`; use from: and until: to set the period"
         problems.add((*path, within_key), text)
 
 
@@ -389,10 +389,10 @@ def _check_recovery_anchor(after: TimeRef, resolver: AnchorResolver, path: KeyPa
         problems.add((*path, "after"), f"`after: {after.anchor}` would judge only the runbook's first step; {hint}")
 
 
-def _period_start(model: Any, aspect: str) -> TimeRef | None:
+def _period_start(model: Any, prop: str) -> TimeRef | None:
     """Return the value of `from`. For `uptime`, the default is `steady`."""
     start: TimeRef | None = getattr(model, "from_", None)
-    if start is None and aspect == "uptime":
+    if start is None and prop == "uptime":
         return TimeRef(STEADY)
     return start
 
@@ -417,20 +417,20 @@ def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath,
     return None
 
 
-def _format_expectation(model: Any, subject: str, aspect: str) -> str:
+def _format_expectation(model: Any, subject: str, prop: str) -> str:
     """Format the expectation for reports, such as `web running 12 within 25s after crash`."""
-    parts = _format_subject(model, subject, aspect)
-    if aspect in ("state", "reachability"):
-        parts.append(getattr(model, aspect))
-    elif aspect == "labels":
-        parts += [aspect, format_spec_field(model.labels)]
-    elif aspect:
-        parts += [aspect.replace("_", " "), _format_value(model, subject, aspect)]
-    if aspect in RECOVERY_KEYS and model.after:
+    parts = _format_subject(model, subject, prop)
+    if prop in ("state", "reachability"):
+        parts.append(getattr(model, prop))
+    elif prop == "labels":
+        parts += [prop, format_spec_field(model.labels)]
+    elif prop:
+        parts += [prop.replace("_", " "), _format_value(model, subject, prop)]
+    if prop in RECOVERY_KEYS and model.after:
         parts.append(f"after {model.after}")
     if "services" in model.model_fields_set:
         parts.append(f"only for {_format_target(model.services)}")
-    if aspect == "tasks":
+    if prop == "tasks":
         parts.append(str(model.state))
     if getattr(model, "nodes", None):
         parts.append(f"on {_format_target(model.nodes)}")
@@ -448,17 +448,17 @@ def _format_expectation(model: Any, subject: str, aspect: str) -> str:
     return " ".join(parts)
 
 
-def _format_subject(model: Any, subject: str, aspect: str) -> list[str]:
+def _format_subject(model: Any, subject: str, prop: str) -> list[str]:
     if isinstance(model, AllServices):
-        return [] if aspect == "uptime" else ["all services"]
+        return [] if prop == "uptime" else ["all services"]
     if subject in ("service", "node"):
         return [_format_target(getattr(model, subject))]
     return [subject, _format_value(model, subject, "")]
 
 
-def _format_value(model: Any, subject: str, aspect: str) -> str:
-    value = getattr(model, aspect or subject)
-    if subject in PROPERTIES and PROPERTIES[subject][aspect].value_type == "counts":
+def _format_value(model: Any, subject: str, prop: str) -> str:
+    value = getattr(model, prop or subject)
+    if subject in PROPERTIES and PROPERTIES[subject][prop].value_type == "counts":
         return format_counts(value)
     if isinstance(value, bool):
         return str(value).lower()

@@ -13,14 +13,14 @@ def check_manager_conditions(
 ) -> list[str]:
     """Reject a runbook that would wait for ever. Return warnings for the rest, as a live user may promote the node."""
     conditions = [(entry.when, entry) for entry in timeline if isinstance(entry.when, Expectation)]
-    asked = [(e, entry) for e, entry in (*conditions, *((e, None) for e in expect)) if e.aspect in MANAGER_KEYS]
+    asked = [(e, entry) for e, entry in (*conditions, *((e, None) for e in expect)) if e.property in MANAGER_KEYS]
     workers = _permanent_workers(timeline, known) if asked and not problems.collected else set()
     warnings = []
     for e, entry in asked:
         worker = next((name for name in candidates(e.target) if name in workers), None)
         if worker is None:
             continue
-        text = f"only managers have a `{e.aspect}`"
+        text = f"only managers have a `{e.property}`"
         hint = f"write state: {'ready' if e.value in ('reachable', True) else 'down'}, which every node has"
         if entry is not None and entry.step is not None:
             problems.add((*entry.path, "when"), f"{text}, so this step would wait for ever for a worker; {hint}")

@@ -37,7 +37,7 @@ def check_scenario(scenario: Scenario) -> None:
     if not scenario.has_rates:
         return
     for e in scenario.expect:
-        if e.aspect != "uptime" and not (e.after or e.from_ or e.until or e.restored_within or e.waived):
+        if e.property != "uptime" and not (e.after or e.from_ or e.until or e.restored_within or e.waived):
             raise SwarmsimError(
                 f"`{e.text}` is about the end of the run, but with a controller the failures of `mtbf` go on until "
                 "then; expect `uptime` or `restored_within` instead"

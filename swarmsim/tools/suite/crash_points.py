@@ -194,7 +194,7 @@ def is_about_the_end(e: Expectation) -> bool:
     if e.kind is None:
         return e.bound is None
     is_timed = (
-        e.after or e.from_ or e.until or not e.kind.is_state or (e.aspect == "tasks" and e.state not in _UNFINISHED)
+        e.after or e.from_ or e.until or not e.kind.is_state or (e.property == "tasks" and e.state not in _UNFINISHED)
     )
     return not is_timed and (e.subject != "leader" or isinstance(e.target, str))
 

@@ -162,7 +162,7 @@ def _harmless(fault: Fault) -> Fault:
 
 def _never_rejoining(scenario: Scenario) -> Scenario | None:
     """Let faults outlast their ends. This tests only `gossip` and `caught_up`, whose recovery nothing else breaks."""
-    expect = [e for e in scenario.expect if e.aspect in ("gossip", "caught_up")]
+    expect = [e for e in scenario.expect if e.property in ("gossip", "caught_up")]
     return _with_entries(_is_fault, _lasting, scenario.copy_with(expect=expect)) if expect else None
 
 

@@ -101,7 +101,7 @@ class ScenarioBinding:
             missing.append(f"{format_seconds(after)} is beyond the `duration` of {format_seconds(duration)}")
         from_ = self._resolve_time(source.from_, missing)
         until = self._resolve_time(source.until, missing)
-        if source.aspect == "uptime" and until is None:
+        if source.property == "uptime" and until is None:
             # A run that is stopped before its `duration` proves nothing about the rest.
             until = self.scenario.anchors.duration or self.scenario.duration
         if source.restored_within is not None and anchor is not None and anchor.entry:
@@ -110,7 +110,7 @@ class ScenarioBinding:
         return BoundExpectation(
             subject=source.subject,
             names=names,
-            property=source.aspect,
+            property=source.property,
             expected=source.value,
             text=source.text,
             line=source.line,
