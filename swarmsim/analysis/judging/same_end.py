@@ -115,6 +115,7 @@ def entry_results(run: FinishedRun) -> dict[str, EntryResult]:
 
 def same_end_verdict(run: FinishedRun) -> Verdict:
     point, undisturbed = run.scenario.crash_point_settings, run.undisturbed
+    assert point is not None, "the scenario has no crash point"
     if point.after_write and not _follows_its_write(run):
         seen = f"the write of this crash point no longer occurs: `{point.after_write}`; run `test --crash-points` again"
         return Verdict(SAME_END, UNKNOWN, seen)
@@ -195,7 +196,8 @@ def _passed_if_in_rhythm(run: FinishedRun, seen: str) -> Verdict:
 
 def _follows_its_write(run: FinishedRun) -> bool:
     """Return whether the interruption follows the write that it names. Without a name, any write will do."""
-    name, at = run.scenario.crash_point_settings.after_write, interrupted_after(run)
+    point, at = run.scenario.crash_point_settings, interrupted_after(run)
+    name = point.after_write if point else ""
     return any(commit.at == at and name in ("", commit.name) for commit in run.undisturbed.commits.values())
 
 
@@ -216,11 +218,11 @@ def interruption_of(run: FinishedRun) -> Recorded | None:
 def describe_interruption(run: FinishedRun) -> str:
     """Say when the node or the program was interrupted, and at which write."""
     point, at = run.scenario.crash_point_settings, interrupted_after(run)
-    if at is None:
+    if point is None or at is None:
         return "The interruption did not take place."
     time = f"{(at + 1) / 1e6:.3f} s"
     away = f" The logic was away until `{point.away_until}` had happened." if point.away_until else ""
-    if run.scenario.crash_point is None:
+    if (point := run.scenario.program_crash_point) is not None:
         if run.program.disturbed_read:
             return str(run.program.disturbed_read)
         commit = run.undisturbed.descriptions[point.after_write]
