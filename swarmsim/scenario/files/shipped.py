@@ -30,7 +30,9 @@ def scenarios(stack: bool = False) -> dict[str, Path]:
 
     If a scenario and its stack file have the same name, the scenario is returned, unless `stack` is true.
     """
-    paths = sorted(path for path in (FOLDER / "scenarios").rglob("*.y*ml") if not path.is_relative_to(SUITE))
+    root = FOLDER / "scenarios"
+    folders = (folder for folder in root.glob("*/") if folder != SUITE)
+    paths = sorted([*root.glob("*.y*ml"), *(path for folder in folders for path in folder.rglob("*.y*ml"))])
     preferred = [path for path in paths if (path.suffix == ".yml") is stack]
     return {path.stem: path for path in (*paths, *preferred)}
 
