@@ -17,7 +17,7 @@ These are faults of swarmsim itself, and not of Docker.
   is not named. If a program crashes after an update of only its placement, `why` assumes that a rollback does not help.
   A writable bind mount of configuration files is taken for data.
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
-- **Explanations** can name a fault that only began during the outage, and describe a long wait by one of its moments.
+- **Explanations** can describe a long wait by one of its moments.
   If `recover` brings back only some nodes of a fault, a cause still gives the length of the whole fault.
 - **Repeated entries.** An expectation is judged for every repetition, but its PASS shows the time of the last one
   instead of the worst.
