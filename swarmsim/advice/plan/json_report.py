@@ -53,8 +53,8 @@ from .versions import client_exit_code, end_versions, undo_commands
 
 
 def as_json(report: Report) -> dict[str, Any]:
-    by_shape = {Shape.of(plan.scenario): Report(plan, report.command) for plan in report.plans}
-    main = by_shape[Shape.SEVERAL] if report.others else Report(report.plan, report.command)
+    by_shape = report.by_shape()
+    main = by_shape[Shape.SEVERAL if report.others else Shape.of(report.plan.scenario)]
     smaller = {shape: _rollout(own) for shape, own in by_shape.items() if own.plan is not main.plan}
     plan = main.plan
     return {
@@ -80,7 +80,7 @@ def as_json(report: Report) -> dict[str, Any]:
 
 def _rollout(report: Report) -> dict[str, Any]:
     """Return the keys that depend on the nodes."""
-    plan = report.plan
+    plan, seen = report.plan, report.for_clients
     versions = end_versions(plan)
     return {
         "nodes": list(map(plan.hide_variables, plan.scenario.nodes)),
@@ -91,17 +91,17 @@ def _rollout(report: Report) -> dict[str, Any]:
         "refused": [plan.hide_variables(refusal.error) for refusal in plan.refusals],
         "entry_points": [
             {"name": plan.hide_variables(entry.name), "down": _down(worst), **unreachable_as_json(by_seed)}
-            for (entry, worst), (_, by_seed) in zip(plan.entry_points, plan.entry_points_by_seed, strict=True)
+            for (entry, worst), (_, by_seed) in zip(seen.entry_points, seen.entry_points_by_seed, strict=True)
         ],
-        "requests": [_requests(report, requests) for requests in worst_requests(plan)],
+        "requests": [_requests(report, requests) for requests in worst_requests(seen)],
         "undo": undo_commands(plan),
         "docker_exit_code": client_exit_code(plan),
     }
 
 
 def _service(report: Report, name: str) -> dict[str, Any]:
-    plan, impact = report.plan, report.plan.impact(name)
-    total_degraded = max((each.total_degraded for each in plan.impacts_by_seed(name)), default=0)
+    plan, impact, by_seed = report.plan, report.for_clients.impact(name), report.for_clients.impacts_by_seed(name)
+    total_degraded = max((each.total_degraded for each in by_seed), default=0)
     return {
         "action": str(plan.changes[name].action),
         "requested": str(plan.requested[name].action),
@@ -109,10 +109,10 @@ def _service(report: Report, name: str) -> dict[str, Any]:
         "down": _down(impact),
         "degraded": _degraded(impact),
         "total_degraded": None if _degraded(impact) is None else _seconds(total_degraded),
-        **unreachable_as_json(plan.impacts_by_seed(name)),
+        **unreachable_as_json(by_seed),
         "hangs": bool(plan.why_blocked(name)),
         "why": plan.why_blocked(name) or plan.changes[name].reason,
-        "by_seed": [{"down": _down(each), "degraded": _degraded(each)} for each in plan.impacts_by_seed(name)],
+        "by_seed": [{"down": _down(each), "degraded": _degraded(each)} for each in by_seed],
         "times": plan.times[name].as_json() if name in plan.sent else None,
     }
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from functools import cached_property
 
@@ -9,6 +10,7 @@ from swarmsim.advice.impact.ended_routes import EndedRoute, ended_routes
 from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.specs import ContainerBehaviour, ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.entry_points import RequestPaths
@@ -17,7 +19,7 @@ from swarmsim.text import count_of
 from swarmsim.trace.application import RequestPath
 from .changes import Action, ServiceChange
 from .comparison import Comparison, published_ports
-from .rollout import Refusal, Rollout, simulate
+from .rollout import Refusal, Rollout, simulate, with_behaviours
 from .setup import setup_of
 
 #: Up to this product of the seeds and the services plus nodes, starting worker processes takes longer than it saves.
@@ -35,6 +37,18 @@ class Plan(Comparison):
         seeds = self.options.seeds[:1] if is_quiet else self.options.seeds
         is_small = len(seeds) * (len(self.before.services) + len(self.scenario.hosts)) <= SMALL_PLAN
         return simulate(setup_of(self), seeds, self.options.jobs or (1 if is_small else None))
+
+    def with_crashing(self, names: Collection[str]) -> Plan:
+        """Return the plan of the same deploy if the new containers of these services exit at once."""
+
+        def new(spec: ServiceSpec) -> ContainerBehaviour:
+            behaviour = spec.task.container.behaviour
+            return replace(behaviour, run=(200_000, 200_000), exit=1) if spec.name in names else behaviour
+
+        setup = with_behaviours(setup_of(self), running=lambda spec: spec.task.container.behaviour, new=new)
+        plan = Plan(self.running, self.scenario, self.options)
+        plan.rollouts = simulate(setup, self.options.seeds, 1)
+        return plan
 
     @cached_property
     def changes(self) -> dict[str, ServiceChange]:

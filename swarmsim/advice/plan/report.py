@@ -90,6 +90,13 @@ class Report:
     def plans(self) -> list[Plan]:
         return [self.plan, *self.others]
 
+    def by_shape(self) -> dict[Shape, Report]:
+        """Return a report on each shape alone. It reuses the findings, as some of them take further simulations."""
+        reports = {Shape.of(plan.scenario): Report(plan, self.command) for plan in self.plans}
+        for report, findings in zip(reports.values(), self._untested, strict=True):
+            report._untested = [findings]
+        return reports
+
     @cached_property
     def _untested(self) -> list[list[Finding]]:
         return [all_findings(plan) for plan in self.plans]
@@ -153,7 +160,7 @@ class Report:
         return notes_on_times(self.plan) if everything or matter else []
 
     def request_rows(self) -> list[list[str]]:
-        worst = worst_requests(self.plan)
+        worst = worst_requests(self.for_clients)
         return [[describe_requests(self.plan, each), describe_count(self.plan, each)] for each in worst]
 
     @property
@@ -256,7 +263,7 @@ class Report:
     def _effect(self, name: str) -> str:
         """Say what the clients of a service notice, or return "" if there is nothing to say."""
         plan, impact = self.plan, self.plan.impact(name)
-        if impact.recovers and not impact.crashing and self._cannot_start(name):
+        if self._cannot_start(name):
             return "the new container does not start"
         if plan.why_blocked(name):
             return "never finishes"
@@ -276,10 +283,16 @@ class Report:
         """Return whether the files show that the new containers fail, which the simulation does not know."""
         own = (each for each in self._untested[0] if each.services == (self.plan.short_name(name),))
         has_failed = any(name in rollout.failed for rollout in self.plan.rollouts)
-        is_replaced = self.plan.changes[name].action is Action.REPLACED and bool(
-            ServiceFacts(self.plan.after, name).size
-        )
-        return is_replaced and not has_failed and any((each.level, each.code) == ("error", "no-start") for each in own)
+        if has_failed or not any((each.level, each.code) == ("error", "no-start") for each in own):
+            return False
+        impact, starts = self.plan.impact(name), self.plan.changes[name].action in (Action.CREATED, Action.REPLACED)
+        return starts and ServiceFacts(self.plan.after, name).size > 0 and impact.recovers and not impact.crashing
+
+    @cached_property
+    def for_clients(self) -> Plan:
+        """The plan that gives the times down and the lost requests. Containers that cannot start also fail in it."""
+        names = list(filter(self._cannot_start, self.plan.sent))
+        return self.plan.with_crashing(names) if names else self.plan
 
     def key_changes(self, name: str) -> list[KeyChange]:
         """Return the changed keys of a service, those that restart it first."""
@@ -303,7 +316,7 @@ class Report:
 
     def entry_rows(self) -> list[list[str]]:
         """Return a row for each entry point that the deploy takes down: its name, the time and the reason."""
-        plan, rows = self.plan, []
+        plan, rows = self.for_clients, []
         by_seed = {entry.name: impacts for entry, impacts in plan.entry_points_by_seed}
         for entry, impact in sorted(plan.entry_points, key=lambda pair: pair[1].rank, reverse=True):
             down = [plan.short_name(name) for name in plan.down_behind(entry)]
