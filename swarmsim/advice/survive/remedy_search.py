@@ -172,9 +172,10 @@ class RemedySearch:
                     attempt.testing = [as_manual(f, own.condition) if f.is_written else f for f in attempt.testing]
                     remaining.append(attempt)
                 elif attempt.fallback is None:
-                    where = "" if bench is self.bench else f" (on {describe_nodes(bench.before.scenario, 'with')})"
-                    confirm = "; ".join(filter(None, (own.fix.confirm, f"{own.condition}{where}")))
-                    unsafe_fix = replace(own.fix, confirm=confirm, costs=own.costs)
+                    where = "" if bench is self.bench else f"on {describe_nodes(bench.before.scenario, 'with')}, "
+                    costs = tuple(cost._replace(text=where + cost.text) for cost in own.costs)
+                    confirm = ", and that ".join(filter(None, (own.condition, own.fix.confirm)))
+                    unsafe_fix = replace(own.fix, confirm=confirm, costs=costs)
                     attempt.fallback = Remedy((unsafe_fix,), attempt.symptom.problem.effect)
             attempts = remaining
         return attempts

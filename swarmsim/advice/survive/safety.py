@@ -75,7 +75,7 @@ def _condition(finding: Finding, is_merge: bool) -> str:
         return f"you change the stack file itself, because any override restarts it, and then {finding.message}"
     if finding.code == "cluster-down" and len(finding.services) > 1:
         return "you change one member per deploy"
-    return "you can deploy it safely"
+    return "you can accept or avoid this cost"
 
 
 def with_costs(fix: Fix, remedies: Sequence[Remedy], scenario: Scenario, hide: Callable[[str], str]) -> Fix:

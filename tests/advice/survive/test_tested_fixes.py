@@ -68,10 +68,8 @@ def test_a_fix_whose_deploy_can_lose_data_on_either_shape_has_no_diff(
 
     out = survive({"db": db}, f"{nodes} --failure clean-exit")
 
-    assert ("+ condition: any" in out.text, "safely (on 3 managers with 3 workers)" in out.text) == (
-        is_offered,
-        not is_offered,
-    )
+    assert ("+ condition: any" in out.text) == is_offered
+    assert ("Cost: on 3 managers with 3 workers," in out.text) != is_offered
 
 
 def test_the_fixes_of_a_large_stack_share_their_runs(survive: Survive, monkeypatch: pytest.MonkeyPatch) -> None:
