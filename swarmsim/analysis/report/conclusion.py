@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from swarmsim.machine import SECOND
 from swarmsim.text import count_of, format_length, join_and
 from swarmsim.trace.events import FaultStarted, HostCrashed
 from ..checks.result import RunResult
@@ -93,6 +94,10 @@ def offer_fault(result: RunResult) -> str:
     nodes = history.nodes.by_name
     node = max([*scenario.workers, *scenario.managers], key=lambda name: name in nodes and nodes[name].running.now > 0)
     changes = (at for service in history.services.by_name.values() for at in service.running.times)
-    at = min(max(changes, default=0), history.end * 3 // 4) // 1_000_000 + 1
+    seconds = min(max(changes, default=0), history.end * 3 // 4) // SECOND + 1
+    at, steady = f"{seconds}s", history.entries.steady_at
+    if steady is not None and seconds * SECOND <= steady:  # the crash would hit the first deploy
+        wait = 5 if scenario.duration is None else min(5, (history.end - steady) // 2 // SECOND)
+        at = f"steady+{wait}s"
     survive = "; `swarmsim survive` tries each failure" if scenario.stack.name else ""
-    return f"No fault was injected. To try one, add `--crash {node}@{at}s+60s`{survive}."
+    return f"No fault was injected. To try one, add `--crash {node}@{at}+60s`{survive}."
