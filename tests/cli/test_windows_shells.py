@@ -52,6 +52,7 @@ def windows(monkeypatch: pytest.MonkeyPatch) -> None:
         ("loss=5%", '"loss=5%"'),
         ("a%PATH%b", 'a"%"PATH"%"b'),
         ("a$HOME", 'a"$"HOME'),
+        ("$a/b", '"$"a/b'),  # right in cmd.exe; docs/install.md says that PowerShell splits it
         ("web:${TAG}", "'web:${TAG}'"),
         ("$(a)&b", '"\\u0024(a)&b"'),
         ("a\nb", '"a\\nb"'),
