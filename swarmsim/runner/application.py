@@ -33,11 +33,13 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
     entry_points: dict[tuple[str, str], RequestPath] = {}
     quorums: dict[str, tuple[int, int]] = {}
     stores: list[PathStep] = []
+    guessed_needs: dict[str, str] = {}
     for version in versions(scenario):
         known = RequestPaths(version)
         for name in filter(services.__contains__, version.services):
             steps = dict.fromkeys((*known.in_front(name), PathStep((name,)), *known.behind(name)))
             paths[name] = paths[name]._replace(steps=tuple(steps), guessed=known.guessed(name))
+            guessed_needs[name] = known.guessed_needs.get(name, "")
             if len(group := roles(version)[name].group) == 1:
                 size = max(services[name].desired.values)
                 quorums[name] = size, group.members_needed(size)
@@ -70,6 +72,7 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
         stand_ins=tuple(Variables(scenario.file, options).decisive()) if options.stand_in_env else (),
         unsafe_data=dict(_unsafe_data(scenario)) if is_long(result.history) else {},
         addresses=_addresses(result, specs, entry_points.values()),
+        guessed_needs={name: value for name, value in guessed_needs.items() if value},
     )
 
 

@@ -70,6 +70,7 @@ class Application(NamedTuple):
     unsafe_data: Mapping[str, str] = {}  # of a long run, by service: a clause such as `db splits its data`
     #: By service: each time at which its spec was written, with the entry points' ports and routes that the spec has.
     addresses: Mapping[str, list[tuple[Micros, list[str]]]] = {}
+    guessed_needs: Mapping[str, str] = {}  # by caller: the value of `needs` that confirms its guesses, as YAML
 
     def with_unnamed_stores(self, path: RequestPath) -> RequestPath:
         return path._replace(steps=(*path.steps, *self.unnamed_stores))

@@ -184,7 +184,7 @@ def _variables(plan: Plan) -> Iterator[Assumption]:
 
 def _dependencies(plan: Plan) -> Iterator[Assumption]:
     if any(plan.guessed_behind(entry) for entry, impact in plan.entry_points if impact):
-        text = "A service needs those that it names in the file. To correct that, write x-sim: {needs: [db]}."
+        text = "A service needs those that it names in the file. If not, list them all in x-sim: {needs: [db]}."
         yield Assumption(text, can_fail=plan.options.max_downtime is not None, can_clear=("downtime",))
 
 

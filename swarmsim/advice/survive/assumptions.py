@@ -7,9 +7,10 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from swarmsim.api.health import health_check
+from swarmsim.api.specs import RestartCondition
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.scenario.workload.entry_points import RequestPaths
-from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import join_and, join_commas
@@ -27,7 +28,7 @@ def assumptions(paths: RequestPaths, limit: int, for_json: bool = False, excuses
     `excuses` are further lines, about the roles that excuse a failure.
     """
     items = [*_resources(paths, limit), *map(Assumption, excuses)]
-    for find in (_peers, _host_paths, _dependencies, _unreferenced_stores):
+    for find in (_peers, _repeated_scripts, _host_paths, _dependencies, _unreferenced_stores):
         items += find(paths, limit)
     hide = VariableMask.of(paths.scenario).apply
     return [hide(item.in_json if for_json and item.in_json else item.text) for item in items]
@@ -38,6 +39,19 @@ def _resources(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     reserving = (name for name in scenario.services if ServiceFacts(scenario, name).reserves_made_up_resources)
     if names := join_and([scenario.stack.short_name(name) for name in reserving], limit):
         yield Assumption(f"the nodes' made-up memory and CPUs fit the reservations of {names}; give yours with --nodes")
+
+
+def _repeated_scripts(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
+    """Point out the services that look like one-off tasks, but are restarted. A long delay is meant as a schedule."""
+    scenario = paths.scenario
+    scripts = (ServiceFacts(scenario, name) for name, role in roles(scenario).items() if role.seems_to_end)
+    restarted = (each for each in scripts if each.restart.condition is RestartCondition.ANY and not each.is_job)
+    names = [scenario.stack.short_name(each.name) for each in restarted if (each.restart.delay or 0) < LONG_DELAY]
+    if names:
+        yield Assumption(
+            f"{join_and(names, limit)} may be meant to run once, but the default restart policy runs a task again and "
+            "again; for a one-off task, set restart_policy.condition: on-failure and x-sim: {role: job}"
+        )
 
 
 def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
@@ -54,16 +68,16 @@ def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
             users.setdefault(join_and(needed, limit + 1), []).append(short_name(name))
     texts = [f"{join_and(names, limit)} need{'s' if len(names) == 1 else ''} {text}" for text, names in users.items()]
     if texts:
-        # The example for `needs` comes from the first service that depends on individual services.
-        singles = ([short_name(dep.services[0]) for dep in deps if len(dep.services) == 1] for deps in assumed.values())
-        names = next(filter(None, singles), ["SERVICE"])
-        example = as_flow(dict.fromkeys(names, "fail"))  # with `exit`, the restarts make long runs slow
+        caller, example = next(iter(paths.guessed_needs.items()))
+        place = (
+            f" in {short_name(caller)} (and likewise in the others, each with its own list)" if len(texts) > 1 else ""
+        )
         listed = "; ".join(texts[:limit])
         if len(texts) > limit:
             listed += f"; {len(texts) - limit} more"
         yield Assumption(
-            f"entry points, and results marked *, assume that {listed}; confirm with x-sim: {{needs: {example}}}, "
-            "or write needs: [] if that is wrong",
+            f"entry points, and results marked *, assume that {listed}; confirm with x-sim: {{needs: {example}}}"
+            f"{place}, or write needs: [] if that is wrong",
             f"assumed (*): {listed}; confirm with x-sim: {{needs: {example}}}, or deny with needs: []",
         )
 
@@ -71,10 +85,11 @@ def _dependencies(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
 def _unreferenced_stores(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     """Point out data stores that no service refers to. Their host names may be built into an image."""
     if unused := [paths.scenario.stack.short_name(name) for name in paths.unnamed_stores]:
+        others = ", and list its other needs there too" if paths.guessed_needs else ""
         setting = f"x-sim: {{needs: {as_flow({unused[0]: 'fail'})}}}"
         yield Assumption(
             f"the file does not show which services use {join_and(unused, limit)}, so an outage there affects "
-            f"nothing else in this report; add {setting} to each service that needs {unused[0]}",
+            f"nothing else in this report; add {setting} to each service that needs {unused[0]}{others}",
             f"no service names {join_commas(unused, limit)}; if one needs it, give it {setting}",
         )
 

@@ -139,12 +139,10 @@ def describe_guesses(history: History, paths: Sequence[RequestPath]) -> str:
     if not names:
         return ""
     names = list(dict.fromkeys([*names, *(name for _, name in guessed)]))
-    step = next(step for path in paths for step in path.guessed if names[0] in step.services)
-    # `needs` can list a cluster, but cannot say that any one of several other services is enough.
-    listed = step.services if len(step.services) == 1 or step.needed > 1 else ("SERVICE",)
-    needs = ", ".join(f"{history.application.short_names.get(name, name)}: fail" for name in listed)
-    example = f"x-sim: {{needs: {{{needs}}}}}"
-    advice = f"to settle it, give each caller its `{example}` or `needs: []`"
+    needs, short_names = history.application.guessed_needs, history.application.short_names
+    callers = (name for path in paths for name in path.services[path.services.index(path.service) :] if name in needs)
+    hints = [f"{short_names.get(name, name)} `x-sim: {{needs: {needs[name]}}}`" for name in callers]
+    advice = f"to settle it, give {join_and(hints, 4) or 'each caller its `needs`'}, or `needs: []`"
     return f"if requests need {join_and(names)}, which is a guess; {advice}"
 
 
@@ -158,7 +156,7 @@ def assumptions(history: History) -> Iterator[str]:
     if guesses := describe_guesses(history, application.entry_points):
         yield f"The entry points' uptimes hold {guesses}."
     if application.entry_points and (uncounted := _ignored(history)):
-        advice = "To count a dependency, list it under `x-sim: {needs: […]}` in the service that uses it."
+        advice = "To count a dependency, list it under `x-sim: {needs: […]}` with its caller's other needs."
         entry_points = join_and([path.name for path in application.entry_points], 2)
         yield f"The uptime of {entry_points} ignores {join_and(uncounted, 4)}. {advice}"
     if any(path.has_outside_proxy for path in application.entry_points):

@@ -17,6 +17,7 @@ from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
 from swarmsim.trace.application import PathStep, RequestPath
 from swarmsim.world.sim.registry import repository
 from ..compose.findings import WorkloadRole
+from ..files.writer import as_flow
 from ..loader import Scenario
 from .dependencies import dependencies
 from .facts import ServiceFacts
@@ -58,6 +59,20 @@ class RequestPaths:
         """Return the dependencies to which no chain of declared `needs` leads."""
         declared = all_dependencies(self._declared, service)
         return tuple(step for step in self.behind(service) if not set(step.services).issubset(declared))
+
+    @cached_property
+    def guessed_needs(self) -> dict[str, str]:
+        """By caller: the value of `needs` that confirms its guesses. It has them all, because it replaces them all."""
+        values = {}
+        for caller, deps in self.dependencies.items():
+            names: list[str] = []
+            for step in (self.step(dep.services) for dep in deps if dep.evidence):
+                # `needs` can list a cluster, but cannot say that any one of several other services is enough.
+                can_be_listed = len(step.services) == 1 or roles(self.scenario)[step.services[0]].group
+                names += map(self.scenario.stack.short_name, step.services) if can_be_listed else ["SERVICE"]
+            if names:
+                values[caller] = as_flow(dict.fromkeys(names, "fail"))  # with `exit`, the restarts make long runs slow
+        return values
 
     def in_front(self, service: str) -> tuple[PathStep, ...]:
         """Return the proxies that forward to the service, because of its labels or of their own configuration."""

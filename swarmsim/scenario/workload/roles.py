@@ -134,6 +134,11 @@ _ONLY_FORWARDS = re.compile(r"(?<!\S)node\.roles=(\[ ?\])?(?!\S)")
 _SETUP_NAME = re.compile(r"(init|setup)[-_.].+|.+[-_.](init|setup)")
 _ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, createbuckets?")
 _ONE_OFF_COMMAND = re.compile(r"(?<![\w-])(migrate|chown|collectstatic|db:(seed|setup|prepare)|upgrade head)(?![\w-])")
+#: Commands that end by themselves. A script whose last command is one of them ends too.
+_ENDING_COMMAND = re.compile(
+    r"exit( 0| \$\S+)?$|(\S*/)?(true|echo|mkdir|chmod|cp|touch|sysctl|curl|wget|mc|aws|psql|mysql|mongosh|"
+    r"[\w-]+-(cli|topics))(\.sh)?( |$)"
+)
 _LONG_RUNNING = _any_of("api, service, server, ui, web, worker, node")
 _SCHEDULER = _any_of(
     r"(celery)?beat, \w*crond?, crontab, cronjobs?, supercronic, \w*scheduler, schedule (run|work), clock(work)?, "
@@ -182,6 +187,7 @@ class ServiceRole(NamedTuple):
     runs_alone: bool = False  # for a singleton: it has no standby on purpose
     only_overlaps: bool = False  # for a stateless service: two containers are known to be safe only during an update
     keeps_data: bool = False  # a new version may convert data, so that the old version can no longer read it
+    seems_to_end: bool = False  # its name or command suggests a one-off task, whatever its restart policy
 
     @property
     def may_run_twice(self) -> bool:
@@ -240,6 +246,7 @@ class _Evidence(ServiceFacts):
             embeds_database=self.embeds_database,
             locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
             may_replicate=bool(self.store and (self.has_peers or _STANDBY.search(f"{self.short_name} {self.command}"))),
+            seems_to_end=self.seems_to_end and not members,
             # A declared singleton runs alone on purpose. Other roles ignore this field.
             runs_alone=bool(self.declared or (must_be_single and not self._serves)),
         )
@@ -370,6 +377,17 @@ class _Evidence(ServiceFacts):
         if not match and not re.search("&|;", self.command):  # `migrate && serve` keeps running
             match = _ONE_OFF_COMMAND.search(self.command)
         return f"`{match[0]}`, and not restarted when it ends" if match else ""
+
+    @property
+    def seems_to_end(self) -> bool:
+        """True if it looks like a one-off task. This is too weak for the role `job`, whose outages are not judged."""
+        if self.declared or self._serves or self.has_healthcheck:
+            return self.declared is WorkloadRole.JOB
+        script = re.sub(r"^(\S*/)?(ba|a)?sh( -\w+)+ ", "", self.command).strip("; \n")
+        last_command = re.split(r"&&|\|\||[;\n]", script)[-1].strip()
+        is_named = _ONE_OFF.search(self.short_name) and not (_LONG_RUNNING.search(self.short_name) or self.store)
+        is_tool = self.command and not self.store and _ENDING_COMMAND.fullmatch(self.image)
+        return bool(is_named or is_tool or _ENDING_COMMAND.match(last_command) or _ONE_OFF_COMMAND.search(last_command))
 
     @property
     def _serves(self) -> bool:

@@ -61,7 +61,8 @@ class ServiceFixer:
         """True if the task may run only once: it exits on its own or is rarely restarted. It must not run twice."""
         never_restarted = self.original.restart.condition is RestartCondition.NONE
         rarely_restarted = never_restarted or (self.current.restart.delay or 0) >= LONG_DELAY
-        return rarely_restarted or self.behaviour.run is not None or self.role.role is WorkloadRole.JOB
+        ends = self.behaviour.run is not None or self.role.seems_to_end
+        return rarely_restarted or ends or self.role.role is WorkloadRole.JOB
 
     def _second_container(self, fix: Candidate) -> Iterator[Candidate]:
         """Yield a fix that adds a container. It is written if that is known to be safe, and manual if it may be."""

@@ -24,12 +24,23 @@ _SURVIVES_OVERLAP = (
 _DATA_WARNING = "a rollback does not undo changes to the data, and the old version may not start on them"
 _WITH_ROLLBACK = Cause.SLOW_ROLLBACK, Cause.SHORT_MONITOR, Cause.ROLLBACK_FAILS
 _READS_NEW_DATA = "the old version can read what the new one has written"
+_KEEPS_RUNNING = (
+    "it is not a one-off task, which needs failure_action: continue because Swarm takes its exit for a failed update"
+)
 
 
 def _may_convert_data(fixer: ServiceFixer) -> bool:
     """Return whether a new version can change stored data: it has some, or migrates a database when it starts."""
     container = fixer.current.container
     return fixer.role.keeps_data or bool(_MIGRATION.search(" ".join((*container.command, *container.args))))
+
+
+def _conditions_for_rollback(fixer: ServiceFixer) -> list[str]:
+    """Return what the user must confirm before Swarm may roll back more releases than it does now."""
+    conditions = [_READS_NEW_DATA] if _may_convert_data(fixer) else []
+    if fixer.may_be_one_off and not fixer.current.has_ports:
+        conditions.append(_KEEPS_RUNNING)
+    return conditions
 
 
 def no_rollback(fixer: ServiceFixer) -> Iterator[Candidate]:
@@ -40,7 +51,7 @@ def no_rollback(fixer: ServiceFixer) -> Iterator[Candidate]:
             fix = fix.together_with(fixer.set_key("deploy.rollback_config.order", "stop-first"))
         # A rollback starts while the update is already stopping the next slot's container, and does not wait for that.
         overlaps = fixer.current.replicas not in (0, 1) and not fixer.role.may_run_twice
-        conditions = [_READS_NEW_DATA] if _may_convert_data(fixer) else []
+        conditions = _conditions_for_rollback(fixer)
         conditions += [_SURVIVES_OVERLAP] if overlaps else []
         yield as_manual(fix, ", and that ".join(conditions)) if conditions else fix
     if fixer.current.update.max_failure_ratio:  # an override cannot set it to 0, because Docker's merge ignores a zero
@@ -55,8 +66,9 @@ def short_monitor(fixer: ServiceFixer) -> Iterator[Candidate]:
         trade_off = "an update is reported as complete only after `monitor` has passed"
         introduces = Cause.SLOW_ROLLBACK, Cause.NO_ROLLBACK, Cause.ROLLBACK_FAILS
         fix = fixer.set_key("deploy.update_config.monitor", f"{monitor}s", trade_off, introduces)
-        # A longer period also rolls back a version that has already run long enough to convert the data.
-        yield as_manual(fix, _READS_NEW_DATA) if _may_convert_data(fixer) else fix
+        # A longer period also rolls back a version that has already run long enough to convert the data, or to end.
+        conditions = _conditions_for_rollback(fixer)
+        yield as_manual(fix, ", and that ".join(conditions)) if conditions else fix
     yield from no_rollback(fixer)
 
 
