@@ -31,8 +31,11 @@ def scenarios(stack: bool = False) -> dict[str, Path]:
     If a scenario and its stack file have the same name, the scenario is returned, unless `stack` is true.
     """
     root = FOLDER / "scenarios"
-    folders = (folder for folder in root.glob("*/") if folder != SUITE)
-    paths = sorted([*root.glob("*.y*ml"), *(path for folder in folders for path in folder.rglob("*.y*ml"))])
+    paths = list(root.glob("*.y*ml"))
+    for folder in root.glob("*/"):
+        if folder != SUITE:
+            paths += folder.rglob("*.y*ml")
+    paths.sort()
     preferred = [path for path in paths if (path.suffix == ".yml") is stack]
     return {path.stem: path for path in (*paths, *preferred)}
 

@@ -15,7 +15,7 @@ from swarmsim.api.messages import LeadershipChanged, ManagerFailed, RaftEnvelope
 from swarmsim.errors import ApiError
 from swarmsim.machine import DATAGRAM, SECOND, Address, DiskFull, Micros, Outbox
 from swarmsim.swarm.raft.messages import NONE, EntryType, InstallSnapshot, RequestVoteResponse, Snapshot
-from swarmsim.swarm.raft.state import LEADER
+from swarmsim.swarm.raft.state import FOLLOWER, LEADER
 from swarmsim.trace.events import EntriesAppended, LeaderUnknown, StoreWedged, VoteGranted, VoteRefused
 from .experiments import ExperimentsLayer
 
@@ -129,7 +129,7 @@ class ReadyLoop(ExperimentsLayer):
                 continue
             if type(rpc) is RequestVoteResponse and not rpc.vote_granted:
                 self._record_refusal(rpc, host, out)
-            if self._called_at.get(rpc.dst, -1) <= out.accepted_at(self.id, rpc.dst):
+            if self.raw.role is not FOLLOWER and self._called_at.get(rpc.dst, -1) <= out.accepted_at(self.id, rpc.dst):
                 self._called_at[rpc.dst] = out.now
             if type(rpc) is InstallSnapshot:
                 out.start(self._send_snapshot(_raft_address(host), rpc, out))

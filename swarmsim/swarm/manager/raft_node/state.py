@@ -87,7 +87,7 @@ class RaftNodeState(Machine):
         self._last_contact: dict[int, Micros] = {}  # Raft ID -> when that peer's last message arrived
         self._assumes_active_until: Micros = 0  # until then, this former follower cannot know that a peer is silent
         self._disconnected: dict[int, Micros] = {}  # Raft ID -> when the connection to that peer broke
-        self._called_at: dict[int, Micros] = {}  # Raft ID -> when the first call began after one that had succeeded
+        self._called_at: dict[int, Micros] = {}  # Raft ID -> the start of the oldest call that may still be open
         self._last_observed: tuple[Any, int, int] = (None, 0, 0)  # (role, term, leader) as last traced
         self._term_raised_by: Any = None  # the last message that raised the term
         self._dropped_requests: list[tuple[str, int]] = []  # for `BecameCandidate`
