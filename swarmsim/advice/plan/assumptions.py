@@ -95,8 +95,8 @@ def _constraints(plan: Plan) -> Iterator[Assumption]:
         return
     for name in plan.with_action(Action.CREATED, Action.UPDATED, Action.REPLACED):
         short_name = plan.short_name(name)
-        if labels := plan.hide_variables(join_and(plan.assumed_labels(name))):
-            brief = f"Some node meets {labels}."
+        if constraints := plan.hide_variables(join_and([*plan.assumed_labels(name), *plan.assumed_hostnames(name)])):
+            brief = f"Some node meets {constraints}."
             yield Assumption(f"{brief} Otherwise the new task of {short_name} never starts.", brief)
         if name in plan.running.services and plan.assumed_data_nodes(name):
             brief = f"The data of {short_name} is on a node that meets its new constraints."

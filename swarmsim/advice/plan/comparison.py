@@ -220,12 +220,20 @@ class Comparison:
 
     def assumed_labels(self, name: str) -> list[str]:
         """Return the service's new constraints that the nodes meet only because their labels are assumed."""
+        assumed = " ".join(self.scenario.assumed)
+        labels = ((text, re.search(r"\.labels\.([^\s=!]+)\s*==", text)) for text in self._added_constraints(name))
+        return [text for text, label in labels if label and re.search(rf"[:.]{re.escape(label[1])}=", assumed)]
+
+    def assumed_hostnames(self, name: str) -> list[str]:
+        """Return the service's new constraints that the nodes meet only because their names are assumed."""
+        assumed = re.split(r"[ ,]", " ".join(self.scenario.assumed))
+        names = ((text, re.match(r"node\.hostname\s*==\s*(\S+)", text)) for text in self._added_constraints(name))
+        return [text for text, hostname in names if hostname and hostname[1] in assumed]
+
+    def _added_constraints(self, name: str) -> list[str]:
         running = self.running.services.get(name)
         old = (running.spec.task.placement or Placement()).constraints if running else ()
-        added = (text for text in ServiceFacts(self.after, name).placement.constraints if text not in old)
-        assumed = " ".join(self.scenario.assumed)
-        labels = ((text, re.search(r"\.labels\.([^\s=!]+)\s*==", text)) for text in added)
-        return [text for text, label in labels if label and re.search(rf"[:.]{re.escape(label[1])}=", assumed)]
+        return [text for text in ServiceFacts(self.after, name).placement.constraints if text not in old]
 
     def takes_over_data(self, name: str, running: str) -> bool:
         """Return whether a service writes to the data of another, running one after the deploy, but not before."""

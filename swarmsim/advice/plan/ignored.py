@@ -131,12 +131,13 @@ def _kept_places(plan: Plan, name: str) -> Iterator[Finding]:
     nodes = list(filter(None, plan.running.services[name].nodes))
     most = min(max(map(nodes.count, nodes), default=old.replicas or 0), new.size)  # on one node
     is_spread = any(map(_LABEL.match, new.placement.preferences))
-    matters = {
+    matters = {  # any other key always gets the warning
+        "constraints": False,  # they do move the tasks that break them
         "max_replicas_per_node": 0 < new.placement.max_replicas < most,
         "preferences": is_spread and min(old.replicas or 0, len(new.eligible)) > 1,
     }
     for key in (difference.key for difference in plan.changes[name].differences):
-        if key[:2] == ("deploy", "placement") and matters.get(key[2]):
+        if key[:2] == ("deploy", "placement") and matters.get(key[2], True):
             message = Predicate("keeps its", "keep their", f"running tasks in place despite the new {key[2]}")
             yield _ignored(plan, message, name, ".".join(key), "Docker applies it only when it places a new task.")
 

@@ -83,6 +83,12 @@ def test_the_node_of_a_service_that_gets_pinned_is_an_assumption(plan: PlanChang
     assert (planned.actions["db"], planned.assumes("The data of db is on a node")) == ("updated", True)
 
 
+@pytest.mark.parametrize(("workers", "is_assumed"), [("2", True), ("w1,big", False)])
+def test_a_made_up_host_name_is_an_assumption(plan: PlanChange, workers: str, is_assumed: bool) -> None:
+    planned = plan({"web": {}}, {"web": on("node.hostname == big")}, f"--managers 1 --workers {workers}")
+    assert planned.assumes("Some node meets node.hostname == big") == is_assumed
+
+
 def test_a_label_that_only_the_assumed_nodes_have_is_an_assumption(plan: PlanChange) -> None:
     planned = plan({"web": {}}, {"web": on("node.labels.disk == ssd")})
     assert (planned.actions["web"], planned.assumes("Some node meets node.labels.disk == ssd")) == ("replaced", True)
