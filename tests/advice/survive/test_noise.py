@@ -110,13 +110,10 @@ def test_a_fix_is_not_blamed_for_another_kind_of_failure(survive: Survive) -> No
 
 
 def test_a_change_that_only_another_change_needs_is_explained(survive: Survive) -> None:
-    # With a longer `monitor`, `failure_action: rollback` would also undo every good update.
-    deploy = {"restart_policy": {"condition": "on-failure"}, "update_config": {"monitor": "2s"}}
-    task = {"x-sim": {"run": "3s"}, "deploy": deploy}
+    # `monitor` matters only once the override has added a rollback.
+    out = survive({"app": {}}, "--managers 1 --workers 0 --failure broken-image --failure late-crash --fix fix.yml")
 
-    out = survive({"task": task}, "--workers 3 --failure broken-image --seeds 1..3 --fix fix.yml")
-
-    reason = "rollback_config.failure_action: continue for task (otherwise: the rollback does not restore"
+    reason = "monitor: 90s for app (otherwise: no rollback after monitor ends)"
     assert reason in out.text
     assert reason in Path("fix.yml").read_text()
 
