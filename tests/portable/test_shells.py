@@ -74,7 +74,8 @@ def test_the_commands_of_the_readme_work_and_can_be_repeated(shell: str) -> None
     for line in runs:
         ran = paste(line, shell)
         assert ran.code == 0, ran.text
-        assert_repeats(ran, shell)
+        if line.startswith("swarmsim run"):  # a `test` that passes has nothing to repeat
+            assert_repeats(ran, shell)
 
     suggested = re.search(r"swarmsim run [^`\n]*", paste(examples, shell).out)
     assert suggested

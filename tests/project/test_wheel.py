@@ -22,9 +22,9 @@ NAMED_FILE = re.compile(r"^`([\w.]+)`:\n\n```\w*\n(.*?)^```$", re.DOTALL | re.MU
 #: The exit code of each command of a page, in order. A command that finds a failure exits with 1.
 EXIT_CODES = {
     "docs/first-election.md": [0, 0, 1, 0],
-    "README.md": [0, 0, 0, 0, 1],
+    "README.md": [0, 0, 0, 0, 0, 1],
     "docs/first-stack.md": [0, 0, 0, 0],
-    "docs/first-scheduler.md": [1, 0, 0, 1],
+    "docs/first-scheduler.md": [1, 0, 0, 0, 1],
     "docs/crash-points.md": [0, 1, 0],
 }
 
