@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from swarmsim.api.behaviour import settings_from_labels
 from swarmsim.api.present import CURRENT
-from swarmsim.api.specs import FailureAction, Mount, Placement, Replicated, ServiceSpec, UpdateOrder
+from swarmsim.api.specs import ContainerBehaviour, FailureAction, Mount, Placement, Replicated, ServiceSpec, UpdateOrder
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose import Stack, origin
@@ -29,6 +29,11 @@ from .running import RunningStack
 
 #: How long the new containers of `--fail-update` run. This is within Docker's default `monitor` period.
 _CRASH_AFTER: Micros = 200_000
+
+
+def crashing_behaviour(spec: ServiceSpec) -> ContainerBehaviour:
+    """Return the behaviour of a service whose containers fail just after they have started."""
+    return replace(spec.task.container.behaviour, run=(_CRASH_AFTER, _CRASH_AFTER), exit=1)
 
 
 class Options(NamedTuple):
@@ -77,8 +82,7 @@ class Comparison:
         sent = {s.name: sent_spec(running[s.name], s, mode) if s.name in running else s for s in own}
         failing = [self.full_name("--fail-update", name) for name in self.options.failing]
         for name in [*failing, *filter(self.fails_on_its_lock, sent)]:
-            behaviour = replace(sent[name].task.container.behaviour, run=(_CRASH_AFTER, _CRASH_AFTER), exit=1)
-            sent[name] = sent[name].with_container(behaviour=behaviour)
+            sent[name] = sent[name].with_container(behaviour=crashing_behaviour(sent[name]))
         return sent
 
     def kept_mounts(self, name: str) -> list[Mount]:

@@ -18,7 +18,7 @@ from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import count_of
 from swarmsim.trace.application import RequestPath
 from .changes import Action, ServiceChange
-from .comparison import Comparison, published_ports
+from .comparison import Comparison, crashing_behaviour, published_ports
 from .rollout import Refusal, Rollout, simulate, with_behaviours
 from .setup import setup_of
 
@@ -42,8 +42,7 @@ class Plan(Comparison):
         """Return the plan of the same deploy if the new containers of these services exit at once."""
 
         def new(spec: ServiceSpec) -> ContainerBehaviour:
-            behaviour = spec.task.container.behaviour
-            return replace(behaviour, run=(200_000, 200_000), exit=1) if spec.name in names else behaviour
+            return crashing_behaviour(spec) if spec.name in names else spec.task.container.behaviour
 
         setup = with_behaviours(setup_of(self), running=lambda spec: spec.task.container.behaviour, new=new)
         plan = Plan(self.running, self.scenario, self.options)
