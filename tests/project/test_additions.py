@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import MISSING, fields, is_dataclass, replace
@@ -18,12 +19,16 @@ from swarmsim.analysis.checks.expectations.properties import JUDGES
 from swarmsim.analysis.history.unsuitable import _CAPACITY_FILTERS
 from swarmsim.analysis.report.failures import failure_lines, find_failures
 from swarmsim.api.docker_json.containers import _OPTIONS
-from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.specs import Placement, ServiceSpec
 from swarmsim.scenario.compose import convert
+from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
 from swarmsim.scenario.language.properties import PROPERTIES
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.swarm.manager.scheduler.filters import FILTERS, Filter, FilterInput
 from swarmsim.swarm.manager.scheduler.obstacles import _EXPLAINERS
 from tests.laws import failures
+from tests.support.command import Command
 
 # ---- a field of a service's spec ----
 #: The fields that `plan` must not report, with the reasons.
@@ -132,6 +137,39 @@ def test_plan_shows_the_values_of_every_scheduling_key() -> None:
 
     assert placement
     assert not hidden, f"write {hidden} as Compose keys in swarmsim/scenario/compose/export.py"
+
+
+# ---- a scheduling key that no node meets ----
+#: For each field of `Placement`, a `deploy.placement` that a default manager meets, and one that it does not meet.
+MET_AND_UNMET: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
+    "constraints": ({"constraints": ["node.role == manager"]}, {"constraints": ["node.role == worker"]}),
+}
+#: The fields with which a stack file cannot rule out an empty node.
+ALWAYS_MET = ("preferences", "max_replicas", "platforms")
+
+
+@pytest.mark.parametrize("field", [field.name for field in fields(Placement) if field.name not in ALWAYS_MET])
+@pytest.mark.parametrize("is_met", [True, False])
+def test_a_scheduling_key_is_reported_only_if_no_node_meets_it(command: Command, field: str, is_met: bool) -> None:
+    assert field in MET_AND_UNMET, f"add `{field}` to `MET_AND_UNMET` or `ALWAYS_MET` in this file"
+    met, unmet = MET_AND_UNMET[field]
+    for file, placement in (("old.yml", {}), ("site.yml", met if is_met else unmet)):
+        web = {"image": "nginx", "deploy": {"placement": placement}}
+        Path(file).write_text(json.dumps({"services": {"web": web}}), encoding="utf-8")
+
+    scenario = RunSpec("site.yml").adding(managers="1", workers="0").load()
+    warnings = unmet_constraint_warnings(scenario.services.values(), scenario.hosts)
+    plan = command("plan site.yml --from old.yml --managers 1 --workers 0 --seeds 1 --jobs 1")
+
+    assert bool(ServiceFacts(scenario, "site_web").matching) == is_met, (
+        f"`matching` in swarmsim/scenario/workload/facts.py must leave out the nodes that do not meet `{field}`"
+    )
+    assert bool(warnings) != is_met, (
+        f"`unmet_constraint_warnings` in swarmsim/scenario/deployment/placement_check.py must check `{field}`"
+    )
+    assert plan.code == (0 if is_met else 1), (
+        f"`_kept_places` in swarmsim/advice/plan/ignored.py must report an error if no node meets the new `{field}`"
+    )
 
 
 # ---- a filter of the scheduler ----
