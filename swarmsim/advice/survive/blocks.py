@@ -313,16 +313,18 @@ def _fixes(report: Report, symptoms: Sequence[Symptom], everything: bool) -> tup
     for group in shown:
         names = _listed([report.subject(symptom) for symptom in group])
         for alike in zip(*map(report.remedies, group), strict=True):
-            fix = with_costs(_fix(report, group[0], alike[0]), alike, report.survey.scenario, report.hide_variables)
+            fix = _fix(report, group[0], alike[0], symptoms[0].trial.seed)
+            fix = with_costs(fix, alike, report.survey.scenario, report.hide_variables)
             label = f"{fix.label} for {names}" if len(symptoms) > 1 else fix.label
             fixes.append(fix._replace(label=label))
     return fixes, [report.subject(symptom) for group in groups[len(shown) :] for symptom in group]
 
 
-def _fix(report: Report, symptom: Symptom, remedy: Remedy) -> Fix:
+def _fix(report: Report, symptom: Symptom, remedy: Remedy, seed: int) -> Fix:
     actions = [_action(report, symptom, fix) for fix in remedy.fixes]
-    text = f"{sentence(join_and(actions, len(actions)))} {outcome(report.subject(symptom), symptom, remedy)}".strip()
-    caveats = [*_effect_elsewhere(report, symptom, remedy), *fix_caveats(report, symptom, remedy)]
+    effect = outcome(report.subject(symptom), symptom, remedy, seed)
+    text = f"{sentence(join_and(actions, len(actions)))} {effect}".strip()
+    caveats = [*_effect_elsewhere(report, symptom, remedy, seed), *fix_caveats(report, symptom, remedy)]
     if confirmation(remedy):
         caveats.append(f"First confirm that {confirmation(remedy)}.")
     for fix in remedy.fixes:
@@ -337,7 +339,7 @@ def _fix(report: Report, symptom: Symptom, remedy: Remedy) -> Fix:
     return Fix(text, _diff(report, remedy) if remedy.after else (), remedy_kind(remedy), tuple(caveats))
 
 
-def _effect_elsewhere(report: Report, symptom: Symptom, remedy: Remedy) -> list[str]:
+def _effect_elsewhere(report: Report, symptom: Symptom, remedy: Remedy, seed: int) -> list[str]:
     """State the effect on the other shape, if it is of another kind there."""
     other, there = report.other, remedy.elsewhere
     if other is None or there is None:
@@ -347,7 +349,7 @@ def _effect_elsewhere(report: Report, symptom: Symptom, remedy: Remedy) -> list[
     states = [each.impact and (each.impact.recovers, each.impact.down > 0) for each in (remedy, there)]
     if states[0] == states[1] or not is_timed(symptom.problem.cause):
         return []
-    text = outcome(report.subject(symptom), other.survey.symptoms[symptom.key], there).removeprefix("Then ")
+    text = outcome(report.subject(symptom), other.survey.symptoms[symptom.key], there, seed).removeprefix("Then ")
     return [f"On {other.where}, {text}"]
 
 

@@ -49,6 +49,8 @@ class Remedy(NamedTuple):
     means: tuple[Micros, Micros] | None = None  # the mean time down before and after, if they were compared
     elsewhere: Remedy | None = None  # the effect on the other shape, if the symptom is there too
     loses_data: bool = False  # with the fixes, the service came back without its data in that kind of failure
+    seed: int | None = None  # the seed of the runs that measured `impact`
+    is_shared: bool = False  # those runs also had other fixes, so these alone give other times with that seed
 
     @property
     def is_written(self) -> bool:

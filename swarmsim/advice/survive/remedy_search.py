@@ -5,7 +5,8 @@ then offered as one. A fix that changes the stack file is simulated and planned 
 dropped if it causes a symptom that it does not declare as a trade-off, or if its deploy would do harm.
 
 Each test repeats the kind of the symptom's worst failure with the seed of that run, and an update. To keep the time
-linear, symptoms of unrelated services can share their runs.
+linear, symptoms of unrelated services can share their runs. That changes the times as another seed would, so the
+report marks a time from a shared run.
 """
 
 from __future__ import annotations
@@ -143,10 +144,10 @@ class RemedySearch:
                 break
             attempts = [attempt for attempt in attempts if not any(attempt is other for other in harmful)]
         if attempts:
-            remedies = [measure_remedy(self._named(attempt), attempt.symptom, surveys[0]) for attempt in attempts]
+            remedies = [self._measure(attempt, attempts, surveys) for attempt in attempts]
             remedies = self._over_several_seeds(attempts, remedies)
             for attempt, remedy in zip(attempts, self._with_slow_starts(attempts, remedies, surveys[0]), strict=True):
-                self._conclude(attempt, remedy, surveys)
+                self._conclude(attempt, remedy, surveys[0])
 
     def _fixes(self, bench: Bench, attempts: Sequence[_Attempt]) -> list[Candidate]:
         """Return the fixes to test on a bench. One that changes the nodes is meant only for its own shape."""
@@ -206,6 +207,17 @@ class RemedySearch:
                 return True
         return False
 
+    def _measure(self, attempt: _Attempt, attempts: Sequence[_Attempt], surveys: Sequence[Survey]) -> Remedy:
+        """Measure the effect of one attempt's fixes on both main shapes, and record which runs showed it."""
+        own = [(fix.settings, fix.experiment) for fix in attempt.testing]
+        remedies = []
+        for bench, survey in zip((self.bench, *self.others[:1]), surveys[:2], strict=True):
+            if survey is not bench.before and (symptom := bench.before.symptoms.get(attempt.symptom.key)):
+                is_shared = any((fix.settings, fix.experiment) not in own for fix in self._fixes(bench, attempts))
+                remedy = measure_remedy(self._named(attempt), symptom, survey)
+                remedies.append(remedy._replace(seed=_seed(bench, attempts), is_shared=is_shared))
+        return remedies[0]._replace(elsewhere=remedies[1] if len(remedies) > 1 else None)
+
     def _named(self, attempt: _Attempt) -> tuple[Candidate, ...]:
         """Return the fixes, with the service's name in those that change another service than the symptom's."""
         short_name, own = self.bench.before.scenario.stack.short_name, ("", attempt.symptom.problem.service)
@@ -247,12 +259,9 @@ class RemedySearch:
             note = f" ({if_slow(impact)})" if impact else ""
             yield remedy._replace(assumes=f"this assumes an instant start and needs a healthcheck{note}")
 
-    def _conclude(self, attempt: _Attempt, remedy: Remedy, surveys: Sequence[Survey]) -> None:
+    def _conclude(self, attempt: _Attempt, remedy: Remedy, after: Survey) -> None:
         """Take the remedy if it works. Otherwise keep its fixes, and go on with what is left of the symptom."""
-        after, last = surveys[0], attempt.testing[-1]
-        for bench, survey in zip(self.others[:1], surveys[1:2], strict=True):  # the other main shape
-            if survey is not bench.before and (same := bench.before.symptoms.get(attempt.symptom.key)):
-                remedy = remedy._replace(elsewhere=measure_remedy(remedy.fixes, same, survey))
+        last = attempt.testing[-1]
         revealed = self._revealed(attempt.symptom, after)
         if not remedy.leaves_finding:
             self.rejected -= {fix.identity for fix in attempt.testing}

@@ -283,8 +283,11 @@ def _main_setting(fix: Candidate) -> int:
     return -1 if fix.settings[0][0][-1] == "condition" else 0
 
 
-def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
-    """State the measured effect of a remedy on the service called `name`, or return "" if it was not tested."""
+def outcome(name: str, symptom: Symptom, remedy: Remedy, seed: int | None = None) -> str:
+    """State the measured effect of a remedy on the service called `name`, or return "" if it was not tested.
+
+    `seed` is that of the finding's command.
+    """
     if not remedy.after:
         return ""
     data = ", but can be without its data" if remedy.loses_data else ""
@@ -299,23 +302,30 @@ def outcome(name: str, symptom: Symptom, remedy: Remedy) -> str:
         tested += " in the cases that were tried"
     if cause.category is Category.DATA:
         if after is not None and after.recovers and after.down and not before.down:
-            return f"{tested}, but is down for {format_length(after.down)} instead of 0 s."
+            return f"{tested}, but is down for {format_length(after.down)}{_other_run(remedy, seed)} instead of 0 s."
         return f"{tested}."
     if after is None or not is_timed(cause):
         return f"{tested}." if remedy.removes else f"Result: {remedy.after}."
     if not after and cause in (Cause.PINNED, Cause.ONE_NODE):  # the task ran on a node that did not fail
         return f"Then {name} no longer depends on that node."
-    return f"Then {name} {_outage_after(before, after)}{data}."
+    return f"Then {name} {_outage_after(before, after, _other_run(remedy, seed))}{data}."
 
 
-def _outage_after(before: Impact, after: Impact) -> str:
+def _other_run(remedy: Remedy, seed: int | None) -> str:
+    """Say where a time was measured, unless the remedy alone gives it with this seed."""
+    if remedy.is_shared:
+        return " (in a run with other fixes)"
+    return "" if remedy.seed == seed else f" (with seed {remedy.seed})"
+
+
+def _outage_after(before: Impact, after: Impact, run: str) -> str:
     if after.is_permanent or (after.paused and not after.down):
         return _state(after).form()
     if not after.down:
         if after.degraded:
-            return f"keeps serving, with fewer replicas for {format_length(after.degraded)}"
+            return f"keeps serving, with fewer replicas for {format_length(after.degraded)}{run}"
         return "keeps serving"
     old, new = format_length(before.down), format_length(after.down)
     if before.down and not before.is_permanent and old != new:
-        return f"is back after {new} instead of {old}"
-    return f"is back after {new}"
+        return f"is back after {new}{run} instead of {old}"
+    return f"is back after {new}{run}"

@@ -15,7 +15,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.workload.roles import roles
 from tests.advice.plan.conftest import ONE_NODE, POSTGRES, PlanChange, PlanFiles
 from tests.advice.survive.conftest import Survive, on, skip_fixes, write_stack
-from tests.advice.survive.test_tested_fixes import longest_time_down, offered_fixes
+from tests.advice.survive.test_tested_fixes import check_printed_effect, offered_fixes
 from tests.support import nightly
 from tests.support.command import Command
 
@@ -141,14 +141,7 @@ def test_the_override_and_each_diff_do_what_the_report_says(
             continue
         override = write_override(diff, file)
         assert plan_files(f"{file} -c {override} --from {file} --stand-in").code == 0, text
-        claim = re.search(r"Then ([\w-]+) (?:keeps serving|is back after ([\d.]+) s)", text)
-        if claim and "on average" not in text:
-            kind = again[again.index("--failure") + 1].partition(":")[0]
-            rows = (out.data["one_node"] if "--managers" in again else out.data)["failures"]
-            failures = [row["name"] for row in rows if row["name"].partition(":")[0] == kind]
-            down = longest_time_down([*again, "-c", override], failures, claim[1])
-            # Fixes of unrelated services can share a run, and a container takes up to 2 s to start, by chance.
-            assert down == (pytest.approx(float(claim[2]), abs=2) if claim[2] else 0), text
+        check_printed_effect(text, [*again, "-c", override], out.data)
 
 
 def test_a_cost_on_another_shape_names_the_nodes_on_which_it_occurs(survive: Survive, plan: PlanChange) -> None:

@@ -128,6 +128,47 @@ def longest_time_down(command: list[str], failures: list[str], service: str) -> 
     return max(times)
 
 
+def check_printed_effect(text: str, command: list[str], report: dict[str, Any]) -> None:
+    """Require the time down that the text of a fix states. `command` is the finding's, on the stack with that fix.
+
+    A time from a run with other fixes must lie within the times that the fix alone gives with various seeds.
+    """
+    claim = re.search(r"Then ([\w-]+) (?:keeps serving|is back after ([\d.]+) s)", text)
+    if claim is None or "on average" in text:
+        return
+    service, stated = claim[1], float(claim[2] or 0)
+    sentence = text[claim.start() :].partition(". ")[0]
+    kind = command[command.index("--failure") + 1].partition(":")[0]
+    rows = (report["one_node"] if "--managers" in command else report)["failures"]
+    failures = [row["name"] for row in rows if row["name"].partition(":")[0] == kind]
+    seeds = re.findall(r"with seed (\d+)", sentence) or [command[command.index("--seed") + 1]]
+    if stated and "with other fixes" in sentence:
+        seeds += [str(seed) for seed in range(101, 141)]
+
+    times = []
+    for seed in seeds:
+        times.append(round(longest_time_down([*command, "--seed", seed], failures, service), 1))
+        if min(times) <= stated <= max(times):
+            return
+    pytest.fail(f"the fix alone gives {times}: {text}")
+
+
+@pytest.mark.parametrize(("count", "seeds", "shared"), [(2, "4..5", 0), (3, "1", 2)])
+def test_a_time_that_the_command_does_not_repeat_names_its_run(
+    survive: Survive, count: int, seeds: str, shared: int
+) -> None:
+    services = {f"web{n}": {"image": "nginx"} for n in "abc"[:count]}
+    out = survive(services, f"--workers 3 --failure broken-image --seeds {seeds} --all")
+    fixes = list(offered_fixes(out.lines))
+
+    assert len(fixes) == count
+    assert sum("with other fixes" in text for text, _, _ in fixes) == shared
+    assert any("with seed" in text for text, _, _ in fixes) == (not shared)
+    for text, diff, command in fixes:
+        write_stack(merged(services, diff))
+        check_printed_effect(text, command, out.data)
+
+
 @settings(
     max_examples=nightly.size(2, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
 )
@@ -150,11 +191,4 @@ def test_any_offered_fix_has_its_printed_effect_and_deploys_without_an_error(
             f["message"] for f in json.loads(Path("plan.json").read_text())["findings"] if f["level"] == "error"
         ] == []
 
-        claim = re.search(r"Then (\w+) (?:keeps serving|is back after ([\d.]+) s)", text)
-        if claim and "on average" not in text:
-            kind = command[command.index("--failure") + 1].partition(":")[0]
-            rows = (out.data["one_node"] if "--managers" in command else out.data)["failures"]
-            failures = [row["name"] for row in rows if row["name"].partition(":")[0] == kind]
-            assert longest_time_down(command, failures, claim[1]) == pytest.approx(float(claim[2] or 0), abs=0.051), (
-                text
-            )
+        check_printed_effect(text, command, out.data)
