@@ -17,8 +17,8 @@ These are faults of swarmsim itself, and not of Docker.
   set with only two members is taken for separate databases. A version that another service has run on the same volume
   is not named. If a program crashes after an update of only its placement, `why` assumes that a rollback does not help.
   A writable bind mount of configuration files is taken for data.
-- **`survive`** leaves a service that never returns from `clean-exit` or `unhealthy` out of its table of services,
-  where the cell can then say "ok". Only the finding reports it.
+- **`survive`** leaves a lasting outage after `clean-exit` or `unhealthy` out of its table of services if the cell has
+  another outage to show. Only the finding reports it then.
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
 - **Explanations** can describe a long wait by one of its moments.
   If `recover` brings back only some nodes of a fault, a cause still gives the length of the whole fault.

@@ -224,6 +224,8 @@ class Report:
             trials = filter(None, (most_unreachable(service, row.trials, NOTABLE) for row in rows))
             pairs += [(trial.unreachable[service], trial) for trial in trials]
         kept = [(impact, trial) for impact, trial in pairs if not _is_inevitable(impact, trial)]
+        if not any(impact for impact, _ in kept):  # a lasting outage hides nothing here, and "ok" would be untrue
+            kept += [(impact, trial) for impact, trial in pairs if not impact.recovers]
         return max(kept, key=lambda pair: pair[0].rank, default=None)
 
     def service_table(self, name_kinds: bool = True, limit: int | None = None) -> list[list[str]]:

@@ -114,3 +114,19 @@ def test_an_unrelated_service_changes_no_verdict_on_the_others(survive: Survive,
     before, after = survive(stack, options), survive({added: UNRELATED[added], **stack}, options)
 
     assert [verdicts(after, name) for name in names] == [verdicts(before, name) for name in names]
+
+
+@pytest.mark.usefixtures("without_fixes")
+@pytest.mark.parametrize(
+    ("failures", "shown"),
+    [("clean-exit", "clean-exit"), ("unhealthy", "unhealthy"), ("unhealthy --failure oom", "oom")],
+)
+def test_the_table_shows_a_lasting_outage_unless_it_would_hide_another(
+    survive: Survive, failures: str, shown: str
+) -> None:
+    web = {"image": "nginx", "deploy": {"restart_policy": {"condition": "on-failure"}}}
+
+    out = survive({"web": web, "other": {"image": "nginx"}}, f"--managers 1 --workers 0 --failure {failures} --all")
+
+    [row] = [line for line in out.lines if line.startswith("web ×1")]
+    assert row.endswith(f"({shown})")
