@@ -148,18 +148,27 @@ MET_AND_UNMET: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
 ALWAYS_MET = ("preferences", "max_replicas", "platforms")
 
 
+def write_change(placement: dict[str, Any]) -> None:
+    for file, keys in (("old.yml", {}), ("site.yml", placement)):
+        web = {"image": "nginx", "deploy": {"placement": keys}}
+        Path(file).write_text(json.dumps({"services": {"web": web}}), encoding="utf-8")
+
+
+def planned_action() -> str:
+    return json.loads(Path("plan.json").read_text(encoding="utf-8"))["services"]["web"]["action"]
+
+
 @pytest.mark.parametrize("field", [field.name for field in fields(Placement) if field.name not in ALWAYS_MET])
 @pytest.mark.parametrize("is_met", [True, False])
 def test_a_scheduling_key_is_reported_only_if_no_node_meets_it(command: Command, field: str, is_met: bool) -> None:
     assert field in MET_AND_UNMET, f"add `{field}` to `MET_AND_UNMET` or `ALWAYS_MET` in this file"
     met, unmet = MET_AND_UNMET[field]
-    for file, placement in (("old.yml", {}), ("site.yml", met if is_met else unmet)):
-        web = {"image": "nginx", "deploy": {"placement": placement}}
-        Path(file).write_text(json.dumps({"services": {"web": web}}), encoding="utf-8")
+    write_change(met if is_met else unmet)
 
     scenario = RunSpec("site.yml").adding(managers="1", workers="0").load()
     warnings = unmet_constraint_warnings(scenario.services.values(), scenario.hosts)
-    plan = command("plan site.yml --from old.yml --managers 1 --workers 0 --seeds 1 --jobs 1")
+    plan = command("plan site.yml --from old.yml --managers 1 --workers 0 --seeds 1 --jobs 1 --json plan.json")
+    run = command("run site.yml --managers 1 --workers 0 --set checks=invariants --out=")
 
     assert bool(ServiceFacts(scenario, "site_web").matching) == is_met, (
         f"`matching` in swarmsim/scenario/workload/facts.py must leave out the nodes that do not meet `{field}`"
@@ -167,9 +176,27 @@ def test_a_scheduling_key_is_reported_only_if_no_node_meets_it(command: Command,
     assert bool(warnings) != is_met, (
         f"`unmet_constraint_warnings` in swarmsim/scenario/deployment/placement_check.py must check `{field}`"
     )
+    assert planned_action() == ("replaced" if field == "constraints" and not is_met else "updated")
+    if field != "constraints" and not is_met:
+        Path("old.yml").write_text("services: {other: {image: nginx}}", encoding="utf-8")
+        assert "constraints" not in command("plan site.yml --from old.yml --managers 1 --workers 0 --seeds 1").text, (
+            f"`_blocked` in swarmsim/advice/plan/findings.py must blame `{field}` if a new service fits no node"
+        )
+    assert run.code == 0, f"`why_ineligible` in swarmsim/analysis/invariants/fit.py must check `{field}`"
     assert plan.code == (0 if is_met else 1), (
         f"`_kept_places` in swarmsim/advice/plan/ignored.py must report an error if no node meets the new `{field}`"
     )
+
+
+def test_plan_moves_no_task_for_a_key_other_than_constraints(command: Command, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Here `max_replicas_per_node` stands for a new key, which rules out the first node."""
+    matching = property(lambda facts: list(facts.scenario.hosts[facts.placement.max_replicas :]))
+    monkeypatch.setattr(ServiceFacts, "matching", matching)
+    write_change({"max_replicas_per_node": 1})
+
+    command("plan site.yml --from old.yml --managers 1 --workers 1 --seeds 1 --jobs 1 --json plan.json")
+
+    assert planned_action() == "updated"
 
 
 # ---- a filter of the scheduler ----

@@ -14,6 +14,7 @@ from swarmsim.api.specs import ContainerBehaviour, FailureAction, Mount, Placeme
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose import Stack, origin
+from swarmsim.scenario.deployment.placement_check import constraints_of, satisfies
 from swarmsim.scenario.deployment.stacks import deadlocked_services
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.data_layout import expanded
@@ -213,13 +214,17 @@ class Comparison:
         return kept if len(kept) < len(old.eligible) else []
 
     def excluded_nodes(self, name: str) -> list[str]:
-        """Return the nodes that may have a task of the service, but not meet its new constraints."""
+        """Return the nodes that may have a task of the service, but not meet its new constraints.
+
+        No other scheduling key moves a running task (`nodeMatches` in SwarmKit's orchestrator/task.go).
+        """
         old, new = ServiceFacts(self.before, name), ServiceFacts(self.after, name)
         if replace(old.placement, platforms=()) == replace(new.placement, platforms=()):
             return []
-        matching = [host.name for host in new.matching]
-        if self.assumed_labels(name) and not old.depends_on_its_node:
-            matching = []
+        constraints = constraints_of(new.spec)
+        if constraints is None or (self.assumed_labels(name) and not old.depends_on_its_node):
+            return self.possible_nodes(name)
+        matching = [host.name for host in self.after.hosts if satisfies(host, constraints)]
         return [node for node in self.possible_nodes(name) if node not in matching]
 
     def assumed_labels(self, name: str) -> list[str]:
