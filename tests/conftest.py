@@ -8,8 +8,9 @@ from __future__ import annotations
 import gc
 import os
 import shlex
+import signal
 import time
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Iterator
 from functools import cache
 from pathlib import Path
 
@@ -80,6 +81,16 @@ def command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.Captu
 def stopped_clock(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make every report say that its command took no time, so that it can be compared with a golden file."""
     monkeypatch.setattr(time, "perf_counter", lambda: 0.0)
+
+
+@pytest.fixture
+def default_signal_handlers() -> Iterator[None]:
+    """Restore the signals that a shell's background jobs and `nohup` ignore, because our children inherit that."""
+    interrupt = signal.signal(signal.SIGINT, signal.default_int_handler)
+    hangup = signal.signal(signal.SIGHUP, signal.SIG_DFL)
+    yield
+    signal.signal(signal.SIGINT, interrupt)
+    signal.signal(signal.SIGHUP, hangup)
 
 
 @pytest.fixture

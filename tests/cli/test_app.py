@@ -625,15 +625,7 @@ services: {job: {image: "job:1", x-sim: {run: 1s}}}
 
 
 @pytest.fixture
-def default_sigint_handler() -> Iterator[None]:
-    """Restore the default SIGINT handler: a shell's background jobs ignore Ctrl-C, and our children inherit that."""
-    before = signal.signal(signal.SIGINT, signal.default_int_handler)
-    yield
-    signal.signal(signal.SIGINT, before)
-
-
-@pytest.fixture
-def running_sweep(folder: Path, default_sigint_handler: None) -> Iterator[subprocess.Popen[bytes]]:
+def running_sweep(folder: Path, default_signal_handlers: None) -> Iterator[subprocess.Popen[bytes]]:
     """Start a sweep that would take minutes, in its own process group, and wait until runs are in progress."""
     (folder / "long.yaml").write_text(LONG)
     swarmsim.load("long.yaml")  # an invalid file would end the sweep early

@@ -132,6 +132,7 @@ def test_timeout_starts_programs_as_the_original_does(benches: dict[str, Bench],
 
 @pytest.mark.slow
 @pytest.mark.parametrize("flavor", FLAVORS)
+@pytest.mark.usefixtures("default_signal_handlers")
 def test_timeout_stops_programs_as_the_original_does(benches: dict[str, Bench], flavor: str) -> None:
     bench, examples = benches[flavor], list[list[str]]()
 
