@@ -434,6 +434,7 @@ def test_a_submission_that_hangs_crashes_or_fills_the_memory_affects_no_other(mo
 @ON_LINUX
 @pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.usefixtures("default_signal_handlers")
 def test_an_interrupted_grading_leaves_no_process_and_no_folder(number, tmp_path):
     os.mkfifo("pid")
     Path("temporary").mkdir()
