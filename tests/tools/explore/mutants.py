@@ -6,8 +6,8 @@ prints a table row for each name, or for all, and saves the minimized scenario i
 record the seeds in first_seeds.toml (docs/fuzzing.md#what-explore-finds).
 
 Every search starts from neutral.yaml. The recorded seed is the earliest one known, so the counts are lower bounds for
-these bugs. Seven have no known seed, and have fixed tests instead: six were not found in 500 runs, and the disabled
-rule was tried with one seed only. Without tuning, the search found 7 of the first 20 upstream bugs in 100 runs.
+these bugs. Two were not found in 500 runs, and have tests of their own instead. Without tuning, the search found 7 of
+the first 20 upstream bugs in 100 runs.
 
 The runs without a bug are those of `swarmsim explore --seeds 920001..922000`.
 """

@@ -13,29 +13,22 @@ import pytest
 
 import swarmsim
 from swarmsim.swarm.ablation import RULES
-from swarmsim.tools.explore.search import explore_seed, judge_scenario, scenario_for_seed
+from swarmsim.tools.explore.search import explore_seed
 from swarmsim.trace.events import ManagerStopped
 from .mutants import FOUND, INVENTED, MUTANTS, NEUTRAL, REINTRODUCED, fails, find_failure, planted
 from .upstream_bugs import RESERVE, UPSTREAM
 
 FIRST_SEEDS = tomllib.loads(Path(__file__).with_name("first_seeds.toml").read_text(encoding="utf-8"))
 NAMES = [*RULES, *MUTANTS]
-#: Bugs without a known seed, as (seed that generates the scenario, seed of the run, cluster settings).
-FIXED = {
-    "jobs-outlive-leadership": (379, 2, {"engine_start": "0s"}),
-    "unheard-manager-counts-as-reachable": (579, 579, {"engine_start": "0s"}),
-    "replaced-session-sleeps-on": (1149, 13, {}),
-    "long-delay-hides-a-failure": (216, 2, {"engine_start": "0s"}),
-}
-#: These have no known seed either. They fail a test below, in tests/swarm/agent/test_sessions.py or in
+#: Bugs without a known seed. They fail a test in tests/swarm/agent/test_sessions.py or in
 #: tests/swarm/manager/raft_node/test_group.py.
-TESTED_DIRECTLY = ["demotion-missed-while-joining", "closed-session-registers", "unknown-leader-gets-no-answer"]
+TESTED_DIRECTLY = ["closed-session-registers", "unknown-leader-gets-no-answer"]
 
 
 def test_counts_in_the_manual_match_the_seed_table() -> None:
     page = (Path(__file__).parents[3] / "docs" / "fuzzing.md").read_text(encoding="utf-8")
 
-    assert sorted([*FIRST_SEEDS, *FIXED, *TESTED_DIRECTLY]) == sorted(NAMES)
+    assert sorted([*FIRST_SEEDS, *TESTED_DIRECTLY]) == sorted(NAMES)
     for names in (RULES, REINTRODUCED, INVENTED, [*UPSTREAM, *RESERVE]):
         seeds = [FIRST_SEEDS[name] for name in names if name in FIRST_SEEDS]
         counts = [len(names), *(sum(seed <= runs for seed in seeds) for runs in (10, 100, 1000, 2000))]
@@ -50,22 +43,6 @@ def test_a_stored_scenario_fails_with_its_bug_and_not_without(name: str) -> None
     with planted(name):
         assert fails(data)
     assert not fails(correct)
-
-
-@pytest.mark.parametrize("name", FIXED)
-@pytest.mark.slow
-def test_a_bug_without_a_known_seed_fails_a_fixed_scenario(name: str) -> None:
-    scenario_seed, seed, cluster = FIXED[name]
-
-    def is_found(base: swarmsim.Scenario) -> bool:
-        data = scenario_for_seed(scenario_seed, base)
-        return bool(
-            judge_scenario({**data, "seed": seed, "cluster": {**data["cluster"], **cluster}}, base.file).reasons
-        )
-
-    with planted(name) as base:
-        assert is_found(base)
-    assert not is_found(NEUTRAL)
 
 
 @pytest.mark.slow
