@@ -745,6 +745,7 @@ class ServiceChanged(NamedTuple):
     rollback_pace: tuple[int, ...] = ()  # during a rollback: its own parallelism, delay and monitor period
     #: Only the labels that the scenario names in `expect` or `when`, as others may be secret. None means absent.
     labels: tuple[tuple[str, str | None], ...] = ()
+    exit_code: int = 0  # with which its containers exit after `run_time`. Always 0 in traces of 0.10.0 and earlier
 
 
 class NodeChanged(NamedTuple):
@@ -1295,7 +1296,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     FaultEnded: ("remaining", "declared_effect"),
     RepairMade: ("faults",),
     ObjectChanged: ("encrypted",),
-    ServiceChanged: ("has_host_port", "rollback_pace", "labels"),
+    ServiceChanged: ("has_host_port", "rollback_pace", "labels", "exit_code"),
     TaskNotPlaced: ("lacks", "declined_by", "declined", "never_suitable"),
 }
 

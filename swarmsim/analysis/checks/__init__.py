@@ -25,7 +25,8 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     related                       which timeline entries concern a service, a node or the leader
     explanations, heading         a verdict that did not pass in whole sentences, and the text above the figure
     verdict, violation, outcome   the results, as plain data
-    warnings, reservations        input that had no effect, and what the summary of a PASS must mention
+    warnings, harm                input that had no effect, and harm that the file does not ask about
+    reservations                  what the summary of a PASS must mention
 
 Two kinds of expectation are about a check, and skip steps 3 to 5. `violates: CHECK` passes if that check fails, and
 turns the check's FAIL into PASS. `convergence: 90s` and `convergence: waived` configure that check, and add no verdict.
@@ -46,7 +47,7 @@ from .applications import Applications, FailingContainers
 from .convergence.bound import ConvergenceBound
 from .convergence.check import Convergence
 from .convergence.limits import SWARMKIT_LIMITS, TimeLimits
-from .convergence.releases import broken_releases
+from .convergence.releases import broken_releases, expected_pauses, new_tasks
 from .convergence.watch import ConvergenceWatch
 from .expectations.binding import ScenarioBinding, ScenarioLike
 from .expectations.cause_texts import describe_stalled_leader
@@ -146,9 +147,12 @@ def _verdicts(
     convergence = checks[Convergence.name]
     assert isinstance(convergence, Convergence)
     convergence.expectation = next((e for e in expectations if e.subject == "convergence"), None)
+    if paused := expected_pauses(history, expectations):
+        _excuse_pauses(paused, checks, expectations, history)
     unfinished = [check for check in checks.values() if check not in finished]
     end = dispatch_events(history.trace, unfinished)
-    convergence.broken_releases = list(broken_releases(history, convergence.watch, expectations))
+    broken = broken_releases(history, convergence.bound.last_disturbance)
+    convergence.broken_releases = [release for release in broken if release.service not in paused]
     if convergence.own_bound is not None:
         convergence.time_each_service(history)
     check_verdicts = {name: check.verdict(end) for name, check in checks.items()}
@@ -175,6 +179,18 @@ def _verdicts(
         if getattr(checks[name], "applies", True):
             verdicts.append(_mark_expected(verdict) if name in expected_to_fail else verdict)
     return verdicts
+
+
+def _excuse_pauses(
+    services: set[str], checks: dict[str, Check], expectations: Sequence[BoundExpectation], history: History
+) -> None:
+    """Tell the checks which services are expected to end with a paused update, except for checks that must fail."""
+    must_fail = {e.expected for e in expectations if e.subject == "violates"}
+    for check in (check for check in checks.values() if check.name not in must_fail):
+        if isinstance(check, Convergence):
+            check.watch.expected_pauses = services
+        elif isinstance(check, Applications):
+            check.excused_tasks = {task.id for name in services for task in new_tasks(history, name)}
 
 
 def _make_checks(

@@ -52,7 +52,7 @@ class FailingContainers:
 class Release:
     """A version of a service whose containers exit on their own, which may be a crash.
 
-    It is tracked if the previous version kept running, or if the service was created through the Engine API.
+    A version that ends just as the service's first one does is tracked only if the Engine API created the service.
     """
 
     def __init__(self, event: events.ServiceChanged) -> None:
@@ -94,6 +94,8 @@ class Applications:
     - the deployed version crashes, and no update is in progress or was paused by the crashes. Scaling the service or
       rolling back to that version is no excuse, unless it ends with zero replicas.
 
+    If the scenario expects the update to be paused, its new tasks may end in any way.
+
     It is UNKNOWN if the run ends before the convergence bound with a container still failing, or before the new
     version's first container exits. It is also UNKNOWN if gossip packets were lost as a needed container came up, and
     the two services share no network. The swarm is not `steady` while a container fails its requests. Tasks that never
@@ -103,6 +105,7 @@ class Applications:
     name = "applications"
 
     def __init__(self, entries: Sequence[EntryToCheck] = ()) -> None:
+        self.excused_tasks: set[str] = set()  # the new tasks of the updates whose pause the scenario expects
         self._requests = {entry.label for entry in entries if entry.is_request}
         self._deployed: set[str] = set()  # services that a client of the Engine API has created
         self._failing = FailingContainers()
@@ -115,6 +118,7 @@ class Applications:
         self._running: set[str] = set()  # tasks
         self._assumed: list[events.RouteAssumed] = []
         self._long_running: set[str] = set()  # services that have had a version meant to keep running
+        self._first_endings: dict[str, tuple[Micros, int]] = {}  # by service ID: the first `run` time and exit code
         self._releases: dict[str, Release] = {}  # the current release, by service
         self._versions: dict[tuple[str, str], Release] = {}  # by service ID and template; a rollback can return to one
         self._release_of: dict[str, Release] = {}  # by task
@@ -186,13 +190,17 @@ class Applications:
         self._releases.pop(e.service, None)
         if e.action == "REMOVE" or (e.mode == "replicated" and not e.replicas):
             self._given_up = {name: r for name, r in self._given_up.items() if name.partition(".")[0] != e.service}
+        ends_differently = self._first_endings.setdefault(e.id, (e.run_time, e.exit_code)) != (e.run_time, e.exit_code)
         if e.action == "REMOVE":
             self._long_running.discard(e.service)
         elif not e.ends_alone:
             self._long_running.add(e.service)
-        elif (e.service in self._long_running or e.service in self._deployed) and not e.mode.endswith("job"):
+        elif (ends_differently or self._should_keep_running(e.service)) and not e.mode.endswith("job"):
             self._releases[e.service] = self._versions.setdefault((e.id, e.template), Release(e))
             self._releases[e.service].on_service_changed(e)
+
+    def _should_keep_running(self, service: str) -> bool:
+        return service in self._long_running or service in self._deployed
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: events.TaskChanged = recorded.event
@@ -221,7 +229,7 @@ class Applications:
         release = self._release_of.get(e.task)
         if release is not None and e.task in release.started and e.why == "exited":
             release.exits += 1
-            if e.code:
+            if e.code and e.task not in self.excused_tasks:
                 release.crashes.append(recorded)
 
     # -- the verdict --
@@ -229,13 +237,16 @@ class Applications:
         return [release for release in self._releases.values() if release.is_judged and release.crashes]
 
     def _undecided_releases(self) -> list[Release]:
-        return [r for r in self._releases.values() if r.is_judged and r.started and not r.exits]
+        waiting = (r for r in self._releases.values() if r.is_judged and r.started and not r.exits)
+        return [r for r in waiting if r.event.exit_code or self._should_keep_running(r.event.service)]
 
     def verdict(self, end: Micros) -> Verdict:
-        certain = [*map(self._not_restarted, self._given_up.values())]
+        excused = self.excused_tasks
+        certain = [self._not_restarted(r) for r in self._given_up.values() if r.event.task not in excused]
         certain += map(_crash_violation, self._crashing_releases())
-        may_recover = [*map(_failing_violation, self._failing.by_task.values())]
-        may_recover += map(_restarting_violation, self._replacing.values())
+        failing = (r for task, r in self._failing.by_task.items() if task not in excused or r.event.reaction == "fail")
+        may_recover = [*map(_failing_violation, failing)]
+        may_recover += (_restarting_violation(r) for r in self._replacing.values() if r.event.task not in excused)
         problems = [*certain, *may_recover]
         if problems:
             first, *others = (problem.message for problem in problems[:MAX_REASONS])

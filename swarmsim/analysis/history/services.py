@@ -102,6 +102,11 @@ class ServiceHistory:
     def is_job(self) -> bool:
         return self.mode.endswith("job")
 
+    @property
+    def used_to_keep_running(self) -> bool:
+        """True if it has had a version whose containers do not exit by themselves."""
+        return any(not write.event.ends_alone for write in self.events)
+
     def at(self, time: Micros) -> ReplicaLevel:
         """Return the level at the end of the microsecond `time`."""
         i = bisect_right(self.levels, time, key=lambda level: level.at)

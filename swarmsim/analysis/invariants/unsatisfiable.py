@@ -152,6 +152,8 @@ def _subnet_in_use(problem: Violation, run: RunSnapshot) -> bool:
 
 
 def _cannot_start(problem: Violation, run: RunSnapshot) -> bool:
+    if problem.kind == slots.BROKEN_RELEASE:
+        return problem.variant == slots.NOT_RUNNING
     is_retried = _is_retried(problem, run, lambda task: _fails_to_start(task, run))
     return is_retried and not has_attempts_left(problem, run)
 
@@ -189,7 +191,7 @@ def _keeps_exiting(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the containers keep exiting due to `x-sim: run`, lack of memory or an unavailable dependency."""
     failed = {r.event.task for r in run.events(events.OutOfMemory, events.ContainerFailing)}
     is_retried = _is_retried(problem, run, lambda task: task.id in failed or _exits(task))
-    return is_retried or problem.kind == slots.BROKEN_RELEASE
+    return is_retried or (problem.kind == slots.BROKEN_RELEASE and not problem.variant)
 
 
 def _exits(task: Task) -> bool:
@@ -264,6 +266,8 @@ def scheduled_delay(problem: Violation, run: RunSnapshot) -> Micros:
 
 def _restart_policy(problem: Violation, run: RunSnapshot) -> bool:
     """Return whether the restart policy leaves the slot empty. The ended task's policy counts, not the service's."""
+    if problem.kind == slots.BROKEN_RELEASE:
+        return problem.variant == slots.LEFT_EMPTY
     changes = [r.event for r in run.task_changes(problem)]
     if problem.kind != slots.LEFT_EMPTY or not changes:
         return False

@@ -220,6 +220,7 @@ class StoreRecorder:
             has_host_port=PublishMode.HOST in [port.publish_mode for port in spec.ports],
             rollback_pace=_rollback_pace(spec) if update and update.state is UpdateState.ROLLBACK_STARTED else (),
             labels=self._labels(spec) if spec.name in self.expected_labels else (),
+            exit_code=spec.task.container.behaviour.exit,
         )
 
     def _labels(self, spec: ServiceSpec) -> tuple[tuple[str, str | None], ...]:

@@ -1,4 +1,4 @@
-"""A release that crashes fails *convergence* while its update stays paused, and does not prolong the run."""
+"""A broken release fails *convergence* while its update stays paused, and does not prolong the run."""
 
 from __future__ import annotations
 
@@ -83,19 +83,104 @@ def test_the_last_of_two_pauses_can_be_expected() -> None:
     assert run(RELEASE, SECOND_RELEASE, expect=[PAUSED | {"reached_within": "20s", "after": "second"}]).passed
 
 
-def test_expecting_the_pause_does_not_excuse_a_release_that_cannot_start() -> None:
-    assert fails_convergence(run(RELEASE | {"x-sim": {"fail": "start"}}, expect=[PAUSED]))
+FAILURES = {
+    "crash": {"x-sim": CRASH},
+    "pull": {"x-sim": {"fail": "pull"}},
+    "start": {"x-sim": {"fail": "start"}},
+    "health": {"x-sim": {"health": "never"}, "healthcheck": {"test": ["CMD", "check"], "interval": "2s"}},
+    "memory": {"x-sim": {"memory": "200M"}, "deploy": {"resources": {"limits": {"memory": "100M"}}}},
+}
+
+
+@pytest.mark.parametrize("failure", FAILURES)
+@pytest.mark.parametrize("old", [{}, {"run": "24h"}], ids=["kept running", "ended by itself"])
+@pytest.mark.parametrize(
+    "deploy",
+    [
+        {"replicas": 1, "restart_policy": {"max_attempts": 2}},
+        {"replicas": 2, "restart_policy": {"condition": "none"}},
+        {"replicas": 2, "update_config": {"order": "start-first"}},
+    ],
+)
+def test_a_broken_release_of_any_kind_passes_only_if_its_pause_is_expected(
+    failure: str, old: Keys, deploy: Keys
+) -> None:
+    release = {"at": "5s", "update": "web", "image": "web:2", **FAILURES[failure]}
+
+    assert fails_convergence(run(release, deploy=deploy, web={"x-sim": old}))
+    assert run(release, deploy=deploy, web={"x-sim": old}, expect=[PAUSED]).passed
+
+
+@pytest.mark.parametrize(
+    ("failure", "policy", "reason"),
+    [("crash", {}, "keeps-exiting"), ("pull", {}, "cannot-start"), ("pull", {"max_attempts": 1}, "restart-policy")],
+)
+def test_the_outcome_says_how_the_release_fails(failure: str, policy: Keys, reason: str) -> None:
+    result = run(RELEASE | FAILURES[failure], deploy={"replicas": 1, "restart_policy": policy})
+
+    assert [f.name for f in result.judgement.findings if f.problem.kind == "broken-release"] == [reason]
+
+
+def test_an_expected_pause_excuses_a_registry_fault() -> None:
+    timeline = {"at": "4s", "registry": "nodes", "is": "unreachable"}, RELEASE | {"x-sim": {}}
+
+    assert fails_convergence(run(*timeline))
+    assert run(*timeline, expect=[PAUSED]).passed
+
+
+@pytest.mark.parametrize("failure", ["crash", "pull"])
+def test_an_expected_pause_does_not_excuse_a_lack_of_nodes(failure: str) -> None:
+    assert fails_convergence(run(RELEASE | FAILURES[failure], {"at": "30s", "drain": "m1"}, expect=[PAUSED]))
+
+
+def test_an_expected_pause_does_not_excuse_another_service() -> None:
+    other = {"at": "5s", "update": "db", "image": "db:2", **FAILURES["pull"]}
+
+    assert fails_convergence(run(RELEASE, other, expect=[PAUSED]))
+
+
+def test_a_file_that_expects_both_the_pause_and_a_violation_passes() -> None:
+    assert run(RELEASE | FAILURES["start"], expect=[PAUSED, {"violates": "convergence"}]).passed
+
+
+def test_a_release_that_works_after_the_kill_that_paused_it_passes() -> None:
+    result = run(RELEASE | {"x-sim": {}}, {"at": "11s", "kill": "web"}, deploy={"replicas": 1})
+
+    assert result.history.services.by_name["web"].update.now.name == "PAUSED"
+    assert result.passed
+
+
+@pytest.mark.parametrize(
+    ("new", "duration", "state"),
+    [
+        ({"run": "20s", "exit": 1}, "2m", "FAIL"),
+        ({"run": "20s", "exit": 1}, "15s", "UNKNOWN"),
+        ({"run": "20s", "exit": 0}, "2m", "PASS"),
+    ],
+)
+def test_a_late_crash_counts_although_the_old_version_ended_too(new: Keys, duration: str, state: str) -> None:
+    result = run(RELEASE | {"x-sim": new}, deploy={"replicas": 1}, web={"x-sim": {"run": "24h"}}, duration=duration)
+
+    assert next((verdict.state for verdict in result.verdicts if verdict.name == "applications"), "PASS") == state
+
+
+def test_a_strict_run_fails_a_service_that_an_expected_pause_leaves_down() -> None:
+    deploy = {"replicas": 1, "restart_policy": {"max_attempts": 1}}
+
+    result = run(RELEASE, deploy=deploy, expect=[PAUSED], strict=True)
+
+    assert [problem.kind for verdict in result.verdicts for problem in verdict.violations] == ["service-left-down"]
 
 
 def test_a_broken_release_that_is_rolled_back_passes() -> None:
     assert run(RELEASE, {"at": "30s", "rollback": "web"}).passed
 
 
-def test_a_service_that_has_used_up_its_attempts_passes() -> None:
+def test_a_service_that_has_used_up_its_attempts_passes_only_without_a_release() -> None:
     deploy = {"replicas": 1, "restart_policy": {"max_attempts": 1}}
 
     assert run(deploy=deploy, web={"x-sim": CRASH}).passed
-    assert run(RELEASE, deploy=deploy).passed
+    assert fails_convergence(run(RELEASE, deploy=deploy))
 
 
 def test_a_service_that_has_always_finished_and_been_restarted_passes() -> None:

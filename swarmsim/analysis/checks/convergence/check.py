@@ -39,8 +39,11 @@ class Convergence:
     - A slot that the restart policy leaves empty passes, and the report mentions it.
     - Containers that exit by themselves (`x-sim: run`) need not all run at once. A slot that loses its container for
       another reason must still be refilled if the restart policy says so.
-    - A release fails if its containers crash and its update or rollback is paused at the end, unless the scenario
-      expects `update: paused` or `rollback_paused` for that pause, and not for an earlier one.
+    - An update or rollback that is paused at the end fails if its new tasks keep failing, or have used up their
+      attempts. Exit code 0 of a service that always ended by itself is no failure.
+    - If the scenario expects `update: paused` or `rollback_paused` for that pause, the outdated tasks and the new
+      tasks' own failures are excused. Nothing else is, such as a lack of nodes. With `violates: convergence`, only the
+      previous rule is turned off.
     - A global service is not checked on paused nodes, and a global job need not run on nodes that joined later.
     - A task that fits no node fails, with the scheduler's reason. So does an outdated task whose update is paused, or
       waits for a task that cannot run. SwarmKit has no timeout for that wait.
@@ -129,6 +132,12 @@ class Convergence:
             explanation = texts.explain_not_converged(state, waited, self.bound.disturbed, self.limit)
             verdict = replace(verdict, explanation=explanation)
         bound = texts.describe_bound(self.bound, self.own_bound)
+        if self.broken_releases and has_failed_earlier:
+            return replace(verdict, details=(*self.watch.reasons()[1:], *details))  # no bound would change this
+        if state is UNKNOWN and self.converged_since is not None:  # the bound was met, so it explains nothing
+            bound = texts.advise_duration(
+                max(self.converged_since, self.bound.last_disturbance) + self.bound.quiet_time
+            )
         return replace(verdict, details=(*self.watch.reasons()[1:], *details, bound))
 
     def _violations(self, end: Micros) -> list[Violation]:

@@ -64,8 +64,7 @@ class ProblemDescriber:
         for service in services:
             if service.is_exempt:
                 notes.append(f"{service.name} is not required to keep running: its containers exit by themselves")
-            elif service.counts[EXCUSED]:
-                empty = [s for s in service.slots.values() if s.state == EXCUSED]
+            elif empty := [s for s in service.slots.values() if s.state == EXCUSED and not s.tasks]:
                 names = ", ".join(f"{service.name}.{s.key}" for s in empty[:MAX_REASONS])
                 if len(empty) > MAX_REASONS:
                     names += ", ..."

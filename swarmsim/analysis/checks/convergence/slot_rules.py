@@ -13,11 +13,12 @@ run on a node that joined or came back after the service was last written, becau
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Container
 
 from swarmsim.analysis.history.needed_nodes import properties_of
 from swarmsim.api import task_state
 from swarmsim.api.constraints import ConstraintError, matches, parse_constraints
-from swarmsim.api.states import Availability, NodeState
+from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeState
 from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
 from ..violation import SlotKey
 from . import slots as kinds
@@ -53,6 +54,20 @@ class SlotRules:
         else:
             state, problem_kind = self._judge_empty(slot, service)
         return state, problem_kind, self._count_surplus(slot, current)
+
+    def is_due_to_pause(self, slot: TrackedSlot, unplaced: Container[str]) -> bool:
+        """Return whether the update is paused, and the slot has only outdated tasks and new ones that fail."""
+        service = slot.service.event
+        if service is None or service.update not in UPDATE_PAUSED or not slot.tasks:
+            return False
+        for task in slot.tasks.values():
+            if task.task in unplaced or (task.node and not self._is_ready(task.node)):
+                return False
+            is_running = task.now is task_state.RUNNING and self._container_of(task) in slot.containers
+            is_failing = slot.follows_failure or task.now > task_state.RUNNING
+            if not is_running and not (is_failing and task.template == service.template):
+                return False
+        return True
 
     def _task_problem(self, slot: TrackedSlot, service: ServiceChanged, task: TaskChanged) -> str:
         """Return the kind of problem that a slot's only task has, or "" if it has none."""

@@ -6,7 +6,8 @@ from swarmsim.trace.events import ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..violation import SlotKey
 
-#: The states of a slot. OK: it matches the spec. EXCUSED: its restart policy left it empty. FAILING: it has a problem.
+#: The states of a slot. OK: it matches the spec. FAILING: it has a problem. EXCUSED: its restart policy left it
+#: empty, or its problem is due to a paused update that the scenario expects.
 OK, EXCUSED, UNUSED, FAILING = 0, 1, 2, 3
 
 # The kinds of problem of a slot.
@@ -41,6 +42,7 @@ class TrackedSlot:
         "containers",
         "extra",
         "failure",
+        "follows_failure",
         "had_task_end",
         "key",
         "must_run_job",
@@ -60,6 +62,7 @@ class TrackedSlot:
         self.containers: dict[tuple[str, str], None] = {}  # (task, host); a forced new cluster may place a task twice
         self.refused = ""  # the reason why the restart policy leaves it empty
         self.newest: TaskChanged | None = None  # the last write of the task that was created last
+        self.follows_failure = False  # whether that task replaces one with the same spec, which ended by itself
         self.had_task_end = False  # whether a task has ended in this slot
         self.removed = False  # whether a scale-down removed it, with no new task since
         self.failure = ""  # the state and error of the last task that ended with an error

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from math import ceil
+
 from swarmsim.analysis.history.entries import describe_command
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Micros, format_duration
 from swarmsim.text import format_length, format_seconds
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..verdict import UNKNOWN, Explanation, State
 from ..violation import Violation, violation
 from .activity import ComponentActivity
-from .bound import ConvergenceBound
+from .bound import SECOND, ConvergenceBound
 from .slots import ENDLESS_LOOP, LATE, NEVER_RESTS
 
 #: If convergence took this long and ended with an old container stopping, the verdict names that container.
@@ -33,6 +35,11 @@ def too_late(took: Micros, disturbed: bool, limit: Micros) -> str:
 
 def too_brief(stable_for: Micros, quiet_time: Micros) -> str:
     return f"the run ended {format_seconds(stable_for)} after convergence, which must last {format_seconds(quiet_time)}"
+
+
+def advise_duration(needed: Micros) -> str:
+    duration = format_duration(ceil(needed / SECOND) * SECOND)
+    return f"To decide it, set `duration: {duration}`. To turn the check off, expect `{{convergence: waived}}`."
 
 
 def not_converged(state: State, waited: Micros, disturbed: bool, limit: Micros, reasons: list[str]) -> str:

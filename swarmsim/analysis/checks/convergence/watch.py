@@ -25,10 +25,11 @@ from .leadership import LeaderTracker
 from .problems import ProblemDescriber, first_reasons, no_leader
 from .roles import RoleAgreement
 from .slot_rules import SlotRules, is_running_job, matches_spec
-from .slots import FAILING, UNUSED, SlotVersion, TrackedService, TrackedSlot
+from .slots import EXCUSED, FAILING, UNUSED, SlotVersion, TrackedService, TrackedSlot
 
 #: Returns the fields of a `ServiceChanged` that determine what is required of each slot.
 _requirements = attrgetter("mode", "spec_version", "template", "constraints", "condition", "iteration", "ends_alone")
+_OWN_ENDS = (task_state.COMPLETE, task_state.FAILED, task_state.REJECTED)
 
 
 class ConvergenceWatch:
@@ -50,6 +51,7 @@ class ConvergenceWatch:
         #: The restarts that may count toward `max_attempts`, by slot and spec version. The trace has no `window`.
         self.restarts: Counter[SlotVersion] = Counter()
         self._created: Counter[SlotVersion] = Counter()  # the same for all tasks
+        self.expected_pauses: set[str] = set()  # the services whose paused update is excused; set before any event
         self._rules = SlotRules(self.nodes, self._node_ids, self.restarts)
         self._by_node: dict[str, dict[TrackedSlot, None]] = {}  # node -> slots with a task or container on it
         self._dirty: dict[TrackedSlot, None] = {}  # slots that events have affected since they were evaluated
@@ -160,6 +162,9 @@ class ConvergenceWatch:
     def _evaluate_slot(self, slot: TrackedSlot) -> None:
         service = slot.service
         state, problem_kind, extra = self._rules.judge(slot)
+        if service.name in self.expected_pauses and self._rules.is_due_to_pause(slot, self.unplaced):
+            state = EXCUSED if state == FAILING else state
+            extra = min(extra, sum(task not in slot.tasks for task, _ in slot.containers))
         service.extra += extra - slot.extra
         service.counts[slot.state] -= 1
         service.counts[state] += 1
@@ -228,7 +233,8 @@ class ConvergenceWatch:
             for node in self.nodes:
                 self._slot(service, node).must_run_job = self._rules.requires_task(node, e)
         elif previous is not None and service.event is not None and _requirements(previous) == _requirements(e):
-            return  # no slot is affected, for example by scaling
+            if e.service not in self.expected_pauses:
+                return  # no slot is affected, for example by scaling
         elif service.mode == "global":
             for node in self.nodes:
                 # Create the slot, so that a node without a task is noticed.
@@ -253,6 +259,8 @@ class ConvergenceWatch:
             is_per_node = service.mode.startswith("global") or (not service.mode and not e.slot)
             slot = self._slots[e.task] = self._slot(service, e.node if is_per_node else e.slot)
             slot.refused, slot.removed = "", False
+            last = slot.newest
+            slot.follows_failure = last is not None and last.template == e.template and last.now in _OWN_ENDS
             slot.newest = e
             self._created[slot, e.spec_version] += 1
         elif slot.newest is not None and slot.newest.task == e.task:
