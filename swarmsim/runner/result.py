@@ -35,6 +35,7 @@ if TYPE_CHECKING:
 
     from swarmsim.analysis.checks.cause import Cause
     from swarmsim.analysis.checks.convergence.limits import TimeLimits
+    from swarmsim.analysis.checks.harm import Harm
     from swarmsim.analysis.checks.outcome import Judgement, Outcome
     from swarmsim.analysis.checks.verdict import Verdict
     from swarmsim.analysis.checks.violation import Violation
@@ -109,8 +110,19 @@ class Result:
 
         `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `command`, `set`, `expectation`, `component`,
         `method`, `file`, `repeated`, `no-wait`, `unit`, `memory`, `program`, or `scenario` for a warning about
-        the file itself. JSON reports have these under the key `unused`.
+        the file itself. For harm that the file does not ask about, it is `replicas`, `data` or `requests`, and
+        `subject` is the service. JSON reports have all these under the key `unused`.
         """
+        return (*self.input_warnings, *(harm.warning for harm in self.harms))
+
+    @cached_property
+    def harms(self) -> tuple[Harm, ...]:
+        from swarmsim.analysis.checks.harm import find_harm
+
+        return tuple(find_harm(self))
+
+    @cached_property
+    def input_warnings(self) -> tuple[Unused, ...]:
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         harmless = set(self.scenario.harmless_remarks)
         warnings = [Unused(SCENARIO, text, "") for text in self.scenario.warnings if text not in harmless]

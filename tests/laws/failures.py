@@ -42,6 +42,9 @@ RECIPES = {
     ("service", "tasks"): Recipe({"service": "web", "tasks": 0, "state": "failed"}, [{"kill": "web"}]),
     ("service", "completed"): Recipe({"service": "job", "completed": 1}, [{"crash": "w1"}, {"drain": "w1"}]),
     ("service", "lost"): Recipe({"service": "web", "lost": 0}, _LOSSES),
+    ("service", "starts_without_data"): Recipe(
+        {"service": "store", "starts_without_data": 0}, [{"drain": "w1"}, {"crash": "w1"}]
+    ),
     ("service", "update"): Recipe({"service": "web", "update": "none"}, [_RELEASE]),
     ("service", "image"): Recipe({"service": "web", "image": "web:1"}, [_RELEASE]),
     ("service", "labels"): Recipe({"service": "web", "labels": {"release": None}}, [_RELEASE]),
@@ -91,7 +94,7 @@ def short_scenario(subject: str, key: str) -> Data:
         "seed": 1,
         "duration": "35s",
         "cluster": {"managers": recipe.managers or 1, "workers": 2},
-        "services": _services(has_job=key == "completed"),
+        "services": _services(key),
         "timeline": timeline,
         "expect": [recipe.condition | ({"from": "9s", "until": "35s"} if has_period else {})],
     }
@@ -121,18 +124,21 @@ def _scenario(rng: Random, subject: str, key: str, feature: str) -> Data:
         "seed": rng.randrange(1, 1000),
         "duration": "130s",
         "cluster": {"managers": managers, "workers": 2},
-        "services": _services(has_job=key == "completed"),
+        "services": _services(key),
         "timeline": timeline,
         "expect": [expectation],
     }
 
 
-def _services(has_job: bool) -> Data:
+def _services(key: str) -> Data:
     services: Data = {
         "web": {"image": "web:1", "ports": ["80:80"], "deploy": {"replicas": 3}},
         "db": {"image": "db:1", "deploy": {"placement": {"constraints": ["node.hostname == w2"]}}},
     }
-    if has_job:
+    if key == "starts_without_data":
+        volumes = ["/srv/store:/var/lib/postgresql/data"]
+        services["store"] = {"image": "postgres:16", "volumes": volumes, "x-sim": {"starts_on": "w1"}}
+    if key == "completed":
         deploy = {"mode": "replicated-job", "placement": {"constraints": ["node.hostname == w1"]}}
         services["job"] = {"image": "job:1", "deploy": deploy, "x-sim": {"run": "45s"}}
     return services

@@ -1,8 +1,11 @@
-"""If a part of an outage takes over two seconds and has a setting, a clearly shorter setting shortens the outage."""
+"""If the report names a setting beside a part of an outage of over two seconds, changing it shortens the outage."""
 
 from __future__ import annotations
 
+import re
 from collections import Counter
+from copy import deepcopy
+from itertools import dropwhile, takewhile
 from random import Random
 from statistics import median
 from typing import Any, NamedTuple
@@ -10,7 +13,7 @@ from typing import Any, NamedTuple
 import pytest
 
 import swarmsim
-from swarmsim.analysis.history.missing import outage_phases
+from swarmsim.analysis.report.page import report_lines
 from tests.support import nightly
 
 SEEDS = (1, 2, 3)
@@ -21,21 +24,8 @@ MIN_GAIN = 0.5
 SHARES = (0.25, 0.75)
 #: The cases in which, with the median seed, the pull ends just as the node is marked DOWN.
 TIES = (19, 30)
-#: The setting behind each part, by the first words of its phrase. The time for an election is not a setting here.
-SETTINGS = {
-    "noticing that the": "",
-    "noticing that": "heartbeat",
-    "waiting for a node": "fault",
-    "waiting for a suitable node": "fault",
-    "waiting for a frozen node": "fault",
-    "waiting for the partition": "fault",
-    "waiting for a leader": "only manager",
-    "waiting for the restart delay": "delay",
-    "stopping": "stop",
-    "pulling": "pull",
-    "starting": "start",
-    "waiting for the program": "listen",
-}
+#: A line of the table "Where the time went". A part's further settings have lines without the time and the phrase.
+ROW = re.compile(r" +(?:(?P<seconds>[\d.]+) s  \S.*?(?:  +|$))?(?P<key>[\w.-]*)(?:: (?P<value>.*))?")
 
 
 class Case(NamedTuple):
@@ -63,7 +53,7 @@ def generate(seed: int) -> Case:
     return Case(rng.choice([1, 3]), kind, verb, rng.choice(["m1", "w1"]), seconds)
 
 
-def scenario(case: Case) -> swarmsim.Scenario:
+def scenario(case: Case) -> dict[str, Any]:
     times = {setting: f"{round(seconds * 1000)}ms" for setting, seconds in case.seconds.items()}
     deploy: dict[str, Any] = {"restart_policy": {"delay": times["delay"]}}
     behaviour: dict[str, Any] = {key: times[key] for key in ("stop", "pull", "start", "listen")}
@@ -83,32 +73,67 @@ def scenario(case: Case) -> swarmsim.Scenario:
         timeline.append({"at": "41s", "drain": case.node})
     cluster = {"managers": case.managers, "workers": 2, "swarm": {"dispatcher_heartbeat": times["heartbeat"]}}
     web = {"image": "web:1", "deploy": deploy, "x-sim": behaviour}
-    return swarmsim.Scenario(cluster=cluster, services={"web": web}, timeline=timeline)
+    return {"cluster": cluster, "services": {"web": web}, "timeline": timeline}
 
 
-def measure(case: Case, seed: int) -> tuple[float, Counter[str]]:
-    """Return the seconds of all outages, and those of their parts by setting."""
-    history = swarmsim.run(scenario(case), seed=seed, gossip=False).history
-    outages = history.downtime["web"].outages
-    parts: Counter[str] = Counter()
-    for phase in (phase for outage in outages for phase in outage_phases(history, "web", outage)):
-        setting = next((setting for words, setting in SETTINGS.items() if phase.phrase.startswith(words)), "")
-        if setting == "only manager":
-            setting = "fault" if case.managers == 1 else ""
-        parts[setting] += phase.length
-    return sum(outage.length for outage in outages) / 1e6, parts
+def run(data: dict[str, Any], seed: int) -> swarmsim.Result:
+    return swarmsim.run(swarmsim.Scenario(**data), seed=seed, gossip=False)
 
 
-@pytest.mark.parametrize("seed", nightly.first(4, range(200)))
-def test_a_shorter_setting_behind_a_part_shortens_the_outage(seed: int) -> None:
-    case = generate(seed)
-    lengths, parts = zip(*(measure(case, each) for each in SEEDS), strict=True)
+def longest_outage(results: list[swarmsim.Result]) -> float:
+    return median(result.history.downtime["web"].longest for result in results) / 1e6
 
-    for setting, seconds in case.seconds.items():
-        if median(each[setting] for each in parts) > MIN_PART * 1e6:
+
+def printed_settings(result: swarmsim.Result) -> Counter[tuple[str, str]]:
+    """Return the seconds of the parts beside which each key and value are printed."""
+    lines = dropwhile(lambda text: not text.startswith("Where the time"), (line.text for line in report_lines(result)))
+    next(lines, None)
+    settings: Counter[tuple[str, str]] = Counter()
+    seconds = 0.0
+    for line in takewhile(lambda text: text.startswith("  "), lines):
+        row = ROW.fullmatch(line)
+        assert row, line
+        seconds = float(row["seconds"] or seconds)
+        if row["key"]:
+            settings[row["key"], row["value"]] += seconds
+    return settings
+
+
+def changed(data: dict[str, Any], key: str, value: str, share: float) -> dict[str, Any]:
+    """Shorten a duration, turn the order of the update round, or delete any other key."""
+    data = deepcopy(data)
+    *path, last = key.split(".")
+    keys = {"cluster": data, "for": data["timeline"][0]}.get(key.partition(".")[0], data["services"]["web"])
+    for name in path:
+        keys = keys.setdefault(name, {})
+    if value == "stop-first":
+        keys[last] = "start-first"
+    elif duration := re.match(r"([\d.]+)(ms|s|m)\b", value):
+        milliseconds = float(duration[1]) * {"ms": 1, "s": 1000, "m": 60_000}[duration[2]]
+        assert keys[last] == f"{milliseconds:.0f}ms", f"the report has another value of `{key}` than the file"
+        keys[last] = f"{milliseconds * share:.0f}ms"
+    else:
+        del keys[last]
+    return data
+
+
+@pytest.mark.parametrize("seed", nightly.first(8, range(200)))
+def test_a_change_of_a_setting_that_the_report_names_shortens_the_outage(seed: int) -> None:
+    data = scenario(generate(seed))
+    results = [run(data, each) for each in SEEDS]
+    printed = [printed_settings(result) for result in results]
+
+    for key, value in sum(printed, Counter()):
+        if median(each[key, value] for each in printed) > MIN_PART:
             # A pull runs while a lost node is being noticed. If both end together, neither setting helps alone.
-            is_tie = setting == "pull" and seed in TIES
-            base = case.seconds | {"heartbeat": 1} if is_tie else case.seconds
-            shorter = (case._replace(seconds=base | {setting: seconds * share}) for share in SHARES)
-            medians = (median(measure(other, each)[0] for each in SEEDS) for other in shorter)
-            assert any(length < median(lengths) - MIN_GAIN for length in medians), f"`{setting}` in {case}"
+            base = deepcopy(data)
+            if key == "x-sim.pull" and seed in TIES:
+                base["cluster"]["swarm"]["dispatcher_heartbeat"] = "1s"
+            others = ([run(changed(base, key, value, share), each) for each in SEEDS] for share in SHARES)
+            assert any(longest_outage(other) < longest_outage(results) - MIN_GAIN for other in others), (key, data)
+
+
+def test_the_generated_reports_name_settings_of_every_kind() -> None:
+    keys = {key for seed in range(30) for key, _ in printed_settings(run(scenario(generate(seed)), 1))}
+
+    assert keys >= {"cluster.swarm.dispatcher_heartbeat", "deploy.restart_policy.delay", "for", "x-sim.start"}

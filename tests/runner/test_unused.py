@@ -32,7 +32,8 @@ def keys(*timeline: Keys, web: Keys | None = None) -> Keys:
 
 
 def unused(*timeline: Keys, web: Keys | None = None, **options: Any) -> list[str]:
-    return [item.subject for item in swarmsim.run(swarmsim.Scenario(**keys(*timeline, web=web)), **options).unused]
+    result = swarmsim.run(swarmsim.Scenario(**keys(*timeline, web=web)), **options)
+    return [item.subject for item in result.input_warnings]
 
 
 def fault(**settings: Any) -> Keys:

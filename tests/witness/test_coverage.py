@@ -55,6 +55,7 @@ LEFT_OUT = {
         "test_node_views.py gives them to the witness, in scenarios that also change roles",
     ),
     **dict.fromkeys(("verb: recover", "verb: heal"), "test_repairs.py generates them"),
+    "expectation: service starts_without_data": "tests/laws/test_harm.py finds such starts in the trace",
     "expectation: violates": "it inverts the verdict of a check, and reads no replica",
     "expectation: convergence services": "it only limits a waiver to some services; saved tests exercise it",
     **dict.fromkeys(

@@ -10,3 +10,4 @@ timeline:
 expect:
   - {service: www, state: running, tasks: 1, at: 24h50m}
   - {service: www, state: running, tasks: 0, at: 25h10m}
+  - {service: www, running: 0}

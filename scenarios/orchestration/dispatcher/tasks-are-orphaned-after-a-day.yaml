@@ -11,3 +11,4 @@ expect:
   - {service: www, state: running, tasks: 1, at: crash + 23h50m}
   - {service: www, state: running, tasks: 0, at: crash + 24h10m}
   - {service: www, state: failed, tasks: 1, at: crash + 24h10m}
+  - {service: www, running: 0}

@@ -8,3 +8,4 @@ services:
 duration: 3m
 expect:
   - {service: agent, started: 6}
+  - {service: agent, running: 0}

@@ -10,3 +10,5 @@ duration: 3m
 expect:
   - {service: www, started: 6}
   - {service: api, started: 2}
+  - {service: www, running: 0}
+  - {service: api, running: 0}

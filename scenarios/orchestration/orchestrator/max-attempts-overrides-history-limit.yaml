@@ -12,3 +12,4 @@ duration: 4m
 expect:
   - {service: more, state: failed, tasks: 4}
   - {service: fewer, state: shutdown, tasks: 1}
+  - {service: more, running: 0}

@@ -14,3 +14,4 @@ duration: 6m
 expect:
   - {service: www, started: 3, until: update}
   - {service: www, started: 3, from: update}
+  - {service: www, running: 0}

@@ -12,3 +12,4 @@ timeline:
 expect:
   - {service: www, update: paused}
   - {service: api, update: paused}
+  - {service: www, running: 0}

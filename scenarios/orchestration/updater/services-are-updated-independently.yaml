@@ -11,3 +11,4 @@ timeline:
 expect:
   - {service: api, update: paused, within: 10s, after: second}
   - {service: www, update: completed}
+  - {service: api, running: 0}

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from swarmsim.api.states import UPDATE_PAUSED, UpdateState
 from swarmsim.text import count_of, join_and
-from ..history.long_runs import is_long
+from .harm import summarize_harm
 from .outcome import Outcome
 from .result import RunResult
+from .warnings import DATA, REPLICAS, REQUESTS
 
 CAVEAT, ROLLBACK, PAUSE, WARNING = "a caveat", "a rolled-back update", "a paused update", "a warning"
-NO_DATA = "starts without data"
+HARM_NAMES = {REPLICAS: "missing replicas", DATA: "starts without data", REQUESTS: "lost requests"}
 _ROLLED_BACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED)
 
 
@@ -26,13 +27,12 @@ def find_reservations(result: RunResult) -> dict[str, str]:
         texts[ROLLBACK] = f"the update of {join_and(names)} rolled back"
     if names := [short_name(name) for name, s in services if s.update.now in UPDATE_PAUSED and not s.removed]:
         texts[PAUSE] = f"the update of {join_and(names)} paused"
-    if is_long(result.history) and (starts := result.history.application.starts_without_data):
-        texts[NO_DATA] = f"{count_of(sum(map(len, starts.values())), 'start')} without data"
     return texts | warnings
 
 
 def qualifiers(result: RunResult) -> list[str]:
-    """Return what a heading adds to the state: its reservations, and each reason why the swarm did not recover."""
+    """Return what a heading adds to the state: its harm, its reservations, and why the swarm did not recover."""
     reasons = [f"{f.outcome.label} ({f.name})" for f in result.judgement.findings if f.outcome is not Outcome.VIOLATION]
     reservations = find_reservations(result).values() if result.state == "PASS" else ()
-    return [*(f"with {text}" for text in reservations), *dict.fromkeys(reasons)]
+    harm = summarize_harm(result.harms).values()
+    return [*harm, *(f"with {text}" for text in reservations), *dict.fromkeys(reasons)]

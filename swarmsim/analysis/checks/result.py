@@ -44,6 +44,9 @@ class RunResult(Protocol):
     def unused(self) -> Sequence[Any]: ...
 
     @property
+    def harms(self) -> Sequence[Any]: ...  # see `harm.Harm`
+
+    @property
     def digest(self) -> str: ...
 
     @property

@@ -11,8 +11,11 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from swarmsim.api.values import Micros
+from swarmsim.text import join_and
 from swarmsim.trace.events import DataMounted, StateRestored
 from swarmsim.trace.recorder import Recorded, Trace
+from .traffic import service_of
 
 
 class LeftBehind(NamedTuple):
@@ -30,6 +33,11 @@ class LocalData(NamedTuple):
 
     left_behind: list[LeftBehind]
     locations: dict[tuple[str, str], str]  # (task's name, source) -> the node that has it
+
+    def describe_at(self, service: str, at: Micros) -> str:
+        """Return a text such as `volume data stayed on w1` if a task that started then left data behind, or ""."""
+        own = (data for data in self.left_behind if data.recorded.at == at and service_of(data.name) == service)
+        return next((f"{join_and(data.sources)} stayed on {data.old_node}" for data in own), "")
 
 
 def read_data(trace: Trace) -> LocalData:

@@ -74,6 +74,8 @@ class Phase(NamedTuple):
     reason: Reason
     length: Micros
     phrase: str  # for a reader, such as `noticing that w1 was off`
+    until: Micros  # the end of its last stretch
+    status: Status  # in that stretch
 
 
 def shortfall(history: History, name: str, at: Micros, view: View = View.AVAILABLE) -> Shortfall | None:
@@ -153,13 +155,15 @@ def _stretches(history: History, name: str, outage: ServiceOutage) -> list[Phase
     """Return a phase for each uninterrupted wait. An interruption of a few milliseconds counts as part of the wait."""
     phases: list[Phase] = []
     for period, status in outage_statuses(history, name, Period(outage.since, outage.until)):
-        phase = Phase(status.phase, status.reason, period.length, status.with_names(status.reason.phrase))
+        phrase = status.with_names(status.reason.phrase)
+        phase = Phase(status.phase, status.reason, period.length, phrase, period.until, status)
         if status.is_unnoticed:
             label = "detection" if status.reason is Reason.NODE_OFF else phase.name
             phase = phase._replace(name=label, phrase=_NOTICING[status.reason].format(node=status.node))
         if phases and (phase.phrase == phases[-1].phrase or phase.length < MIN_STRETCH):
-            phase = phases[-1]._replace(length=phases[-1].length + phase.length)
-            phases.pop()
+            last = phases.pop()
+            latest = status if phase.phrase == last.phrase else last.status
+            phase = last._replace(length=last.length + phase.length, until=period.until, status=latest)
         phases.append(phase)
     return phases
 
@@ -168,7 +172,9 @@ def _totals(phases: list[Phase]) -> list[Phase]:
     """Add up the phases that have the same name."""
     totals = []
     for name, same in group_pairs((phase.name, phase) for phase in phases).items():
-        total = same[0]._replace(length=sum(phase.length for phase in same))
+        total = same[0]._replace(
+            length=sum(phase.length for phase in same), until=same[-1].until, status=same[-1].status
+        )
         if any(phase.phrase != total.phrase for phase in same):
             total = total._replace(phrase="noticing the failures" if name == "detection" else total.reason.phrase)
         totals.append(total)

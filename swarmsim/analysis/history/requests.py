@@ -102,6 +102,20 @@ class ClientRequests:
         return count + 1 if remainder else count
 
 
+class RequestLosses(NamedTuple):
+    lost: int
+    sent: int
+
+
+def losses_by_service(clients: Sequence[ClientRequests]) -> dict[str, RequestLosses]:
+    """Count the requests to each service that did not serve all of them."""
+    totals: dict[str, RequestLosses] = {}
+    for client in clients:
+        lost, sent = totals.get(client.event.service, (0, 0))
+        totals[client.event.service] = RequestLosses(lost + client.sent - client.counts[SERVED], sent + client.sent)
+    return {service: total for service, total in totals.items() if total.lost}
+
+
 class RequestOrigins(NamedTuple):
     """The nodes at which requests originate, in round-robin order, from `since` on. A node may appear several times.
 

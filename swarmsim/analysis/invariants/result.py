@@ -39,6 +39,9 @@ class FinishedRun(RunResult, Protocol):
     def standard_verdicts(self) -> Sequence[Verdict]: ...
 
     @property
+    def input_warnings(self) -> Sequence[Unused]: ...  # the warnings that do not depend on the final verdicts
+
+    @property
     def undisturbed(self) -> Any: ...  # for a run with a crash point: see `judging.same_end.Undisturbed`
 
     @property

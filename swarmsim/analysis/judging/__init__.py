@@ -34,7 +34,7 @@ A strict run that accepts one mechanism can still fail by another, as when a wai
     component's waives   explain.py            it is dropped, or unsatisfiable     fails if a service is left down
     script's excuse      explain.py            failed expectations, *convergence*  accepts it
                                                and *applications* are dropped
-    warning              checks/warnings.py    names input that had no effect      fails for the kinds in `MISSED`
+    warning              checks/warnings.py    names unused input, or harm         fails for the kinds in `MISSED`
     reservation          checks/reservations   the summary of a PASS mentions it   accepts it
 
 Two of them are fields of `Result` that serve only a user's program. `verdicts_at_stop` has the verdicts from the time

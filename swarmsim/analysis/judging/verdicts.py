@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import pairwise
 
 from swarmsim.text import format_seconds
 from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
@@ -14,9 +15,11 @@ from ..checks.outcome import EXPECTED, Outcome
 from ..checks.verdict import INVARIANTS, STRICT, Broken
 from ..checks.violation import Violation, violation
 from ..checks.warnings import MISSED, NORMAL_IF_GENERATED
-from ..history import View
+from ..history import History, View
+from ..history.entries import TimelineAction
 from ..history.missing import describe_missing
 from ..history.outage_causes import entry_of_loss
+from ..history.replicas import Loss
 from ..history.services import ServiceHistory
 from ..invariants.result import FinishedRun
 from .collect import STOPPED_EARLY
@@ -64,7 +67,7 @@ def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[t
             reason = "clients got no answer for longer; `reachable_within` would fail"
         text = f"`{verdict.name}` passed, but {reason}"
         yield text, violation(verdict.caveat_kind, "{text}", text=text, at=result.ended_at)
-    for warning in result.unused:
+    for warning in result.input_warnings:
         if warning.kind in MISSED and not (warning.kind in NORMAL_IF_GENERATED and result.scenario.by_invariants):
             yield warning.text, violation("experiment-missed", "{text}", text=warning.text, at=result.ended_at)
 
@@ -86,17 +89,27 @@ def _services_left_down(result: FinishedRun) -> Iterator[Violation]:
         losses = history.replicas.of(name).losses[View.AVAILABLE] + history.interruptions(View.AVAILABLE).get(name, [])
         # A task that has just been created has its deadline after the end, and might still have met it.
         losses = sorted(loss for loss in losses if outage.since <= loss.at <= history.end)
-        if entry := next(filter(None, (entry_of_loss(history, loss) for loss in reversed(losses))), None):
+        entries = (entry_of_loss(history, loss) or _entry_of_release(history, name, loss) for loss in reversed(losses))
+        if entry := next(filter(None, entries), None):
             text = f"{name} has no replica from {format_seconds(down.since)} to the end{because_of([entry])}"
             text += f": {describe_missing(history, name, history.end)}"
             yield violation(LEFT_DOWN, "{text}", text=text, service=name, at=result.ended_at)
+
+
+def _entry_of_release(history: History, name: str, loss: Loss) -> TimelineAction | None:
+    """Return the entry that deployed the version of a container which has exited by itself, unless it is the first."""
+    task = history.tasks.by_id.get(getattr(loss.event.event, "task", ""))
+    for old, new in pairwise(history.services.by_name[name].events):
+        if task and old.event.template != new.event.template == task.last.template:
+            return history.entry_behind(new.seq)
+    return None
 
 
 def _has_exited_for_good(service: ServiceHistory) -> bool:
     """Return whether a service that once kept running has no container, and restarts none that has finished."""
     if service.event is None or service.event.condition == "any" or service.running.now or not service.desired.now:
         return False
-    return any(not write.event.ends_alone for write in service.events)
+    return service.used_to_keep_running
 
 
 def _invariants_verdict(result: FinishedRun, others: list[Verdict]) -> list[Verdict]:

@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 import shutil
 import sys
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.api.states import NodeState
@@ -58,12 +58,19 @@ def fill_lines(items: Sequence[str], separator: str, indent: str = "") -> list[s
     return lines
 
 
-def align_with_remarks(rows: Sequence[Sequence[str]], gap: int = 2) -> list[str]:
-    """Return the lines of a table of numbers. Its last column is free text, and moves below the row if too long."""
+def align_with_remarks(
+    rows: Sequence[Sequence[str]], gap: int = 2, below: Mapping[int, list[str]] | None = None
+) -> list[str]:
+    """Return the lines of a table of numbers. Its last column is free text, and moves below the row if too long.
+
+    `below` has further lines for some rows, by their position.
+    """
     out = []
-    for text, (*_, remark) in zip(align_table([row[:-1] for row in rows], gap, right=True), rows, strict=True):
+    for position, text in enumerate(align_table([row[:-1] for row in rows], gap, right=True)):
+        remark = rows[position][-1]
         fits = len(text) + 3 + len(remark) <= WIDTH
         out += [f"{text}   {remark}".rstrip()] if fits else [text, *wrap(remark, WIDTH, "    ", "    ")]
+        out += (below or {}).get(position, [])
     return out
 
 

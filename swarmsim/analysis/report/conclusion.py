@@ -5,9 +5,11 @@ from __future__ import annotations
 from swarmsim.machine import SECOND
 from swarmsim.text import count_of, format_length, join_and
 from swarmsim.trace.events import FaultStarted, HostCrashed
+from ..checks.harm import has_finished, summarize_harm
 from ..checks.result import RunResult
 from ..checks.verdict import FAIL, PASS, UNKNOWN, Verdict
-from ..history import History, View
+from ..checks.warnings import REPLICAS
+from ..history import View
 from ..history.long_runs import is_long
 from .columns import wrap_each
 from .phrases import with_short_digests
@@ -46,6 +48,8 @@ def expectation_lines(verdicts: list[Verdict]) -> list[str]:
 def sole_verdict(result: RunResult) -> Verdict | None:
     """Return the verdict that can speak for the whole run: its only expectation, or else its only failed check."""
     expectations = expectations_of(result)
+    if result.state == PASS and result.harms:
+        return None
     candidates = expectations if result.state == PASS else [v for v in result.verdicts if v.state == result.state]
     if len(candidates) != 1 or (candidates[0] in expectations and len(expectations) > 1):
         return None
@@ -57,7 +61,9 @@ def sum_up(result: RunResult) -> str:
     expectations, worst = expectations_of(result), result.history.worst_outage
     total, count = len(expectations), sum(verdict.state == result.state for verdict in expectations)
     if result.state == PASS:
-        if not total and worst and worst[1].is_over and not is_long(result.history):
+        if result.harms:
+            return f"nothing that the file expects failed, but {join_and(list(summarize_harm(result.harms).values()))}"
+        if not total and worst and not is_long(result.history) and result.history.downtime[worst[0]].recovered:
             return f"{worst[0]} had an outage of {format_length(worst[1].length)} (no limit was set)"
         texts = {0: "the built-in checks passed", 1: "the expectation was met", 2: "both expectations were met"}
         return texts.get(total, f"all {total} expectations were met")
@@ -72,10 +78,18 @@ def sum_up(result: RunResult) -> str:
     return f"{' and '.join(subjects)} {'failed' if result.state == FAIL else 'stayed undecided'}"
 
 
-def describe_not_back(history: History, state: str) -> str:
-    """Name the services whose last outage lasts until the end of the run, or return ""."""
-    names = [name for name, downtime in history.downtime.items() if not downtime.recovered]
-    if names and state == UNKNOWN:  # the run may have been too short
+def accounted_for(result: RunResult) -> set[str]:
+    """Return the services whose missing replicas need no further mention: they have a warning, or have finished."""
+    short = (name for name, s in result.history.services.by_name.items() if s.running.now < s.desired.now)
+    warned = {harm.service for harm in result.harms if harm.kind == REPLICAS}
+    return warned | {name for name in short if has_finished(result.history, name)}
+
+
+def describe_not_back(result: RunResult) -> str:
+    """Name the other services whose last outage lasts until the end of the run, or return ""."""
+    history, known = result.history, accounted_for(result)
+    names = [name for name, downtime in history.downtime.items() if not downtime.recovered and name not in known]
+    if names and result.state == UNKNOWN:  # the run may have been too short
         return f"{join_and(names, 2)} had not recovered yet"
     if len(names) != 1:
         return f"{join_and(names, 2)} never came back in full" if names else ""

@@ -65,7 +65,8 @@ def find_failures(result: RunResult) -> list[Failure]:
         own = tuple(finding for finding in left if verdict.name != PINS and _explains(finding, verdict))
         left = [finding for finding in left if finding not in own]
         causes = [*explanation.causes, *_describe_findings(own, explanation)]
-        for problem in verdict.violations[:1]:
+        is_about_update = any(e.text == verdict.name and e.property == "update" for e in result.scenario.expect)
+        for problem in () if is_about_update else verdict.violations[:1]:
             causes += explain_probe_wait(result.history, problem.service, result.container_specs)
         if verdict.name == STRICT:
             caveats = (other.caveat for other in result.verdicts if other.caveat not in explanation.text)

@@ -8,7 +8,8 @@ the verdicts that passed, Docker's tables, and the rest of the timeline. All fac
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Any, TextIO
 
 from swarmsim.api.objects import LINUX
@@ -26,15 +27,19 @@ from swarmsim.text import (
     wrap,
 )
 from ..checks.expectations.outage_summary import OutageSummary
-from ..checks.reservations import find_reservations
+from ..checks.harm import summarize_harm
+from ..checks.outcome import Outcome
+from ..checks.reservations import WARNING, find_reservations
 from ..checks.result import RunResult
 from ..checks.uptime_summary import describe_lowest
+from ..checks.warnings import HARM, REPLICAS, REQUESTS
 from ..history import History
 from ..history.constraints import explain_unplaced_services
 from ..history.long_runs import is_long
 from ..history.missing import main_phase
 from .columns import fill_lines, page_width, wrap_each
 from .conclusion import (
+    accounted_for,
     describe_not_back,
     describe_verdict,
     expectation_lines,
@@ -44,6 +49,7 @@ from .conclusion import (
     sum_up,
 )
 from .end_states import describe_finished
+from .phrases import with_short_digests
 from .requests import describe_lost_requests, request_lines
 from .stopped_managers import describe_full_disk_risk, stopped_managers
 from .unreachable import describe_unreachable, time_unreachable, unreachable_services
@@ -172,11 +178,16 @@ def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int 
 
 
 def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief: bool = False) -> list[Line]:
+    from .settings import settings_of_parts
     from .summary import service_lines
     from .time_spent import explain_probe_wait
 
     history = result.history
-    services = service_lines(history, result.scenario.services, missing_data, is_brief)
+    stated = {(harm.kind, harm.service) for harm in result.harms} | {(REPLICAS, name) for name in accounted_for(result)}
+    settings = partial(settings_of_parts, result)
+    services = service_lines(
+        history, result.scenario.services, missing_data, is_brief, settings, stated if is_brief else ()
+    )
     if history.without_leader and not history.worst_outage:
         total = sum(min(until, history.end) - since for since, until in history.without_leader)
         services += _wrapped([f"the cluster had no working leader for {format_run_time(total)} in total"])
@@ -230,7 +241,10 @@ def _wrapped(texts: Iterable[str]) -> list[Line]:
 
 def _unused_warnings(result: RunResult) -> list[Line]:
     in_verdicts = {text for verdict in result.verdicts for text in (verdict.seen, *verdict.details)}  # with --strict
-    return _wrapped(unused.warning for unused in result.unused if unused.text not in in_verdicts)
+    lines = _wrapped(item.warning for item in result.unused if item.text not in in_verdicts and item.kind not in HARM)
+    for harm in result.harms:
+        lines += [*_wrapped([f"warning: {with_short_digests(harm.sentence)}"]), Line(f"  - {harm.expectation}")]
+    return lines
 
 
 def replay_notes(result: RunResult) -> list[str]:
@@ -267,11 +281,13 @@ def _outcome_texts(result: RunResult, is_brief: bool) -> list[str]:
 
     if not is_brief:
         return outcome_lines(judgement, result.verdicts)
+    known = accounted_for(result)
+    in_blocks = {f for f in judgement.findings if f.problem.service in known and f.outcome is not Outcome.LIMITATION}
     if result.state == "PASS":
-        return outcome_lines(judgement, result.verdicts, examples=1)
+        return outcome_lines(judgement, result.verdicts, examples=1, in_blocks=in_blocks)
     from .failures import find_failures
 
-    in_blocks = {finding for failure in find_failures(result) for finding in failure.findings}
+    in_blocks.update(finding for failure in find_failures(result) for finding in failure.findings)
     in_blocks.update(finding for finding in judgement.findings if finding.name == "undecided")
     return outcome_lines(judgement, result.verdicts, examples=0, in_blocks=in_blocks)
 
@@ -428,13 +444,12 @@ def footer_lines(
 ) -> list[Line]:
     """Return the end of the report. `with_answers` gives each expectation a line, and leaves out the worst outage."""
     history, code = result.history, int(result.state != "PASS")
-    reservations = [*find_reservations(result).values(), *describe_stand_ins(result.scenario)]
-    # A PASS keeps its reservations, however long they are, and a long run keeps its uptime.
-    kept = [f"with {join_and(reservations, 4)}"] if reservations else []
-    harm = describe_harm(history, with_worst=not with_answers)
+    # The last line keeps the harm and the reservations, however long they are, and a long run keeps its uptime.
+    kept = _reservations(result)
+    harm = describe_harm(history, with_worst=not with_answers, stated={harm.kind for harm in result.harms})
     if is_long(history):
         kept.append(harm.pop(0))
-    not_back = describe_not_back(history, result.state)
+    not_back = describe_not_back(result)
     start = f"{result.state}: {not_back}; " if not_back else f"{result.state}: "
 
     summary, listed, sole = start + sum_up(result), expectations_of(result), sole_verdict(result)
@@ -452,21 +467,31 @@ def footer_lines(
     return [Line(text) for text in [*texts, last_line(summary, *kept, code=code)]]
 
 
+def _reservations(result: RunResult) -> list[str]:
+    """Return the facts that the last line must have. The summary of a PASS names the harm itself."""
+    texts = find_reservations(result)
+    warnings = [texts.pop(WARNING)] if result.harms else []
+    harm = [] if result.state == "PASS" else summarize_harm(result.harms).values()
+    others = [*texts.values(), *describe_stand_ins(result.scenario)]
+    return [*harm, *([f"with {join_and(others, 4)}"] if others else []), *warnings]
+
+
 def again_lines(result: RunResult) -> list[str]:
     file, overrides, _ = result.scenario.origin
     return [f"again: {result.again}", *overrides.input_note(file)]
 
 
-def describe_harm(history: History, with_worst: bool = True) -> list[str]:
-    """Describe the lost requests and the worst outage or the uptime, for a run's one-line summary."""
+def describe_harm(history: History, with_worst: bool = True, stated: Container[str] = ()) -> list[str]:
+    """Describe the lost requests and the worst outage or the uptime, apart from the kinds of harm that are `stated`."""
+    requests = [] if REQUESTS in stated else describe_lost_requests(history)
     if is_long(history):
-        return [describe_lowest(history), *describe_lost_requests(history)]
+        return [describe_lowest(history), *requests]
     unreachable = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
     partly = [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
     finished = {name: describe_finished(history, name) for name in history.services.by_name}
-    ending = [f"{name}: {text} at the end" for name, text in finished.items() if text][:1]
+    ending = [f"{name}: {text} at the end" for name, text in finished.items() if text and REPLICAS not in stated][:1]
     worst = describe_worst_outage(history) if with_worst else []
-    return [*describe_lost_requests(history), *worst, *(unreachable or partly), *ending]
+    return [*requests, *worst, *(unreachable or partly), *ending]
 
 
 def describe_worst_outage(history: History) -> list[str]:

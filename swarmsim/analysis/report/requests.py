@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import NamedTuple
 
 from swarmsim.api.values import format_duration
 from swarmsim.terminal import Line
 from swarmsim.text import count_of, format_seconds
 from swarmsim.trace.events import ClientStarted
 from ..history import History
-from ..history.requests import ClientRequests
+from ..history.requests import ClientRequests, losses_by_service
 from ..history.step_function import Period
 from ..history.traffic import SERVED, RequestResult
 from .columns import align_with_remarks, wrap_each
@@ -19,26 +18,12 @@ from .columns import align_with_remarks, wrap_each
 MAX_LOSS_PERIODS = 3
 
 
-class RequestLosses(NamedTuple):
-    lost: int
-    sent: int
-
-
-def losses_by_service(history: History) -> dict[str, RequestLosses]:
-    """Count the requests to each service that did not serve all of them."""
-    totals: dict[str, RequestLosses] = {}
-    for client in history.clients:
-        lost, sent = totals.get(client.event.service, (0, 0))
-        totals[client.event.service] = RequestLosses(lost + client.sent - client.counts[SERVED], sent + client.sent)
-    return {service: total for service, total in totals.items() if total.lost}
-
-
 def describe_lost_requests(history: History) -> list[str]:
     """Say what a PASS would hide about the clients, such as `150 of 300 requests lost`."""
     sent = sum(client.sent for client in history.clients)
     if history.clients and not sent:
         return ["no requests sent"]
-    lost = sum(total.lost for total in losses_by_service(history).values())
+    lost = sum(total.lost for total in losses_by_service(history.clients).values())
     return [f"{lost} of {count_of(sent, 'request')} lost"] if lost else []
 
 

@@ -6,7 +6,7 @@ The tables come from `tables`, and are reduced to the notable rows, because thou
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 
 from swarmsim.api.grouping import group_by
 from swarmsim.api.specs import ServiceSpec
@@ -17,9 +17,11 @@ from swarmsim.text import count_of, format_length, format_seconds, join_and, joi
 from swarmsim.trace.events import TaskChanged
 from ..checks.expectations.cause_texts import describe_duplicate
 from ..checks.expectations.outage_summary import OutageSummary
+from ..checks.warnings import DATA, REPLICAS, REQUESTS
 from ..history import Downtime, History, View
 from ..history.missing import describe_missing, shortfall
 from ..history.nodes import NodeHistory
+from ..history.requests import losses_by_service
 from ..history.services import ServiceHistory
 from ..history.tasks import TaskHistory
 from ..history.traffic import service_of
@@ -34,12 +36,13 @@ from .lost_data import MissingData
 from .old_addresses import explain_old_addresses
 from .partitions import describe_cut_off_leader
 from .phrases import with_short_digests
-from .requests import losses_by_service
-from .time_spent import describe_parts, slowest_growth, time_lines
+from .time_spent import Settings, describe_parts, part_lines, slowest_growth, time_lines
 from .unreachable import describe_unreachable
 
 #: The maximum number of services that are listed individually.
 MAX_SERVICES = 12
+#: Without `--all`, the number of services whose outage is shown with its settings.
+MAX_WITH_SETTINGS = 3
 #: The maximum number of names in a list within a sentence.
 MAX_LISTED_NAMES = 6
 #: The row limits: `MAX_TASKS` for one `docker service ps` (or an abridged `docker node ls`), `MAX_NODES` for an
@@ -56,15 +59,18 @@ def service_lines(
     specs: Mapping[str, ServiceSpec] | None = None,
     missing_data: Sequence[MissingData] = (),
     is_brief: bool = False,
+    settings: Settings | None = None,
+    stated: Container[tuple[str, str]] = (),
 ) -> list[Line]:
     """Return a table of how long each service was down or degraded and why, and a line for the other services.
 
-    `is_brief` leaves out what Docker shows, and the table if it would have only one row.
+    `is_brief` leaves out what Docker shows, and the table if it would have only one row. `stated` has the kinds of
+    harm, each with its service, that a warning or a failure already states.
     """
     affected = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
     no_downtime = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
     at_end = end_states(history)
-    losses = losses_by_service(history)
+    losses = losses_by_service(history.clients)
     overlaps = two_writers(history, specs or {})
     harmed_tasks = [data.name for data in missing_data] + [data.name for data in history.data.left_behind]
     harmed_tasks += [wait.name for wait in history.expired_waits]
@@ -82,11 +88,15 @@ def service_lines(
     paragraphs += describe_failing_nodes(history)
     paragraphs += [] if is_brief else describe_hidden_outages(history)
     paragraphs += _abridge([f"{name} at the end: {state}" for name, state in at_end.items()], "in such a state")
-    reachable = (name for name in no_downtime if name not in unreachable)
+    reachable = (name for name in no_downtime if name not in unreachable and (REQUESTS, name) not in stated)
     if lossy := [f"{name} ({losses[name].lost} of {losses[name].sent})" for name in reachable if name in losses]:
         paragraphs.append(f"requests lost without an outage: {join_commas(lossy, MAX_LISTED_NAMES)}")
 
-    out = _outage_lines(history, *affected) if is_brief and len(affected) == 1 else _outage_table(history, affected)
+    remarks = {name: _outage_remarks(history, name, (REPLICAS, name) in stated) for name in affected}
+    if is_brief and len(affected) == 1:
+        out = _outage_lines(history, *remarks.popitem(), settings)
+    else:
+        out = _outage_table(history, remarks, settings, MAX_WITH_SETTINGS if is_brief else MAX_SERVICES)
     growths = {name: growth for name in no_downtime if (growth := slowest_growth(history, name))}
     for name in sorted(growths, key=lambda name: growths[name].length)[-1:]:
         growth = growths[name]
@@ -94,19 +104,18 @@ def service_lines(
         if name in unaffected and not history.why_not_measured:
             unaffected.remove(name)
             subject += ", with no outage"
-        out += time_lines(history, name, growth, subject)
+        out += time_lines(describe_parts(history, name, growth, settings), subject)
     out += wrap_each(paragraphs, "    ")
     out += _unaffected_lines(history, unaffected)
     out += wrap_each(explain_old_addresses(history, history.end)[:MAX_LISTED_NAMES], "    ")
-    return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps)]]
+    return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps, stated)]]
 
 
-def _outage_lines(history: History, name: str) -> list[str]:
+def _outage_lines(history: History, name: str, remarks: list[str], settings: Settings | None) -> list[str]:
     """Describe the longest outage of a service, and its lowest number of replicas."""
     outages = history.downtime[name].outages
     longest = max(outages, key=lambda outage: outage.length)
     deepest = min(outages, key=lambda outage: (outage.lowest, -outage.length))
-    remarks = _outage_remarks(history, name)
     worst = OutageSummary.of(history, name, deepest)
     count = f"{deepest.lowest}/{deepest.desired}"
     spans = list(history.replicas.of(name).counts[View.AVAILABLE].spans(deepest.since, deepest.until))
@@ -123,16 +132,31 @@ def _outage_lines(history: History, name: str) -> list[str]:
         f"{name} {state} for {format_length(longest.length)}{' in its longest outage' if len(outages) > 1 else ''}"
     )
     subject += "" if longest.is_over else ", until the end"
-    return [*time_lines(history, name, longest, subject), *wrap_each((f"{name} {text}" for text in remarks), "    ")]
+    lines = time_lines(describe_parts(history, name, longest, settings), subject)
+    return [*lines, *wrap_each((f"{name} {text}" for text in remarks), "    ")]
 
 
-def _outage_table(history: History, affected: Mapping[str, Downtime]) -> list[str]:
-    """Return a table of the services with the longest outages, and a line that counts the rest."""
+def _outage_table(
+    history: History, remarks: Mapping[str, list[str]], settings: Settings | None, limit: int
+) -> list[str]:
+    """Return a table of the services with the longest outages, and a line that counts the rest.
+
+    The `limit` worst ones have the parts of their longest outage below them, and the others in their remark.
+    """
+    affected = {name: history.downtime[name] for name in remarks}
     shown = sorted(affected, key=lambda name: -affected[name].longest)[:MAX_SERVICES]
-    rows = [_outage_row(history, name, downtime) for name, downtime in affected.items() if name in shown]
     columns = ("service", "desired", "lowest", "down", "degraded", "recovery", "")
-    headings = [("", "", "", "longest", "longest", "longest", ""), columns]
-    out = align_with_remarks([*headings, *rows]) if rows else []
+    rows: list[Sequence[str]] = [("", "", "", "longest", "longest", "longest", ""), columns]
+    below: dict[int, list[str]] = {}
+    for name in (name for name in affected if name in shown):
+        parts = describe_parts(history, name, max(affected[name].outages, key=lambda outage: outage.length), settings)
+        texts = remarks[name]
+        if settings is not None and name in shown[:limit]:
+            below[len(rows)] = part_lines(parts, "    ")
+        else:
+            texts = [" + ".join(f"{part.length} {part.phrase}" for part in parts), *texts]
+        rows.append((*_outage_cells(name, affected[name]), "; ".join(texts)))
+    out = align_with_remarks(rows, below=below) if affected else []
     if len(affected) > len(shown):
         times = [affected[name].longest for name in affected if name not in shown]
         low, high = format_seconds(min(times)), format_seconds(max(times))
@@ -203,7 +227,12 @@ def describe_worst_data_loss(history: History, missing_data: Sequence[MissingDat
     return next((f"{heading}: {join_commas(items, 2)}" for heading, items in warnings if items), "")
 
 
-def _warnings(history: History, missing_data: Sequence[MissingData], overlaps: Sequence[TwoWriters]) -> list[str]:
+def _warnings(
+    history: History,
+    missing_data: Sequence[MissingData],
+    overlaps: Sequence[TwoWriters],
+    stated: Container[tuple[str, str]],
+) -> list[str]:
     """Warn about data that is lost, left behind or on a single node, overlapping tasks, and mixed image versions."""
     moved = {data.name for data in history.data.left_behind} | {data.name for data in missing_data}
     volumes: dict[tuple[str, str], list[str]] = {}
@@ -218,28 +247,27 @@ def _warnings(history: History, missing_data: Sequence[MissingData], overlaps: S
         "data on one node only": single_node,
         "different versions of one image": describe_mixed_versions(history),
     }
+    left_behind = history.data.left_behind
+    if len(left_behind) == 1 and not missing_data and (DATA, service_of(left_behind[0].name)) in stated:
+        del warnings["data left behind"]  # the warning says where
     texts = (f"{heading}: {join_commas(items, MAX_LISTED_NAMES)}" for heading, items in warnings.items() if items)
     return wrap_each(texts, "    ")
 
 
-def _outage_row(history: History, name: str, downtime: Downtime) -> tuple[str, ...]:
-    """Return a service's row, which ends with the longest outage's phases and the reason for an unfinished outage."""
-    outages = downtime.outages
-    longest = max(outages, key=lambda outage: outage.length)
-    worst = min(outages, key=lambda outage: outage.lowest)
-    remarks = [" + ".join(map(" ".join, describe_parts(history, name, longest))), *_outage_remarks(history, name)]
+def _outage_cells(name: str, downtime: Downtime) -> tuple[str, ...]:
+    worst = min(downtime.outages, key=lambda outage: outage.lowest)
     down, degraded = (format_seconds(time) if time else "-" for time in (downtime.down, downtime.degraded))
-    recovery = format_length(longest.length) if downtime.recovered else "never"
-    return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery, "; ".join(remarks))
+    recovery = format_length(downtime.longest) if downtime.recovered else "never"
+    return (name, str(worst.desired), str(worst.lowest), down, degraded, recovery)
 
 
-def _outage_remarks(history: History, name: str) -> list[str]:
+def _outage_remarks(history: History, name: str, is_end_stated: bool) -> list[str]:
     """Count the outages if there were several, and say what is missing at the end. Each text follows the name."""
     downtime, remarks = history.downtime[name], []
     if len(downtime.outages) > 1:
         total = format_length(downtime.total_down + downtime.total_degraded)
         remarks.append(f"had {len(downtime.outages)} outages in the whole run, {total} in total")
-    if not downtime.recovered and (why := describe_missing(history, name, history.end)):
+    if not (downtime.recovered or is_end_stated) and (why := describe_missing(history, name, history.end)):
         remarks.append(f"lacks replicas at the end: {with_short_digests(why)}")
     return remarks
 

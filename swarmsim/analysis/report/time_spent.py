@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from math import ceil
+from typing import NamedTuple, TypeVar
 
-from swarmsim.api.health import DEFAULT_START_INTERVAL
+from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_START_INTERVAL
 from swarmsim.api.specs import ContainerSpec, HealthConfig
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.text import format_length, format_run_time
+from swarmsim.text import format_length, format_run_time, wrap
 from swarmsim.trace.events import ContainerBoots
 from ..history import History, ServiceOutage, View
-from ..history.missing import outage_phases, outage_statuses
+from ..history.missing import Phase, outage_phases, outage_statuses
 from ..history.reasons import Reason
 from ..history.step_function import Period
-from .columns import wrap_each
+from .columns import page_width, wrap_each
+
+T = TypeVar("T")
 
 #: A shorter wait for a health check's next probe is not explained.
 MIN_PROBE_WAIT = 10_000_000
@@ -22,23 +25,42 @@ MIN_PROBE_WAIT = 10_000_000
 WHOLE_SECONDS = 600_000_000
 
 
-def time_lines(history: History, name: str, period: ServiceOutage, subject: str) -> list[str]:
-    """Return a heading with the `subject`, and below it a line for each of the period's phases."""
-    lengths = describe_parts(history, name, period)
-    width = max((len(length) for length, _ in lengths), default=0)
-    parts = [f"  {length:>{width}}  {phrase}" for length, phrase in lengths]
-    return [*wrap_each([f"Where the time went ({subject}):"]), *parts]
+#: Returns the settings of each phase of a service's outage. See `settings`.
+Settings = Callable[[str, ServiceOutage, Sequence[Phase]], list[list[str]]]
 
 
-def describe_parts(history: History, name: str, period: ServiceOutage) -> list[tuple[str, str]]:
-    """Return the length and the phrase of each phase."""
-    phases = [(phase.phrase, phase.length) for phase in outage_phases(history, name, period)]
-    parts = round_phases(phases, period.length) or phases
+class Part(NamedTuple):
+    length: str
+    phrase: str
+    settings: list[str]
+
+
+def part_lines(parts: Sequence[Part], indent: str = "  ") -> list[str]:
+    """Return a line for each part, and a further line for each of its settings after the first."""
+    length_width = max((len(part.length) for part in parts), default=0)
+    phrase_width = max((len(part.phrase) for part in parts), default=0)
+    lines = []
+    for part in parts:
+        start = f"{indent}{part.length:>{length_width}}  {part.phrase:<{phrase_width}}  "
+        for setting in part.settings or [""]:
+            lines += wrap(setting, page_width(), start, " " * (len(start) + 2)) or [start.rstrip()]
+            start = " " * len(start)
+    return lines
+
+
+def time_lines(parts: Sequence[Part], subject: str) -> list[str]:
+    return [*wrap_each([f"Where the time went ({subject}):"]), *part_lines(parts)]
+
+
+def describe_parts(history: History, name: str, period: ServiceOutage, settings: Settings | None = None) -> list[Part]:
+    phases = outage_phases(history, name, period)
+    named = settings(name, period, phases) if settings else [[] for _ in phases]
+    exact = [((phase.phrase, own), phase.length) for phase, own in zip(phases, named, strict=True)]
     format_part = format_length if period.length < WHOLE_SECONDS else format_run_time
-    return [(format_part(length), phrase) for phrase, length in parts]
+    return [Part(format_part(length), *part) for part, length in round_phases(exact, period.length) or exact]
 
 
-def round_phases(phases: list[tuple[str, Micros]], total: Micros) -> list[tuple[str, Micros]]:
+def round_phases(phases: list[tuple[T, Micros]], total: Micros) -> list[tuple[T, Micros]]:
     """Round the phases so that they add up to the total as `format_length` prints it. Leave out those that become 0."""
     if total < WHOLE_SECONDS:
         unit, total_units = 100_000, round(round(total / 1e6, 1) * 10)
@@ -75,23 +97,21 @@ def explain_probe_wait(history: History, name: str, specs: Mapping[str, Containe
             if status.reason is not Reason.NOT_HEALTHY or event.health != "starting" or event.task not in specs:
                 continue
             spec, latest = specs[event.task], history.replicas.tasks[event.task].latest
-            key, interval = _last_probe_interval(spec.healthcheck, period.until - status.event.at)
+            key, interval = last_probe_interval(spec.healthcheck or HealthConfig(), period.until - status.event.at)
             ready = latest[ContainerBoots].event.takes if ContainerBoots in latest else 0
             if spec.behaviour.health:
                 ready = max(ready, spec.behaviour.health[1])
-            if interval and MIN_PROBE_WAIT <= period.until - status.event.at - ready <= interval:
+            if MIN_PROBE_WAIT <= period.until - status.event.at - ready <= interval:
                 when = f"after {format_run_time(ready)}" if ready else "at once"
                 cause = f"waited for the next health probe, because of `{key}: {format_duration(interval)}`"
                 return [f"The container of {event.name} was ready {when}, and {cause}."]
     return []
 
 
-def _last_probe_interval(check: HealthConfig | None, probed_after: Micros) -> tuple[str, Micros | None]:
+def last_probe_interval(check: HealthConfig, probed_after: Micros) -> tuple[str, Micros]:
     """Return the key and the value that timed a starting container's probe (moby daemon/health.go `monitor`)."""
-    if check is None:
-        return "interval", None
     # A probe follows after `start_interval` if the one before it was within the start period.
     step = check.start_interval or DEFAULT_START_INTERVAL
     if probed_after <= ceil((check.start_period or 0) / step) * step:
-        return "start_interval", check.start_interval
-    return "interval", check.interval
+        return "start_interval", step
+    return "interval", check.interval or DEFAULT_INTERVAL

@@ -31,6 +31,7 @@ SEARCH_TERMS = {
     "every": "interval repeat", "times": "count repeat", "within": "eventually time timeout",
     "uptime": "availability down downtime", "restored_within": "downtime max recovered recovery", "lost": "failed",
     "running": "count replicas tasks", "serving": "available healthy ready", "started": "restarts", "state": "status",
+    "starts_without_data": "data loss",
     "availability": "status", "reachability": "status", "leader": "quorum", "caught_up": "raft", "stop": "shutdown",
     "start": "boot delay slow", "listen": "boot delay ready slow start warmup", "run": "crash lifetime",
     "health": "boot delay ready slow start unhealthy", "needs": "depends", "until": "during for",

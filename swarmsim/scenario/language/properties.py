@@ -20,6 +20,7 @@ class PropertyKind(Enum):
     PENDING_TASKS = auto()
     TASKS_IN_STATE = auto()
     LOST_REQUESTS = auto()
+    STARTS_WITHOUT_DATA = auto()
     UPDATE_STATE = auto()
     SPEC_FIELD = auto()
     NODE_STATE = auto()
@@ -34,7 +35,8 @@ class PropertyKind(Enum):
     @property
     def is_counter(self) -> bool:
         """True if it counts events in a period, so that `within` does not apply to it."""
-        return self in (PropertyKind.EVENT_COUNT, PropertyKind.LOST_REQUESTS, PropertyKind.LEADER_CHANGES)
+        of_services = (PropertyKind.EVENT_COUNT, PropertyKind.LOST_REQUESTS, PropertyKind.STARTS_WITHOUT_DATA)
+        return self in (*of_services, PropertyKind.LEADER_CHANGES)
 
     @property
     def is_state(self) -> bool:
@@ -47,7 +49,7 @@ class PropertyRow(NamedTuple):
 
     kind: PropertyKind
     description: str = ""  # for the reference and for editors
-    noun: str = ""  # what it counts, in the singular; `{state}` stands for the expectation's `state`
+    noun: str = ""  # what it counts, in the singular; `{state}` is the expectation's `state`, `{s}` the plural's s
     value_type: str = "counts"  # a key of `_VALUE_FIELDS` in schema.py
 
 
@@ -82,6 +84,11 @@ _SERVICE_PROPERTIES = {
         PropertyKind.LOST_REQUESTS,
         "Counts the requests to the service that were not served, in the whole run.",
         noun="lost request",
+    ),
+    "starts_without_data": PropertyRow(
+        PropertyKind.STARTS_WITHOUT_DATA,
+        "Counts the containers that started without the data of their predecessor, for example on another node.",
+        noun="start{s} without data",
     ),
     "update": PropertyRow(
         PropertyKind.UPDATE_STATE,

@@ -18,8 +18,8 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from swarmsim.analysis.checks.reservations import find_reservations
-from swarmsim.analysis.checks.uptime_summary import assumptions, describe_lost_data
+from swarmsim.analysis.checks.reservations import HARM_NAMES, find_reservations
+from swarmsim.analysis.checks.uptime_summary import assumptions
 from swarmsim.analysis.history.long_runs import is_long, lowest_uptime
 from swarmsim.components.loader import is_error_of_component
 from swarmsim.runner.batch.parallel_map import ParallelMap
@@ -141,12 +141,12 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
         if lowest := lowest_uptime(history):
             subject, uptime = lowest
             record.lowest_uptime = uptime.percent, short_name(subject) if isinstance(subject, str) else subject.name
-        lost = describe_lost_data(history, history.application.starts_without_data)
-        record.uptime_notes = tuple(filter(None, [lost, *assumptions(history)]))
+        record.uptime_notes = tuple(assumptions(history))
     downtimes = history.downtime.items()
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
     record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)
-    record.reservations, record.is_strict = tuple(find_reservations(result)), result.is_strict
+    record.reservations = (*(HARM_NAMES[harm.kind] for harm in result.harms), *find_reservations(result))
+    record.is_strict = result.is_strict
     record.chosen_nodes = history.entries.affected_nodes
     if not result.passed:
         record.causes = frozenset(causes_of(result))

@@ -34,6 +34,7 @@ def result(*states: str, question: str = "are the replicas restored?") -> Any:
         verdicts=verdicts,
         judgement=Judgement(),
         unused=(),
+        harms=(),
         digest=trace.digest(),
     )
 

@@ -68,8 +68,10 @@ def test_a_failure_is_among_the_eight_expectations_that_are_listed() -> None:
     assert lines[-1] == "FAIL: 1 of 10 expectations failed · exit 1"
 
 
-def test_a_pass_begins_with_the_service_that_never_came_back() -> None:
-    lines = report([{"at": "10s", "kill": "web.1"}], deploy={"restart_policy": {"condition": "none"}})
+def test_a_pass_begins_with_the_service_that_never_came_back_even_if_that_is_waived() -> None:
+    deploy = {"restart_policy": {"condition": "none"}}
+
+    lines = report([{"at": "10s", "kill": "web.1"}], {"convergence": "waived"}, deploy=deploy)
 
     assert lines[-1].startswith("PASS: web never came back; ")
 

@@ -134,4 +134,4 @@ def test_a_service_that_loses_requests_is_not_unaffected(
     assert ("back was unreachable for" in text) is ("port" in fault)
     assert ("requests lost without an outage: back (" in text) is (loses and "port" not in fault)
     assert text.endswith("app had no outage" if loses else "app and back had no outage")
-    assert (" of 60 requests lost" in footer_lines(result, None)[-1].text) is loses
+    assert (" of 60 requests" in footer_lines(result, None)[-1].text) is loses

@@ -81,6 +81,15 @@ CASES = {
     "method": timeline({"at": "10s", "kill": "web.1"}, components=["warned:Patient"]),
     "unit": timeline({"at": "10s", "kill": "web.1"}, components=["warned:Hasty"]),
     "loop": Case({"components": ["warned:Busy"]}),
+    "replicas": timeline(
+        {"at": "10s", "kill": "web"}, services={"web": WEB | {"deploy": {"restart_policy": {"condition": "none"}}}}
+    ),
+    "data": timeline({"at": "10s", "kill": "db"}, services={"db": {"image": "postgres:16"}}),
+    "requests": timeline(
+        {"at": "8s", "request": "web", "rate": "1/s", "for": "9s"},
+        {"at": "10s", "kill": "web"},
+        services={"web": WEB | {"ports": ["80:80"]}},
+    ),
     "set": Case({}, "--set cluster.workers=2"),
     "program": Case({"command": {"images": {"other": {"start": "1s"}}}}, "-- true", code=1),
 }

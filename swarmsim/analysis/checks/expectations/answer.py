@@ -93,9 +93,10 @@ def describe_start(e: BoundExpectation, history: History) -> str:
 def describe_wanted(e: BoundExpectation, measured: Counts | None = None) -> str:
     """Return the allowed or the `measured` numbers with the property's noun, such as `at least 3 serving tasks`."""
     counts = format_counts(measured or counts_of(e))
-    noun = PROPERTIES[e.subject][e.property].noun.format(state=e.state.lower())
+    noun = PROPERTIES[e.subject][e.property].noun
     assert noun, f"the row of `{e.property}` in `PROPERTIES` has no noun"
-    return f"{counts} {noun}{'' if counts.split()[-1] == '1' else 's'}"
+    template = noun if "{s}" in noun else noun + "{s}"
+    return f"{counts} {template.format(state=e.state.lower(), s='' if counts.split()[-1] == '1' else 's')}"
 
 
 def describe_timing(e: BoundExpectation) -> str:

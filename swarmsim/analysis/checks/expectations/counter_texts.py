@@ -7,7 +7,7 @@ from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.analysis.history.traffic import SERVED, service_of
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of, format_length, format_seconds, join_and
+from swarmsim.text import capitalize_first, count_of, format_length, format_seconds, join_and
 from swarmsim.trace.events import ContainerStarted, EndpointDropped
 from ..verdict import BoundExpectation, Explanation
 from .answer import counts_of, describe_timing, describe_wanted
@@ -64,11 +64,13 @@ def explain_count(e: BoundExpectation, times: list[Micros], history: History) ->
         elections = [time for time in times if time <= at][-MAX_ELECTIONS:]
         causes = [" ".join(explain_election(history, time)) for time in elections]
         return Explanation(headline, (), tuple(causes))
-    facts = (f"The first one too many was {_describe_event(e, history, at)}.",) if surplus else ()
+    facts = [f"The first one too many was {_describe_event(e, history, at)}."] if surplus else []
+    if surplus and e.property == "starts_without_data" and (place := history.data.describe_at(e.names[0], at)):
+        facts.append(f"{capitalize_first(place)}.")
     causes = explain_shortfall(history, e.names[0], at - 1, View.AVAILABLE)
     if surplus and not causes:
         causes = explain_change(history, e.names[0], at)
-    return Explanation(headline, facts, tuple(causes))
+    return Explanation(headline, tuple(facts), tuple(causes))
 
 
 def _describe_event(e: BoundExpectation, history: History, at: Micros) -> str:

@@ -32,6 +32,11 @@ class EventCount(Property):
         return explain_count(e, [at for at in self.times(e, history) if e.from_ <= at < (e.until or FOREVER)], history)
 
 
+class StartsWithoutData(EventCount):
+    def times(self, e: BoundExpectation, history: History) -> list[Micros]:
+        return history.application.starts_without_data.get(e.names[0], [])
+
+
 class LeaderChanges(EventCount):
     """The number of times that a manager became leader."""
 

@@ -10,6 +10,7 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import outage_periods
 from swarmsim.analysis.history.manager_status import why_unreachable
 from swarmsim.analysis.history.node_views import BEHIND, OUTSIDE, UNHEARD
+from swarmsim.analysis.history.settings import explain_late_failure
 from swarmsim.analysis.history.step_function import FOREVER, Period
 from swarmsim.api.grouping import group_by
 from swarmsim.api.states import UpdateState
@@ -28,6 +29,7 @@ from .state_texts import (
     explain_failed_task,
     explain_heartbeats,
     explain_leader,
+    explain_no_rebalancing,
     explain_shortfall,
     explain_update,
 )
@@ -147,7 +149,9 @@ def count_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording
 
     def causes(_: Micros, at: Micros) -> list[str]:
         if q.node:
-            return [*explain_onset(q, q.node, history, at), *explain_leader(history, at)]
+            names = history.services.by_name if q.steps.at(at) < counts_of(e)[0] else ()
+            reasons = explain_leader(history, at) or explain_no_rebalancing(history, names, [q.node], at)
+            return [*explain_onset(q, q.node, history, at), *reasons]
         return explain_absence(e, history) or _explain_count(e, q, history, at)
 
     return Wording(condition, lambda value: f"it had {value}", causes)
@@ -193,7 +197,8 @@ def spec_field_wording(e: BoundExpectation, q: Quantity, history: History) -> Wo
     def causes(_: Micros, at: Micros) -> list[str]:
         if not q.node and (service_in(e, history).update.at(at) or 0) >= UpdateState.ROLLBACK_STARTED:
             return [f"The update of {e.names[0]} was rolled back.", *explain_failed_task(history, e.names[0], at)]
-        return explain_onset(q, q.node or e.names[0], history, at)
+        late = explain_late_failure(history, e.names[0], at) if e.property == "image" else []
+        return [*explain_onset(q, q.node or e.names[0], history, at), *late]
 
     return Wording(f"{e.names[0]} to have the {e.property} {q.format_value(e.expected)}", describe, causes)
 

@@ -14,6 +14,7 @@ from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, entry
 from swarmsim.analysis.history.reasons import ON_A_LOST_NODE, Reason
 from swarmsim.analysis.history.rollbacks import explain_useless_rollback
 from swarmsim.analysis.history.services import should_run
+from swarmsim.analysis.history.settings import stop_first_setting
 from swarmsim.analysis.history.step_function import FOREVER, Period, clip_periods, period_at
 from swarmsim.analysis.history.unsuitable import Unsuitability
 from swarmsim.api.states import UpdateState
@@ -130,6 +131,8 @@ def _explain_loss(history: History, service: str, period: Period, causes: Outage
     spec = history.services.by_name[service].spec_at(causes.loss.event.seq) if causes.loss else None
     if spec and spec.parallelism != 1 and any(getattr(entry.event, "updates", False) for entry in causes.taken_by):
         yield f"The update replaces {f'{spec.parallelism} tasks' if spec.parallelism else 'all tasks'} at a time."
+    if setting := stop_first_setting(history, service, period):
+        yield f"The old task stops before the new one starts, because of `{setting}`."
     yield from _explain_pause(history, service, period)
     exits = _events_in(history, ContainerExited, service, period)
     if (count := sum(event.why == "exited" for event in exits)) >= MIN_EXITS:

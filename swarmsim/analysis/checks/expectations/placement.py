@@ -60,13 +60,15 @@ class PlacedContainers(LevelProperty):
 
 def _causes(e: BoundExpectation, q: Quantity, history: History, since: Micros, at: Micros) -> list[str]:
     from .level_texts import explain_absence, explain_onset
-    from .state_texts import explain_desired, explain_shortfall
+    from .state_texts import explain_desired, explain_no_rebalancing, explain_shortfall
 
     if absence := explain_absence(e, history):
         return absence
     outage = explain_shortfall(history, q.service, at, outage_view(e)) if _lacks_replica(e, history, at) else []
     causes = outage or explain_onset(q, q.service, history, at)
-    return [*causes, *explain_place(e, history, at)] or explain_desired(history, q.service, at)
+    place = _wrong_place(e, history, at)
+    stays = explain_no_rebalancing(history, e.names, place.nodes, at) if place and not place.has_too_many else []
+    return [*causes, *explain_place(e, history, at), *stays] or explain_desired(history, q.service, at)
 
 
 def _lacks_replica(e: BoundExpectation, history: History, at: Micros) -> bool:

@@ -24,7 +24,7 @@ from ..verdict import PASS, BoundExpectation, in_counts
 from .answer import Answer, Property, counts_of, nodes_in, outage_view, service_in
 from .cause_texts import describe_stalled_leader
 from .caveats import NO_COMMIT
-from .counters import EventCount, LeaderChanges, LostRequests
+from .counters import EventCount, LeaderChanges, LostRequests, StartsWithoutData
 from .later_entries import LaterEntries
 from .levels import LevelProperty, is_counted
 from .node_views import NodeView
@@ -232,6 +232,7 @@ JUDGES: dict[PropertyKind, Property] = {
     PropertyKind.PENDING_TASKS: ServiceCount(lambda history, e: service_in(e, history).pending(e.error)),
     PropertyKind.TASKS_IN_STATE: ServiceCount(_tasks_in_state),
     PropertyKind.LOST_REQUESTS: LostRequests(),
+    PropertyKind.STARTS_WITHOUT_DATA: StartsWithoutData(),
     PropertyKind.UPDATE_STATE: UpdateStateProperty(),
     PropertyKind.SPEC_FIELD: SpecField(),
     PropertyKind.NODE_STATE: NodeStateProperty(),

@@ -6,13 +6,16 @@ An entry is named only if the trace links it to that state, and never if it bega
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections.abc import Iterable
 from operator import attrgetter
 
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.missing import shortfall
+from swarmsim.analysis.history.settings import explain_late_failure
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, period_at
 from swarmsim.analysis.history.traffic import service_of
+from swarmsim.analysis.history.unsuitable import Unsuitability, UnsuitableNode, matching_nodes
 from swarmsim.api.states import NodeState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_run_time, format_seconds
@@ -59,7 +62,30 @@ def explain_update(history: History, name: str, at: Micros) -> list[str]:
     if state is UpdateState.UPDATING and (spec := history.services.by_name[name].event) and spec.parallelism:
         delay = f", {format_run_time(spec.update_delay)} apart" if spec.update_delay else ""
         return [f"The update replaces {count_of(spec.parallelism, 'task')} at a time{delay}."]
+    return explain_late_failure(history, name, at)
+
+
+def explain_no_rebalancing(history: History, names: Iterable[str], nodes: Iterable[str], at: Micros) -> list[str]:
+    """Say why a node that has returned or joined has too few tasks, if one of the services could run there."""
+    for name in names:
+        service = history.services.by_name[name]
+        if service.mode != "replicated" or service.event is None:
+            continue
+        suitable = history.derived(matching_nodes, service.event.constraints)
+        for node in (node for node in nodes if node in suitable and suitable[node].at(at) is None):
+            spans = joint_spans(0, at + 1, history.nodes.by_name[node].state, suitable[node])
+            away = (until for _, until, (state, why) in spans if state is None or _is_lasting(why))
+            since, tasks = max(away, default=0), (history.tasks.by_id[task] for task in service.tasks)
+            has_older_task = any(task.created_at < since and task.container.at(at) not in ("", node) for task in tasks)
+            if has_older_task and history.nodes.by_name[node].on.at(at) and not shortfall(history, name, at):
+                command = f"`update: {history.application.short_names.get(name, name)}, force: true`"
+                return [f"Swarm moves no running task to {node}. Only new tasks can go there, as after {command}."]
     return []
+
+
+def _is_lasting(why: UnsuitableNode | None) -> bool:
+    """Every node is not ready for a moment after an election, which moves none of its tasks."""
+    return why is not None and why.state is not Unsuitability.NOT_READY
 
 
 def explain_failed_task(history: History, service: str, at: Micros) -> list[str]:

@@ -1,0 +1,145 @@
+"""Finds the harm that a run's file does not ask about, which becomes a warning (docs/checks.md#harm).
+
+It reads the measures that reports already have, and changes no verdict.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import cache
+from typing import NamedTuple
+
+from swarmsim.api.grouping import group_by
+from swarmsim.api.states import TaskState
+from swarmsim.text import count_of, join_and
+from ..history import History, View
+from ..history.missing import describe_missing, shortfall
+from ..history.reasons import Reason
+from ..history.requests import losses_by_service
+from ..history.settings import restart_limit
+from ..history.step_function import FOREVER, StepFunction
+from .expectations.binding import ScenarioBinding
+from .expectations.cause_texts import shorten_error
+from .result import RunResult
+from .verdict import BoundExpectation
+from .warnings import DATA, REPLICAS, REQUESTS, Unused
+
+_OF_SEVERAL = {REPLICAS: "end with too few replicas", DATA: "started without their data", REQUESTS: "lost requests"}
+
+
+class Harm(NamedTuple):
+    kind: str
+    service: str
+    fact: str  # completes the service's name, as in `ends with 1 of 2 replicas`
+    reason: str  # continues `fact`; may be empty
+    expectation: str  # an item of `expect` that fails in this run
+
+    @property
+    def sentence(self) -> str:
+        return f"{self.service} {self.fact}{self.reason}. To make that fail, expect:"
+
+    @property
+    def warning(self) -> Unused:
+        return Unused(self.kind, self.service, f"{self.sentence} - {self.expectation}")
+
+
+def summarize_harm(harms: Sequence[Harm]) -> dict[str, str]:
+    """Return a clause for each kind of harm, such as `api ends with 1 of 2 replicas`."""
+    texts = {}
+    for kind, same in group_by(harms, lambda harm: harm.kind).items():
+        fact = same[0].fact if len(same) == 1 else _OF_SEVERAL[kind]
+        texts[kind] = f"{join_and([harm.service for harm in same], 4)} {fact}"
+    return texts
+
+
+def find_harm(result: RunResult) -> Iterator[Harm]:
+    history, short_name = result.history, result.scenario.stack.short_name
+    bound = cache(lambda: ScenarioBinding(result.scenario, history).expectations())
+
+    def harm(kind: str, service: str, fact: str, reason: str, condition: str) -> Harm:
+        return Harm(kind, service, fact, reason, f"{{service: {short_name(service)}, {condition}}}")
+
+    def expectations(service: str, *properties: str) -> list[BoundExpectation]:
+        return [e for e in bound() if e.names == (service,) and e.property in properties and not e.missing]
+
+    for name, service in history.services.by_name.items():
+        count, desired = replicas_at_end(history, name), service.desired.now
+        if count < desired and not _is_reported(result, name):
+            if not any(_accepts(e, count) for e in expectations(name, "running", "serving")):
+                fact = f"ends with {count} of {count_of(desired, 'replica')}"
+                yield harm(REPLICAS, name, fact, _why_missing(history, name), _failing_condition(history, name))
+    for name, times in history.application.starts_without_data.items():
+        periods = [(e.from_, e.until or FOREVER) for e in expectations(name, "starts_without_data")]
+        if not all(any(since <= at < until for since, until in periods) for at in times):
+            fact = "started without its data" + (f" {len(times)} times" if len(times) > 1 else "")
+            place = history.data.describe_at(name, times[0])
+            yield harm(DATA, name, fact, f", as {place}" if place else "", "starts_without_data: 0")
+    for name, (lost, sent) in losses_by_service(history.clients).items():
+        if not expectations(name, "lost"):
+            yield harm(REQUESTS, name, f"lost {lost} of {count_of(sent, 'request')}", "", "lost: 0")
+
+
+def replicas_at_end(history: History, name: str) -> int:
+    """Count the available replicas. One that has finished for good counts only if its service was meant to finish."""
+    service = history.services.by_name[name]
+    available = history.replicas.of(name).counts[View.AVAILABLE].at(history.end)
+    if service.event is None or service.event.condition == "any" or service.running.now >= service.desired.now:
+        return available
+    if has_finished(history, name):
+        return service.desired.now
+    return min(available, service.running.now) if service.used_to_keep_running else available
+
+
+def has_finished(history: History, name: str) -> bool:
+    """Return whether a one-off task has done its work. Without a `run` time, it is enough that it has started."""
+    service = history.services.by_name[name]
+    if service.event is None or service.event.condition == "any" or name not in history.application.jobs:
+        return False
+    if service.event.ends_alone:
+        return history.downtime[name].recovered
+    return all(task.has_answered for task in history.replicas.of(name).tasks[-service.desired.now :])
+
+
+def _is_reported(result: RunResult, name: str) -> bool:
+    """Return whether a waiver covers the service, a verdict is about its last outage, or a check did not pass."""
+    if any(e.waived and (e.target is None or name in e.target) for e in result.scenario.expect):
+        return True
+    expectations = {e.text for e in result.scenario.expect}
+    for verdict in result.verdicts:
+        own = [problem for problem in verdict.violations if problem.service == name]
+        if verdict.name not in expectations and (own or not verdict.passed):  # `own` may be expected with `violates`
+            return True
+        if any(problem.facts.get("lacks_replicas") for problem in own):
+            return True
+    return False
+
+
+def _accepts(e: BoundExpectation, count: int) -> bool:
+    """Return whether the expectation limits the replicas at the end, and its lower limit allows this number."""
+    reaches_end = e.until is None and e.must_last and not e.is_moment and e.nodes is None and not e.per
+    low, high = e.expected
+    return reaches_end and low <= count and (low > 0 or high in (0, None))
+
+
+def _why_missing(history: History, name: str) -> str:
+    missing = shortfall(history, name, history.end)
+    if missing is None:
+        return ", as a container that exits with code 0 is not restarted"
+    if all(group.status.reason is Reason.NOT_RESTARTED for group in missing.groups):
+        if setting := restart_limit(history, missing.groups[0].status):
+            return f", as `{setting}` {'is used up' if setting.startswith('max') else 'allows no restart'}"
+    return f" ({shorten_error(describe_missing(history, name, history.end))})"
+
+
+def _failing_condition(history: History, name: str) -> str:
+    """Return a condition that fails now, and that would hold if the service had come to no harm."""
+    service = history.services.by_name[name]
+    desired = service.desired.now
+    is_one_off = service.event is not None and service.event.condition != "any" and not service.used_to_keep_running
+    if is_one_off and service.tasks_in.get(TaskState.COMPLETE, StepFunction(0)).now < desired:
+        return f"tasks: {desired}.., state: complete"
+    if service.running.now < desired:
+        return f"running: {desired}"
+    if history.replicas.of(name).counts[View.SERVING].at(history.end) < desired:
+        return f"serving: {desired}"  # a container that is cut off still runs
+    return "restored_within: 1s"  # a second container of one replica makes up the number

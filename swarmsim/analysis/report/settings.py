@@ -1,0 +1,144 @@
+"""Names the settings that decide each part of an outage, as a user would write them (docs/measures.md#settings).
+
+A setting is named only if changing it would shorten the outage. So once the recovery has had to wait for something
+else, such as a node's return, the parts before that wait have none. These are facts and not advice.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_RETRIES, health_check
+from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerSpec
+from swarmsim.api.values import Micros, format_duration, format_size
+from swarmsim.scenario.compose.measured import MEASURED
+from swarmsim.scenario.compose.origin import x_sim_settings
+from swarmsim.trace.events import ContainerExited, FaultStarted, RestartScheduled
+from ..checks.result import RunResult
+from ..history import ServiceOutage
+from ..history.downtime import MIN_UPTIME
+from ..history.missing import Phase
+from ..history.outage_causes import Blocker, outage_causes
+from ..history.reasons import ON_A_LOST_NODE, Reason
+from ..history.settings import restart_limit, stop_first_setting
+from ..history.step_function import Period
+from .time_spent import last_probe_interval
+
+#: These parts do not last a fixed time, but until something else happens.
+_WAITS = (
+    *ON_A_LOST_NODE, Reason.NO_LEADER, Reason.NODE_DOWN, Reason.NODE_PAUSED, Reason.NO_NODE, Reason.PENDING,
+    Reason.NO_ADDRESS, Reason.NO_REGISTRY, Reason.NEED_UNMET, Reason.NOT_RESTARTED, Reason.REJECTED,
+    Reason.FAILED_START, Reason.FAILING_SPEC,
+)  # fmt: skip
+_X_SIM_KEYS = {Reason.PULLING: "pull", Reason.STARTING: "start", Reason.NOT_LISTENING: "listen"}
+
+
+def settings_of_parts(result: RunResult, name: str, outage: ServiceOutage, phases: Sequence[Phase]) -> list[list[str]]:
+    """Return the settings of each phase."""
+    desired = result.history.services.by_name[name].desired
+    waits = [phase.until for phase in phases if _is_wait(phase) and phase.length >= MIN_UPTIME]
+    deciding = [phase for phase in phases if phase.until >= max(waits, default=0)]
+    if not outage.is_over or desired.at(outage.until) < desired.at(outage.until - 1):  # the replica never came back
+        last = (phase for phase in phases if phase.until == outage.until)
+        deciding = [phase for phase in last if phase.reason in (*_WAITS, Reason.HANGING)]
+    settings = [list(_settings(result, name, outage, phase)) if phase in deciding else [] for phase in phases]
+    order = stop_first_setting(result.history, name, Period(outage.since, outage.until))
+    if order and not any(phase.reason in (*ON_A_LOST_NODE, Reason.NO_LEADER) for phase in phases):
+        settings[0].insert(0, order)  # it decides the whole outage
+    return settings
+
+
+def _is_wait(phase: Phase) -> bool:
+    return phase.reason in _WAITS and not phase.status.is_unnoticed
+
+
+def _settings(result: RunResult, name: str, outage: ServiceOutage, phase: Phase) -> Iterator[str]:
+    history, event = result.history, phase.status.event.event
+    spec = history.services.by_name[name].spec_at(phase.status.event.seq)
+    container = result.container_specs.get(getattr(event, "task", ""))
+    if phase.status.is_unnoticed:
+        yield f"cluster.swarm.dispatcher_heartbeat: {format_duration(history.heartbeat.at(phase.until - 1))}"
+    elif phase.reason is Reason.NOT_RESTARTED:
+        limit = restart_limit(history, phase.status)
+        if limit and history.replicas.tasks[event.task].has_answered:
+            yield f"deploy.restart_policy.{limit}"
+    elif _is_wait(phase):
+        blockers = outage_causes(history, name, Period(outage.since, outage.until)).phases
+        for blocker in (blocker for blocker in blockers if blocker.status.phase == phase.name):
+            # The restart delay runs while the task is pending, and may have outlasted that.
+            is_covered = blocker.decision and spec and blocker.length < spec.restart_delay + MIN_UPTIME
+            if not (is_covered and outage.is_over):
+                yield from _fault_length(result, blocker, phase)
+                yield from _placement(result, name, blocker)
+    elif phase.reason is Reason.RESTART_DELAY:
+        if isinstance(event, RestartScheduled) and spec and event.delay == spec.restart_delay:  # not a component's
+            yield f"deploy.restart_policy.delay: {format_duration(event.delay)}"
+    elif phase.reason in (Reason.STOPPING, Reason.OLD_TASK):
+        yield from _stop(result, name, Period(outage.since, phase.until))
+    elif container is not None and phase.reason in _X_SIM_KEYS:
+        yield _x_sim(result, name, container, _X_SIM_KEYS[phase.reason])
+    elif container is not None and phase.reason in (Reason.NOT_HEALTHY, Reason.HANGING):
+        yield from _health(result, name, container, phase)
+
+
+def _fault_length(result: RunResult, blocker: Blocker, phase: Phase) -> Iterator[str]:
+    """Yield the length of the fault whose end let the recovery go on."""
+    ended = (e for e in blocker.entries if e.ended_at is not None and blocker.period.since < e.ended_at <= phase.until)
+    last = max(ended, key=lambda entry: entry.ended_at or 0, default=None)
+    if last is None or not isinstance(last.event, FaultStarted) or not last.event.duration or result.scenario.has_rates:
+        return
+    members = result.history.reachability.membership.at(blocker.at).members
+    has_quorum = 2 * len({node for entry in blocker.entries for node in entry.nodes if node in members}) < len(members)
+    if not (phase.reason is Reason.NO_LEADER and has_quorum) and last.ended_at == last.at + last.event.duration:
+        yield f"for: {format_duration(last.event.duration)} ({last.label})"
+
+
+def _placement(result: RunResult, name: str, blocker: Blocker) -> Iterator[str]:
+    """Yield the keys for which the scheduler refused the working nodes."""
+    spec, decision = result.history.services.by_name[name].spec_at(blocker.status.event.seq), blocker.decision
+    if spec is None or decision is None or spec.mode == "global":
+        return
+    keys = {
+        "constraints": f"deploy.placement.constraints: [{', '.join(spec.constraints)}]",
+        "max_replicas": f"deploy.placement.max_replicas_per_node: {spec.max_per_node}",
+    }
+    yield from (keys[refusal] for refusal, _, _ in decision.refusals if refusal in keys)
+    for resource, amount, _ in decision.lacks:
+        if resource in ("cpus", "memory"):
+            value = f"{amount / 1e9:g}" if resource == "cpus" else format_size(amount)
+            yield f"deploy.resources.reservations.{resource}: {value}"
+
+
+def _stop(result: RunResult, name: str, period: Period) -> Iterator[str]:
+    """Yield the setting that decided how long the period's last container took to stop."""
+    exits = (r for r in result.trace.of(ContainerExited) if period.since < r.at <= period.until)
+    last = max((r for r in exits if r.event.service == name), default=None)
+    if last and last.event.signalled_at is not None and (container := result.container_specs.get(last.event.task)):
+        if last.at - last.event.signalled_at >= container.stop_grace:
+            yield f"stop_grace_period: {format_duration(container.stop_grace)}"
+        else:
+            yield _x_sim(result, name, container, "stop")
+
+
+def _health(result: RunResult, name: str, container: ContainerSpec, phase: Phase) -> Iterator[str]:
+    check, waited = health_check(container), phase.until - phase.status.event.at
+    if check is None:
+        yield "healthcheck (none)"
+    elif phase.reason is Reason.HANGING or phase.status.event.event.health == "unhealthy":
+        yield f"healthcheck.interval: {format_duration(check.interval or DEFAULT_INTERVAL)}"
+        yield f"healthcheck.retries: {check.retries or DEFAULT_RETRIES}"
+    else:
+        key, interval = last_probe_interval(check, waited)
+        ready: Micros = max(container.behaviour.health or container.behaviour.listen)
+        if waited - ready >= MIN_UPTIME:
+            yield f"healthcheck.{key}: {format_duration(interval)}"
+        if container.behaviour.health and ready > interval:
+            yield _x_sim(result, name, container, "health")
+
+
+def _x_sim(result: RunResult, name: str, container: ContainerSpec, key: str) -> str:
+    value, given = getattr(container.behaviour, key), x_sim_settings(result.scenario.stack.part_defining(name), name)
+    if key not in given and value == getattr(DEFAULT_BEHAVIOUR, key):
+        return f"x-sim.{key} (assumed)"
+    text = f"x-sim.{key}: {'..'.join(dict.fromkeys(map(format_duration, value)))}"
+    return f"{text} (measured)" if key not in given and MEASURED in given else text

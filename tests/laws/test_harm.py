@@ -1,0 +1,105 @@
+"""A run that ends with harm does not pass, has an expectation about that harm, or names it in its last line.
+
+The harm is found here in the trace's raw events. The expectation that a warning shows must make the run fail.
+"""
+
+from __future__ import annotations
+
+import re
+from random import Random
+from typing import Any
+
+import pytest
+from ruamel.yaml import YAML
+
+import swarmsim
+from swarmsim.analysis.report.page import report_lines
+from swarmsim.trace.events import ContainerExited, ContainerStarted, FaultStarted
+from tests.support import nightly
+
+Data = dict[str, Any]
+NODES = ["m1", "w1", "w2", "w3"]
+CLIENT_START, CLIENT_END = 8, 98
+#: For each kind of harm, the property that limits it and the words with which the last line names it.
+PROPERTY = {"replicas": "running", "data": "starts_without_data", "requests": "lost"}
+WORDS = {"replicas": "replica|never came back", "data": "without (its|their) data", "requests": "request"}
+
+
+def generate(seed: int) -> Data:
+    rng = Random(seed)
+    policies = [{}, {"max_attempts": 1}, {"condition": "none"}, {"condition": "on-failure"}]
+    on_workers = {"constraints": ["node.role == worker"]}
+    api = {"replicas": rng.randint(1, 3), "restart_policy": rng.choice(policies), "placement": on_workers}
+    services = {
+        "api": {"image": "api:1", "ports": ["80:80"], "deploy": api},
+        "agent": {"image": "agent:1", "deploy": {"mode": "global", "restart_policy": rng.choice(policies)}},
+        "db": {"image": "postgres:16", "volumes": ["data:/var/lib/postgresql/data"], "x-sim": {"starts_on": "w1"}},
+        "setup": {"image": "setup:1", "deploy": {"restart_policy": {"condition": "none"}}, "x-sim": {"run": "1s"}},
+    }
+    services = {name: keys for name, keys in services.items() if name == "api" or rng.random() < 0.5}
+    timeline: list[Data] = []
+    for at, node in zip((12, 45, 70), rng.sample(NODES[1:], rng.randint(1, 3)), strict=False):
+        fault = {rng.choice(["crash", "partition"]): node, **rng.choice([{}, {"for": "5s"}, {"for": "40s"}])}
+        timeline.append({"at": f"{at}s", **rng.choice([fault, fault, {"kill": "api"}, {"exit": "api"}])})
+    expect = [{"service": "api", "running": "0.."}] if rng.random() < 0.15 else []
+    if rng.random() < 0.4:
+        client = {"request": "api", "rate": "2/s", "for": f"{CLIENT_END - CLIENT_START}s"}
+        timeline.append({"at": f"{CLIENT_START}s", **client})
+        expect += [{"service": "api", "lost": "..500"}] if rng.random() < 0.3 else []
+    if "db" in services and rng.random() < 0.2:
+        expect.append({"service": "db", "starts_without_data": "..3"})
+    data = {"seed": seed, "cluster": {"managers": 1, "workers": 3}, "services": services, "volumes": {"data": {}}}
+    return data | {"timeline": timeline, "expect": expect}
+
+
+def harm_in_trace(data: Data, result: swarmsim.Result) -> set[tuple[str, str]]:
+    """Return the kind and the service of each harm that is certain."""
+    harm = set()
+    running: dict[str, ContainerStarted] = {}
+    db_nodes, api_gone_at = set(), None
+    has_client = any("request" in entry for entry in data["timeline"])
+    for recorded in result.trace.of(ContainerStarted, ContainerExited):
+        event = recorded.event
+        if isinstance(event, ContainerStarted):
+            running[event.task] = event
+            db_nodes |= {event.node} if event.service == "db" else set()
+        else:
+            running.pop(event.task, None)
+        if event.service == "api":
+            if api_gone_at is not None and has_client and min(recorded.at / 1e6, CLIENT_END) - api_gone_at > 1:
+                harm.add(("requests", "api"))
+            api_gone_at = None if any(c.service == "api" for c in running.values()) else recorded.at / 1e6
+    if len(db_nodes) > 1:
+        harm.add(("data", "db"))
+    faults = (recorded.event for recorded in result.trace.of(FaultStarted))
+    cut_off = {node for fault in faults if fault.kind == "partition" and not fault.duration for node in fault.nodes}
+    desired = {"api": data["services"]["api"]["deploy"]["replicas"], "agent": len(NODES), "db": 1}
+    for name in desired.keys() & data["services"].keys():
+        if len({c.name for c in running.values() if c.service == name and c.node not in cut_off}) < desired[name]:
+            harm.add(("replicas", name))
+    return harm
+
+
+@pytest.mark.parametrize("seed", nightly.first(12, range(300)))
+def test_a_pass_hides_no_harm(seed: int) -> None:
+    data = generate(seed)
+    result = swarmsim.run(swarmsim.Scenario(**data))
+    lines = [line.text for line in report_lines(result)]
+
+    for kind, name in harm_in_trace(data, result):
+        is_covered = any(e["service"] == name and PROPERTY[kind] in e for e in data["expect"])
+        is_named = re.search(rf"\b{name}\b[^·;]*({WORDS[kind]})", lines[-1])
+        assert not result.passed or is_covered or is_named, (kind, name, lines[-1])
+    shown = [YAML(typ="safe").load(line)[0] for line in lines if line.startswith("  - {service: ")]
+    assert len(shown) == sum(warning.kind in PROPERTY for warning in result.unused)
+    for expectation in shown:
+        stricter = swarmsim.run(swarmsim.Scenario(**data | {"expect": [expectation, *data["expect"]]}))
+        assert stricter.verdicts[0].state == "FAIL", expectation
+
+
+def test_the_cases_of_ci_have_every_kind_of_harm_in_a_run_that_passes() -> None:
+    runs = ((data, swarmsim.run(swarmsim.Scenario(**data))) for data in map(generate, range(12)))
+
+    kinds = {kind for data, result in runs if result.passed for kind, _ in harm_in_trace(data, result)}
+
+    assert kinds == set(PROPERTY)
