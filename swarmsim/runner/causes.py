@@ -1,8 +1,10 @@
 """Finds the cause of a failure by experiment: it repeats the run without each timeline entry.
 
-Single entries are tried first, and larger sets only if none helps. A removal helps if the verdict then passes or no
-longer applies, and every other entry still takes place. That must hold with up to three seeds with which the whole
-scenario fails, because a removal also shifts the timing, and can pass by chance.
+A removal helps if the verdict then passes or no longer applies, and the other entries still take place. It is a cause
+if it helps with the run's own seed and with another failing one, because a removal also shifts the timing.
+
+The entries that began before the verdict was certain are tried first, and the later ones only if that finds nothing.
+Each cause is then confirmed with the file as a user would edit it, which also shows what else she would see.
 
 The work is limited by the number of simulated events, so that the answer is the same on every computer.
 """
@@ -11,19 +13,21 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from itertools import combinations
+from itertools import chain, combinations
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from swarmsim.analysis.checks.cause import Cause, Removal, WrittenEntry
 from swarmsim.analysis.checks.result import RunResult
-from swarmsim.analysis.checks.verdict import FAIL, Verdict
+from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, State, Verdict
 from swarmsim.analysis.history.entries import EntryHistory
+from swarmsim.api.values import Micros
+from swarmsim.errors import ScenarioError
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import join_and
 from swarmsim.trace.events import DrawMade
 from .gc_tuning import collect_finished_run
-from .removal import premises, with_their_repairs, without, without_condition, written_entries
+from .removal import as_edited, premises, with_their_repairs, without, without_condition, written_entries
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -33,6 +37,10 @@ MAX_EVENTS = 260_000
 MAX_EVENTS_OF_WHY = 40 * MAX_EVENTS
 #: A cause is tested with this many failing seeds, which are the run's own and some of the next `SEEDS_TRIED`.
 SEEDS_WANTED, SEEDS_TRIED = 3, 10
+#: Up to this many entries, all their sets are tried. With more, the search removes all, and puts back what it can.
+MAX_FOR_ALL_SETS = 4
+
+Chosen = tuple[WrittenEntry, ...]
 
 
 class RepeatableRun(RunResult, Protocol):
@@ -64,6 +72,7 @@ class Trial(NamedTuple):
     scenario: Scenario
     verdicts: Sequence[Verdict]
     entries: EntryHistory
+    ended_at: Micros
     choices: dict[tuple[str, str], str]  # (an entry's label, `target` or the key of a range) -> the value in this run
 
     @classmethod
@@ -73,14 +82,22 @@ class Trial(NamedTuple):
         for recorded in result.trace.of(DrawMade):
             label, key, value = recorded.event
             choices[label, key] = value
-        return cls(result.seed, result.scenario, result.verdicts, entries, choices)
+        return cls(result.seed, result.scenario, result.verdicts, entries, result.ended_at, choices)
 
-    def fails(self, name: str) -> bool:
-        return any(verdict.name == name and verdict.state is FAIL for verdict in self.verdicts)
+    def state_of(self, name: str) -> State:
+        """Return PASS also if the run has no such verdict."""
+        states = {verdict.state for verdict in self.verdicts if verdict.name == name}
+        return next((state for state in (FAIL, UNKNOWN) if state in states), PASS)
 
-    def passes(self, name: str) -> bool:
-        """Return True also if the run has no such verdict."""
-        return all(verdict.passed for verdict in self.verdicts if verdict.name == name)
+    def not_passed(self, other_than: str) -> tuple[str, ...]:
+        return tuple(dict.fromkeys(v.name for v in self.verdicts if not v.passed and v.name != other_than))
+
+    def later_than(self, name: str) -> frozenset[int]:
+        """Return the positions of the entries that had not begun when the verdict was certain."""
+        verdict = next(verdict for verdict in self.verdicts if verdict.name == name and verdict.state is FAIL)
+        at, began = verdict.certain_at, self.entries.began
+        early = {e.index for e in self.scenario.timeline if e.label in began and (at is None or began[e.label] <= at)}
+        return frozenset(entry.index for entry in self.scenario.timeline) - early
 
     def took_place(self) -> set[str]:
         return self.entries.began.keys() - {action.label for action in self.entries.actions if action.error}
@@ -97,7 +114,9 @@ class CauseSearch:
         self.runs = 0
         self._progress = progress
         self._whole = {result.seed: Trial.of(result)}
-        self._reduced: dict[tuple[int, tuple[str, ...]], Trial] = {}  # by the seed and the removed entries' labels
+        #: By the seed, the positions of the removed entries, and the labels of those that no longer wait for `when`.
+        self._reduced: dict[tuple[int, frozenset[int], tuple[str, ...]], Trial] = {}
+        self._edited: dict[int, Trial] = {}  # the edited file's run for each of those, by its identity
 
     def cause_of(self, name: str) -> Cause:
         """Return the cause of the failed verdict with this name."""
@@ -117,20 +136,45 @@ class CauseSearch:
         failing, passing = self._try_seeds(name)
         own = failing[0]
         named = {position for e in own.scenario.expect if e.text == name for position in premises(own.scenario, e)}
-        entries = written_entries(own.scenario, own.entries)
+        started = {entry.index for entry in own.scenario.timeline if entry.label in own.entries.began}
+        entries = [entry for entry in written_entries(own.scenario) if entry.position in started]
         candidates = [entry for entry in entries if entry.position not in named]
+        states: dict[Chosen, list[State]] = {}  # of the verdict with each failing seed, as far as they were tried
+
+        def is_cause(chosen: Chosen) -> bool:
+            states[chosen] = [self._state_without(name, own, chosen, named)]
+            if states[chosen] != [PASS]:
+                return False
+            others = [self._state_without(name, whole, chosen, named) for whole in failing[1:]]
+            states[chosen] += others
+            return PASS in others or FAIL not in others
+
         removals: list[Removal] = []
-        for size in range(1, len(candidates) + 1):
-            for chosen in combinations(candidates, size):
-                if all(self._helps(name, whole, chosen, named) for whole in failing):
-                    removals.append(self._describe(name, own, chosen))
+        later = own.later_than(name)
+        early = [entry for entry in candidates if entry.position not in later]
+        for sets in chain(_causes_by_size(early, is_cause), _causes_by_size(candidates, is_cause)):
+            for chosen in sets:
+                seeds = (whole.seed for whole, state in zip(failing, states[chosen], strict=True) if state is FAIL)
+                if removal := self._confirm(name, own, chosen):
+                    removals.append(removal._replace(fails_with=tuple(seeds)))
             if removals:
                 break
-        seeds = tuple(trial.seed for trial in failing)
-        cause = Cause(tuple(removals), seeds, tuple(entry for entry in entries if entry.position in named))
+        singles = [
+            (chosen[0], own_state, others) for chosen, (own_state, *others) in states.items() if len(chosen) == 1
+        ]
+        lucky = (entry for entry, _, others in singles if FAIL in others and PASS not in others)
+        cause = Cause(
+            removals=tuple(removals),
+            seeds=tuple(trial.seed for trial in failing),
+            premises=tuple(entry for entry in entries if entry.position in named),
+            lucky=tuple(filter(None, (self._confirm(name, own, (entry,)) for entry in lucky))),
+            undecided=tuple(entry for entry, own_state, _ in singles if own_state is UNKNOWN),
+            has_tried_all_sets=len(candidates) <= MAX_FOR_ALL_SETS,
+        )
         if passing is None:
             return cause
-        return cause._replace(passing_seed=passing.seed, other_choices=tuple(_other_choices(own, passing)))
+        choices = tuple(_other_choices(own, passing))
+        return cause._replace(passing_seed=passing.seed, other_choices=choices, not_passed=passing.not_passed(name))
 
     def _try_seeds(self, name: str) -> tuple[list[Trial], Trial | None]:
         """Return the runs of the whole scenario in which the verdict fails, and the first in which it passes."""
@@ -138,43 +182,87 @@ class CauseSearch:
         for seed in range(self.result.seed, self.result.seed + SEEDS_TRIED + 1):
             if seed not in self._whole:
                 self._whole[seed] = self._trial(self.result.scenario, seed)
-            if self._whole[seed].fails(name):
+            if self._whole[seed].state_of(name) is FAIL:
                 failing.append(self._whole[seed])
-            elif passing is None and self._whole[seed].passes(name):
+            elif passing is None and self._whole[seed].state_of(name) is PASS:
                 passing = self._whole[seed]
             if len(failing) == SEEDS_WANTED:
                 break
         return failing, passing
 
-    def _helps(self, name: str, whole: Trial, chosen: Sequence[WrittenEntry], named: set[int]) -> bool:
-        removed = _entries_to_remove(whole, chosen)
-        if any(entry.index in named for entry in removed):
-            return False  # the expectation names a repair of the fault
-        reduced = self._without(whole, removed)
-        return reduced.passes(name) and not _left_out(whole, reduced)
+    def _state_without(self, name: str, whole: Trial, chosen: Chosen, named: set[int]) -> State:
+        """Return the verdict's state without the entries, or UNKNOWN if others would be missing too."""
+        reduced = self._without(name, whole, chosen)
+        if not named <= {entry.index for entry in reduced.scenario.timeline}:
+            return FAIL  # the expectation names a repair of the fault
+        state = reduced.state_of(name)
+        return UNKNOWN if state is PASS and _left_out(whole, reduced) else state
 
-    def _without(self, whole: Trial, removed: Sequence[TimelineEntry]) -> Trial:
-        """Run without these entries. If a `when` then no longer fires, run again with the time that its entry had."""
-        key = whole.seed, tuple(entry.label for entry in removed)
+    def _without(self, name: str, whole: Trial, chosen: Chosen) -> Trial:
+        """Run without these entries, and without the later ones that then cannot take place.
+
+        An earlier entry whose `when` no longer fires gets the time that it had.
+        """
+        later, positions = whole.later_than(name), {entry.position for entry in chosen}
+        fixed: list[str] = []
+        while True:
+            trial = self._repeat(whole, positions, fixed)
+            lost = _left_out(whole, trial)
+            if trial.state_of(name) is UNKNOWN:
+                lost += (entry for entry in trial.scenario.timeline if entry.label in trial.entries.not_fired)
+            waiting = [e.label for e in lost if e.when and e.index not in later and e.label in trial.entries.not_fired]
+            if waiting := [label for label in waiting if label in whole.entries.began and label not in fixed]:
+                fixed.append(min(waiting, key=whole.entries.began.__getitem__))
+            elif further := later.intersection(entry.index for entry in lost):
+                positions |= further
+            else:
+                return trial
+
+    def _repeat(self, whole: Trial, positions: set[int], fixed: list[str]) -> Trial:
+        key = whole.seed, frozenset(positions), tuple(fixed)
         if key not in self._reduced:
-            trial = self._trial(without(whole.scenario, whole.entries, removed), whole.seed)
-            while waiting := [e for e in _left_out(whole, trial) if e.when and e.label not in trial.entries.began]:
-                first = min(waiting, key=lambda entry: whole.entries.began[entry.label])
-                trial = self._trial(without_condition(trial.scenario, whole.entries, first), whole.seed)
-            self._reduced[key] = trial
+            scenario = without(
+                whole.scenario, whole.entries, with_their_repairs(whole.scenario, whole.entries, positions)
+            )
+            for entry in [entry for entry in scenario.timeline if entry.label in fixed]:
+                scenario = without_condition(scenario, whole.entries, entry)
+            self._reduced[key] = self._trial(scenario.copy_with(earliest_end=whole.ended_at), whole.seed)
         return self._reduced[key]
 
-    def _describe(self, name: str, whole: Trial, chosen: Sequence[WrittenEntry]) -> Removal:
-        removed, positions = _entries_to_remove(whole, chosen), {entry.position for entry in chosen}
-        reduced = self._without(whole, removed)
-        written = {entry.label: entry for entry in whole.scenario.timeline}
-        changed = [e.label for e in reduced.scenario.timeline if not e.is_drawn and e is not written[e.label]]
+    def _confirm(self, name: str, whole: Trial, chosen: Chosen) -> Removal | None:
+        """Describe the run of the file as a user would edit it. Return None if the verdict fails there."""
+        reduced, positions = self._without(name, whole, chosen), {entry.position for entry in chosen}
+        written, remaining = whole.scenario.timeline, {entry.label: entry for entry in reduced.scenario.timeline}
+        moved = [e for e in written if e.label in remaining and not e.is_drawn and remaining[e.label].at != e.at]
+        kept_times = [(e, reduced.entries.began[e.label]) for e in moved if e.label in reduced.entries.began]
+        left = {entry.index for entry in remaining.values()}
+        gone = (entry for entry in written_entries(whole.scenario) if entry.position not in left)
+        dropped = {e.index for e in whole.scenario.expect} - {e.index for e in reduced.scenario.expect}
+        error = ""
+        try:
+            if id(reduced) not in self._edited:
+                self._edited[id(reduced)] = self._trial(
+                    as_edited(whole.scenario, reduced.scenario, kept_times), whole.seed
+                )
+            edited = self._edited[id(reduced)]
+        except ScenarioError as refusal:
+            edited, error = reduced, refusal.problems[0].message
+        if edited.state_of(name) is FAIL:
+            return None
+        is_undecided = edited.state_of(name) is UNKNOWN
+        judged = reduced if is_undecided else edited
+        others = judged.not_passed(name)
+        new_failures = tuple(n for n in others if judged.state_of(n) is FAIL and whole.state_of(n) is not FAIL)
         return Removal(
-            entries=tuple(chosen),
-            kept_times=tuple((label, at) for label, at in reduced.entries.began.items() if label in changed),
-            repairs=tuple(entry.label for entry in removed if entry.index not in positions),
-            caveat=next((verdict.caveat for verdict in reduced.verdicts if verdict.name == name), ""),
-            new_failures=tuple(v.name for v in reduced.verdicts if v.state is FAIL and not whole.fails(v.name)),
+            entries=chosen,
+            kept_times=tuple((entry.label, at) for entry, at in kept_times),
+            repairs=tuple(entry.name for entry in gone if entry.position not in positions),
+            caveat=next((verdict.caveat for verdict in judged.verdicts if verdict.name == name), ""),
+            new_failures=new_failures,
+            not_passed=tuple(other for other in others if other not in new_failures),
+            expectations=tuple(e.text for e in whole.scenario.expect if e.index in dropped),
+            duration=reduced.ended_at if is_undecided else None,
+            error=error,
         )
 
     def _trial(self, scenario: Scenario, seed: int) -> Trial:
@@ -204,8 +292,18 @@ class CauseSearch:
         return replace(result, runner=self._run, counts_similar_runs=False)
 
 
-def _entries_to_remove(whole: Trial, chosen: Sequence[WrittenEntry]) -> list[TimelineEntry]:
-    return with_their_repairs(whole.scenario, whole.entries, [entry.position for entry in chosen])
+def _causes_by_size(entries: list[WrittenEntry], is_cause: Callable[[Chosen], bool]) -> Iterator[list[Chosen]]:
+    """Yield the sets that are causes, smallest first. The work grows only linearly with many entries."""
+    has_many = len(entries) > MAX_FOR_ALL_SETS
+    for size in [1] if has_many else range(1, len(entries) + 1):
+        yield list(filter(is_cause, combinations(entries, size)))
+    needed = tuple(entries)
+    if has_many and is_cause(needed):
+        for entry in reversed(entries):
+            fewer = tuple(other for other in needed if other != entry)
+            if is_cause(fewer):
+                needed = fewer
+        yield [needed]
 
 
 def _left_out(whole: Trial, reduced: Trial) -> list[TimelineEntry]:

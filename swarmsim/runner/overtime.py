@@ -16,7 +16,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, ConvergenceBound, ScenarioBinding
-from swarmsim.analysis.checks.expectations.evaluation import evaluate
+from swarmsim.analysis.checks.expectations.evaluation import state_of
 from swarmsim.analysis.checks.expectations.recoveries import REACHABLE_WITHIN, deadline_of, recoveries
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.crash_loops import TimedContainer
@@ -85,7 +85,7 @@ class Overtime:
         if count_must_last:
             deadlines += self._lasting_deadlines(e, names, history, converged)
         if e.property == "serving" and e.at_end and self._awaits_gossip(e.names, history):
-            awaits_gossip = evaluate(e, history, now).state is FAIL
+            awaits_gossip = state_of(e, history, now) is FAIL
         if e.property == "reachability":
             deadlines += (delayed_change(recorded) + NOTICE_TIME for recorded in history.trace.of(*DELAYED_EVENTS))
         parts = [batch for _, batch in e.batches] or [e]
@@ -94,7 +94,7 @@ class Overtime:
                 continue
             if part.property != REACHABLE_WITHIN:
                 deadlines += self._recovery_deadlines(part, names, history, converged)
-                if part.subject == "leader" or evaluate(part, history, now).state is FAIL:
+                if part.subject == "leader" or state_of(part, history, now) is FAIL:
                     continue  # the routes cannot change this verdict
             if self._awaits_gossip(part.names or names, history):
                 awaits_gossip = True
@@ -125,7 +125,7 @@ class Overtime:
     ) -> Iterator[Micros]:
         """Yield the times to wait for: ongoing outages, and the first exit of each version that has a `run` time."""
         overlapping = recoveries(e, history)
-        state = evaluate(e, history, history.end).state
+        state = state_of(e, history, history.end)
         for recovery in (recovery for recovery in overlapping if recovery.until == FOREVER):
             # A normal start counts as an outage if the run ends during it, so allow time for it to finish.
             yield self._bound.last_disturbance + self._bound.total + 1

@@ -1,30 +1,30 @@
 """Removes entries from the scenario of a finished run, and changes as little else as possible.
 
-The other entries keep their labels, and so their random streams. Their selectors are resolved afresh.
+The other entries keep their labels. Their selectors are resolved afresh, and they have the random streams that they
+would have in the edited file.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from swarmsim.analysis.checks.cause import WrittenEntry
 from swarmsim.analysis.history.entries import EntryHistory
 from swarmsim.api.grouping import group_by
+from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.resolved import Expectation, TimelineEntry
 from swarmsim.scenario.language.selectors import TargetOf, flatten
 from swarmsim.scenario.language.time_refs import TimeRef
 from swarmsim.scenario.loader import Scenario
 
 
-def written_entries(scenario: Scenario, history: EntryHistory) -> list[WrittenEntry]:
-    """Return the items of `timeline` that took place in the run."""
+def written_entries(scenario: Scenario) -> list[WrittenEntry]:
+    """Return the items of `timeline`."""
     items = []
-    for index, entries in group_by(scenario.timeline, lambda entry: entry.index).items():
-        if any(entry.label in history.began for entry in entries):
-            first = entries[0]
-            name = first.step.runbook if first.step and first.step.runbook else first.label
-            items.append(WrittenEntry(index, str(name), scenario.line(("timeline", index))))
+    for index, (first, *_) in group_by(scenario.timeline, lambda entry: entry.index).items():
+        name = first.step.runbook if first.step and first.step.runbook else first.label
+        items.append(WrittenEntry(index, str(name), scenario.line(("timeline", index))))
     return items
 
 
@@ -53,10 +53,13 @@ def without(scenario: Scenario, history: EntryHistory, removed: Collection[Timel
     An entry that waited for one of them counts from the time at which that wait ended. If it never did, it goes too.
     """
     labels, positions = {entry.label for entry in removed}, {entry.index for entry in removed}
+    ordinals = {(entry.verb, entry.ordinal) for entry in removed}
     timeline, never_due = [], []
     for entry in scenario.timeline:
         if entry.label in labels:
             continue
+        if earlier := sum(verb == entry.verb and ordinal < entry.ordinal for verb, ordinal in ordinals):
+            entry = replace(entry, ordinal=entry.ordinal - earlier)
         at = entry.at
         awaited = scenario.anchors.awaited(str(at.anchor)) if at.entry else []
         times = history.ended if at.at_end else history.began
@@ -71,6 +74,16 @@ def without(scenario: Scenario, history: EntryHistory, removed: Collection[Timel
         return without(scenario, history, [*removed, *never_due])
     expect = [e for e in scenario.expect if positions.isdisjoint(premises(scenario, e))]
     return scenario.copy_with(timeline=timeline, expect=expect)
+
+
+def as_edited(whole: Scenario, reduced: Scenario, kept_times: Sequence[tuple[TimelineEntry, Micros]]) -> Scenario:
+    """Load the file again with only the items that `reduced` has. Raise `ScenarioError` if a user could not."""
+    timeline = {entry.index: whole.data["timeline"][entry.index] for entry in reduced.timeline}
+    for entry, at in reversed(kept_times):
+        keys = {key: value for key, value in timeline[entry.index].items() if key not in ("when", "wait")}
+        timeline[entry.index] = keys | {"at": format_duration(at)}
+    expect = [whole.data["expect"][index] for index in dict.fromkeys(e.index for e in reduced.expect)]
+    return whole.but(timeline=[timeline[index] for index in sorted(timeline)], expect=expect)
 
 
 def without_condition(scenario: Scenario, history: EntryHistory, entry: TimelineEntry) -> Scenario:

@@ -310,7 +310,7 @@ class Result:
         """Repeat the run without each timeline entry, and return the cause of each FAIL, by the verdict's name.
 
         A cause has `.passes_without`, a list of alternatives, each of which is a list of entries' names. It is empty if
-        no removal helps, and None if the cause was not tested. `.seeds` has the seeds that it was tested with. From
+        no removal helps, and None if that is not known. `.seeds` has the seeds that it was tested with. From
         then on, `html()` shows the causes too. A run with a crash point or with your own program gets none.
         """
         if not self.tested_causes and (names := self.testable_failures):

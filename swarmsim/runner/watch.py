@@ -248,7 +248,7 @@ class RunWatcher:
 
     def _earliest_end(self) -> Micros:
         """Return the earliest end that leaves time for the pending work and the expectations' known deadlines."""
-        latest = max(self._pending_work.until, self._rest.until, self._overtime.until)
+        latest = max(self._pending_work.until, self._rest.until, self._overtime.until, self.scenario.earliest_end)
         for expectation in self.scenario.expect:
             for after in expectation.batches or [expectation.after]:
                 start = self.timeline.time_of(after) if after else None

@@ -98,6 +98,7 @@ class Scenario:
     checks_endpoints: bool = True  # if False, the invariants do not need gossip; only shrinking sets that
     duration: Micros | None  # when the run ends: `duration` or `stop_at`, whichever comes first
     no_entries_from: Micros | None = None  # set in a repetition that shows what the earlier entries do alone
+    earliest_end: Micros = 0  # set in a repetition that must last as long as the run that it is compared with
     stops_early: bool  # `duration` comes from `stop_at`, so entries and expectations may be later
     seed: int
     #: `question`, `expectation` and `source` come from the comments at the top of the file.
@@ -310,6 +311,9 @@ class Scenario:
     def _stack_warnings(self, from_options: bool) -> list[str]:
         """Return the warnings about services. With `from_options`, they suggest command-line options, not keys."""
         compose_warnings = dict.fromkeys(text for stack in self._all_stacks for text in stack.warnings)
+        for network in self.stack.networks if self.stack else ():  # a deployed stack uses the scenario's own network
+            if network.name not in self.stack.external.get("network", ()):
+                compose_warnings.pop(external_warning("network", network.name), None)
         warnings = [*needs_warnings(self._all_stacks, options=from_options), *compose_warnings]
         if not from_options and not any(entry.action.changes_eligible_nodes for entry in self.timeline):
             # A global service that matches no node has no tasks, so no check would notice.
@@ -606,6 +610,7 @@ def load(
         verbs = {key for entry in written_entries(data).values() for key in entry if key in VERBS}
         # Name the added entries, so that a time such as `at: crash` still refers to the file's own entry.
         data = {**default_keys, **data, "timeline": [*timeline, *_name_option_entries(extra_entries, verbs)]}
+        line = lines_except(line, [("timeline", str(len(timeline) + index)) for index in range(len(extra_entries))])
     if settings and isinstance(data, Mapping):
         timeline = data.get("timeline")
         added = timeline[len(timeline) - len(extra_entries) :] if isinstance(timeline, list) else ()

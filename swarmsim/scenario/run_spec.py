@@ -498,7 +498,7 @@ def _without_remark(problem: Problem, options: Overrides) -> Problem:
 
 def _with_option(problem: Problem, file: str, name: str, value: str, options: Overrides) -> Problem:
     """Return the problem as one of this option, unless it is about a line that the option did not write."""
-    # An added entry gets the line of `timeline`, and a Compose key that is set gets the line of its parent.
+    # A Compose key that is set gets the line of its parent.
     is_in_option = problem.file == file and (not problem.line or name in ("crash", "request", "mtbf"))
     if name == "set":
         setting = Setting.parse(value)

@@ -533,14 +533,16 @@ class VoteGranted(NamedTuple):
 class VoteRefused(NamedTuple):
     """A vote request was rejected (Raft Figure 2, RequestVote). Emitted by manager/raft_node.
 
-    `why` names the candidate that the node already voted for, or the end of the node's more up-to-date log. A server
-    with an active leader does not respond at all (CheckQuorum's lease).
+    `rule` is `voted`, `older log`, `has leader`, `old term` or `deposed`, or "" if it is not known. `why` says the same
+    in words, with the candidate that the node voted for, or the end of the node's log. `term` is the node's own. A
+    server with an active leader does not respond at all to a request of a later term (CheckQuorum's lease).
     """
 
     node: str
     term: int
     candidate: str
     why: str
+    rule: str = ""
 
 
 class EntriesAppended(NamedTuple):
@@ -1281,6 +1283,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     StepAnswered: ("changes", "not_tried"),
     ClientSaid: ("action",),
     BecameCandidate: ("asked_by", "check_quorum", "dropped_requests"),
+    VoteRefused: ("rule",),
     SteppedDown: ("peer", "peer_term"),
     ManagerStopped: ("disk_problem",),
     FaultStarted: (

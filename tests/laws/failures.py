@@ -15,6 +15,13 @@ from . import runbooks
 from .runbooks import Data
 
 FEATURES = ("after", "when", "recover", "runbook", "relative time", "plain", "random target")
+TWISTS = ("repairing command", "client", "never fires", "two managers", "no duration")
+#: The expectations that a twist is about, if it is not about all.
+_SUBJECTS = {
+    "repairing command": [("service", "running"), ("service", "restored_within"), ("node", "state")],
+    "client": [("service", "lost")],
+    "two managers": [("leader", "restored_within"), ("leader_changes", ""), ("service", "restored_within")],
+}
 LASTING = ("crash", "stop_engine", "freeze", "partition")
 VERBS = (*LASTING, "drain", "activate", "pause", "kill", "scale", "update", "label", "promote", "request", "recover")
 
@@ -81,6 +88,42 @@ def failing_scenario(number: int) -> Data:
         if is_played and result.verdicts[0].state == "FAIL":
             break
     return data
+
+
+def twisted_scenario(number: int) -> Data:
+    """Return a failing scenario with one of `TWISTS`. Its entries may be refused or never fire, and verbs may recur."""
+    twist = TWISTS[number % len(TWISTS)]
+    for attempt in count():
+        assert attempt < 200, f"case {number} does not fail"
+        rng = Random(f"twist {number} {attempt}")
+        subject, key = rng.choice(_SUBJECTS.get(twist) or list(RECIPES))
+        data = _scenario(rng, subject, key, rng.choice(["plain", "after", "relative time", "recover", "when"]))
+        _add_twist(rng, data, twist)
+        if len(data["timeline"]) <= 5 and runbooks.run(data).verdicts[0].state == "FAIL":
+            break
+    return data
+
+
+def _add_twist(rng: Random, data: Data, twist: str) -> None:
+    at, added = rng.randint(10, 50), []
+    later = f"{at + rng.choice([5, 30])}s"
+    if twist == "repairing command":
+        broken = {"update": "web", "image": "web:bad", "x-sim": {"run": "1s", "exit": 1}}
+        harm, repair = rng.choice([(broken, {"rollback": "web"}), ({"crash": "w1"}, {"remove_node": "w1"})])
+        added = [{"name": "harm", "at": f"{at}s", **harm}, {"name": "fix", "at": f"{at + 30}s", **repair}]
+    elif twist == "never fires":
+        added = [{"name": "idle", "at": "9s", "when": {"service": "web", "running": 9}, "drain": "w1"}]
+    elif twist == "two managers":
+        data["cluster"]["managers"] = 3
+        for name, node, time in zip(
+            ("early", "late"), rng.sample(["m1", "m2", "m3"], 2), (f"{at}s", later), strict=True
+        ):
+            added.append({"name": name, "at": time, rng.choice(LASTING): node, "for": rng.choice(["20s", "1m"])})
+    elif twist == "client" and rng.random() < 0.5:
+        del data["timeline"][-1]["for"]  # the client then sends until the run ends
+    data["timeline"] += added
+    if twist == "no duration" or rng.random() < 0.4:
+        del data["duration"]
 
 
 def short_scenario(subject: str, key: str) -> Data:

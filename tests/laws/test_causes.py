@@ -148,7 +148,9 @@ def statements(result: swarmsim.Result, timeline: list[Data]) -> Iterator[Statem
     for failure in find_failures(result):
         if failure.verdict.state == "FAIL":
             named = named_in(failure.to_json()["sentences"], timeline)
-            yield Statement(failure.verdict.name, causes[failure.verdict.name].passes_without, named)
+            cause = causes[failure.verdict.name]
+            alternatives = None if cause.removals is None else cause.passes_without or []
+            yield Statement(failure.verdict.name, alternatives, named)
 
 
 def named_in(sentences: Sequence[str], timeline: list[Data]) -> list[str]:

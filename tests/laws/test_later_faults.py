@@ -179,14 +179,11 @@ def test_a_later_entry_hides_the_answer_for_any_property(earlier: Data, later: D
     assert slow_verdicts(earlier, [later], expect)[0].state == "UNKNOWN"
 
 
-@pytest.mark.parametrize(("wait", "is_left_open"), [("6s", True), ("1m", False)])
-def test_a_run_is_repeated_only_if_work_was_under_way(
-    wait: str, is_left_open: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_pass_says_so_if_no_repetition_is_left_to_check_it(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("swarmsim.runner.result.MAX_REPETITIONS", 0)
     expect = [{"service": "api", "running": "1..", "within": "4s", "nothing_happens": True}]
 
-    [verdict] = slow_verdicts({"drain": "w1"}, [{"at": f"first + {wait}", "crash": "workers"}], expect)
+    [verdict] = slow_verdicts({"drain": "w1"}, [{"at": "first + 6s", "crash": "workers"}], expect)
 
     assert verdict.passed
-    assert ("not checked" in verdict.seen) == is_left_open
+    assert "not checked" in verdict.seen

@@ -98,10 +98,11 @@ def test_a_fail_names_the_main_cause_of_its_outage_if_that_began_by_the_deadline
         assert (verdict.state == "FAIL") == bool(result.outages[name])
         if len(result.outages[name]) == 1:  # of several, a FAIL explains only one
             [outage] = result.outages[name]
-            verb = outage.cause.partition(":")[0]
+            verbs = outage.cause.partition(":")[0].split(" and ")
             for node in outage.nodes:
-                began = [int(entry["at"][:-1]) * SECOND for entry in case["timeline"] if entry.get(verb) == node]
-                is_named = f"`{verb} {node}" in " ".join(verdict.explanation.sentences)
+                own = [(verb, entry) for verb in verbs for entry in case["timeline"] if entry.get(verb) == node]
+                began = [int(entry["at"][:-1]) * SECOND for _, entry in own]
+                is_named = any(f"`{verb} {node}" in " ".join(verdict.explanation.sentences) for verb, _ in own)
                 assert is_named or max(began) > verdict.deadline  # an entry after the deadline cannot be its cause
 
 

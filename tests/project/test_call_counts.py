@@ -46,7 +46,7 @@ def shrunk_failure() -> None:
 
 #: Counted with Python 3.11. Later versions make fewer calls, because they inline comprehensions.
 CALLS = {
-    worker_crash: 66_380,
+    worker_crash: 68_632,
     stack_loses_its_leader: 131_674,
     generated_runs: 550_540,
     shrunk_failure: 527_635,

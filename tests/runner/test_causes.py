@@ -185,7 +185,7 @@ def test_all_failures_share_the_repetitions() -> None:
     for name in result.testable_failures:
         search.cause_of(name)
 
-    assert search.runs == 6  # two more seeds, two entries, and the culprit with those seeds
+    assert search.runs == 7  # two more seeds, two entries, the culprit with those seeds, and the edited file
 
 
 def test_a_cause_is_not_tested_beyond_the_limit() -> None:
@@ -235,4 +235,4 @@ def test_the_repetitions_skip_the_blame_of_components() -> None:
 
     result.find_causes()
 
-    assert seeds == [2, 3, 1, 2, 3]
+    assert seeds == [2, 3, 1, 2, 3, 1]

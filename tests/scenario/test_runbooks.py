@@ -95,7 +95,7 @@ def test_the_time_without_a_quorum_is_told_apart_from_the_time_without_any_manag
 
     result = run(reboots, managers=3, expect=[{"leader": "any", "restored_within": "45s"}])
 
-    assert "there was no quorum; for " in result.verdicts[0].seen
+    assert "there was no quorum (for " in result.verdicts[0].seen
 
 
 def test_the_target_of_another_step_is_the_same_node() -> None:

@@ -90,10 +90,11 @@ def page() -> Iterator[str]:
     yield table(("phase", "in reports"), ((f"`{phase}`", ", or ".join(texts)) for phase, texts in reasons.items()))
     yield (
         "Each period is charged to the obstacle whose end let the recovery go on. A report says `noticing that w1 was "
-        "off` (`detection`), `noticing that a node was cut off` or `frozen` only if the managers then move the "
-        "replica. If it cannot move, or its node returns first, it waits for the node, and a replacement that is "
-        "pinned to that node is `pending`. `no leader` is the time in which only a leader is missing. An image is "
-        "pulled while its task is held back, and whichever ends last gets the time."
+        "off` (`detection`), `noticing that a node was cut off` or `frozen` only if the managers then replace the "
+        "task. If no node can take the replacement, JSON calls that time `node off`, and the rest `pending`. If the "
+        "node returns first, or the service is global, the replica waits for the node. `no leader` is the time in "
+        "which only a leader is missing. An image is pulled while its task is held back, and whichever ends last gets "
+        "the time."
     )
     yield (
         "The parts are listed in the order in which they began. A phase that recurs is one part, unless a node or the "
@@ -105,7 +106,8 @@ def page() -> Iterator[str]:
 
     yield "## Causes of downtime"
     yield (
-        "In JSON, a cause has the verb of a timeline entry and a circumstance, as in `crash: no leader`. Each moment "
+        "In JSON, a cause has the verb of a timeline entry and a circumstance, as in `crash: no leader`. If "
+        "several entries are in force, it has all their verbs, as in `crash and partition: no leader`. Each moment "
         "of a service's time down gets the first of these circumstances that applies:"
     )
     yield _circumstances(down_causes)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from swarmsim.text import count_of
 from ..history import History, View
 from ..history.downtime import MIN_UPTIME
 from .convergence.problems import first_reasons
@@ -20,9 +21,6 @@ from .verdict import (
     Verdict,
 )
 from .violation import Violation
-
-#: The most problems that are listed for one check.
-MAX_PROBLEMS = 3
 
 
 def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Verdict, Explanation]]:
@@ -38,7 +36,7 @@ def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Ver
         if explanation.causes:
             first, earlier = by_origin.setdefault(explanation.causes[0], (verdict, explanation))
             own = [cause for cause in explanation.causes if cause not in earlier.causes]
-            if first is not verdict and len(explanation.causes) - len(own) > 1:
+            if first is not verdict and (not own or len(explanation.causes) - len(own) > 1):
                 explanation = explanation._replace(causes=(_refer_to(first), *own))
         results.append((verdict, explanation))
         for problem in verdict.violations:
@@ -53,7 +51,7 @@ def _refer_to(verdict: Verdict) -> str:
 def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict]) -> Explanation:
     """Explain one verdict. A check leaves out its problems with the services that other verdicts have `explained`."""
     if verdict.explanation is None and verdict.state is UNKNOWN:
-        return Explanation(f"`{verdict.name}` could not be decided: {verdict.seen}", verdict.details[:MAX_PROBLEMS])
+        return Explanation(f"`{verdict.name}` could not be decided: {verdict.seen}", verdict.details)
     if verdict.explanation is not None and not verdict.always:
         return verdict.explanation
     new = [problem for problem in verdict.violations if not problem.service or problem.service not in explained]
@@ -63,9 +61,10 @@ def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict
         headline, facts = verdict.explanation.headline, first_reasons(new)
     if verdict.violations and not new:
         return Explanation(headline, (_refer_to(explained[verdict.violations[0].service]),))
-    if len(facts) > MAX_PROBLEMS:
-        facts[MAX_PROBLEMS - 1 :] = [f"`--all` lists {len(facts) - MAX_PROBLEMS + 1} more."]
-    return Explanation(headline, tuple(facts), tuple(_causes(verdict, new, history)))
+    shown = Explanation(headline, tuple(facts), tuple(_causes(verdict, new, history))).shortened()
+    if more := len(facts) - len(shown.facts):
+        return shown._replace(remarks=(f"`--all` lists {count_of(more, 'more problem')}.",))
+    return shown
 
 
 def _causes(verdict: Verdict, problems: Sequence[Violation], history: History) -> list[str]:

@@ -214,7 +214,7 @@ def describe_shares(by_cause: Mapping[str, float], by_entry: Mapping[str, float]
     """List the causes of a time down. The entries follow, unless their names are only the verbs of those causes."""
     clauses = {describe_cause(cause): share for cause, share in by_cause.items()}
     text = f"down because {_format_shares(clauses)}"
-    verbs = {cause.partition(":")[0] for cause in by_cause}
+    verbs = {verb for cause in by_cause for verb in cause.partition(":")[0].split(" and ")}
     return text if verbs.issuperset(by_entry) else f"{text}; by timeline entry: {_format_shares(by_entry)}"
 
 
@@ -244,6 +244,9 @@ def describe_cause(cause: str, nodes: Sequence[str] = ()) -> str:
     if cause in CIRCUMSTANCES:
         verb, circumstance = "", cause
     clause = CIRCUMSTANCES.get(circumstance, "a replica was missing")
+    if " and " in verb:
+        verbs = verb.replace(" and ", "` and `")
+        return f"{clause} after `{verbs}`" + (f" on {join_and(nodes)}" if nodes else "")
     entry = f"{verb} {join_and(nodes)}".rstrip()
     return f"{clause} after `{entry}`" if verb else clause
 

@@ -43,6 +43,8 @@ PINS = "pins"
 #: The name of the verdict that compares a run with a crash point with the undisturbed run.
 SAME_END = "same end"
 
+MAX_SENTENCES = 3
+
 #: The verdict text of a check that always runs and found no violation.
 NOTHING_SEEN = "always checked"
 
@@ -62,23 +64,33 @@ class Broken(NamedTuple):
 
 
 class Explanation(NamedTuple):
-    """A verdict that did not pass, as a report states it for a person. See `explanations`."""
+    """A verdict that did not pass, as a report states it for a person. See `explanations`.
+
+    Each fact and cause is one sentence from the trace. The most important come first, because few are shown.
+    """
 
     headline: str  # what was expected and what happened, without a full stop
-    facts: tuple[str, ...] = ()  # sentences with more on what happened
-    causes: tuple[str, ...] = ()  # sentences on why. Two explanations whose first causes are equal have one origin
+    facts: tuple[str, ...] = ()  # on what broke, and when
+    causes: tuple[str, ...] = ()  # on what took it away, and what kept it away
     summary: str = ""  # the measure and the limit, if the headline does not have both
+    remarks: tuple[str, ...] = ()  # sentences that are not from the trace, such as advice
 
     @property
     def sentences(self) -> tuple[str, ...]:
-        return (*self.facts, *self.causes)
+        shown = self.shortened()
+        return (*shown.facts, *shown.causes, *self.remarks)
 
     @property
     def text(self) -> str:
         return " ".join([f"{self.headline}.", *self.sentences])
 
+    def shortened(self) -> Explanation:
+        """Return it with at most three sentences from the trace. The causes displace all facts but the first."""
+        causes = self.causes[: MAX_SENTENCES - min(1, len(self.facts))]
+        return self._replace(facts=self.facts[: MAX_SENTENCES - len(causes)], causes=causes)
+
     def with_fact(self, fact: str) -> Explanation:
-        return self._replace(facts=(*self.facts, fact))
+        return self._replace(facts=(fact, *self.facts))
 
 
 @dataclass(frozen=True)
@@ -110,10 +122,18 @@ class Verdict:
     hidden_from: Micros | None = field(default=None, repr=False)
     note: str = field(default="", repr=False)  # a part of `seen` for which `test` shows even a PASS of a controller
     sentence: str = field(default="", repr=False)  # for an expectation that passed: the measure and the limit
+    exceeded_at: Micros | None = field(default=None, repr=False)  # for a count of events: when it became too high
 
     @property
     def text(self) -> str:
         return self.name
+
+    @property
+    def certain_at(self) -> Micros | None:
+        """The time from which the FAIL was certain, or None if only the end of the run decided it."""
+        if self.broken and self.name != "applications":  # a container may recover
+            return self.broken[0].at
+        return self.at if self.exceeded_at is None else self.exceeded_at
 
     @property
     def is_quiet(self) -> bool:

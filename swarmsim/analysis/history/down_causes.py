@@ -12,7 +12,7 @@ these circumstances applies:
     rejected tasks      nodes reject its tasks; `failed starts`, `no address` and `no registry` are similar
 
 The restart after one of these belongs to it too, except after an election. Other time keeps the cause with which the
-service went down (see `first_causes`). If faults on several nodes are needed to keep it down, the latest is named.
+service went down (see `first_causes`). `behind` says which entries are in force.
 
 An entry point has the cause of the last service on its path that is down, or else `no quorum`, `no route` or
 `closed`.
@@ -23,6 +23,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import pairwise
 
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.grouping import group_pairs
@@ -30,6 +31,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.application import RequestPath
 from swarmsim.trace.events import ContainerFailing
 from . import History
+from .behind import entries_behind
 from .closed_entry_points import closed_periods, turned_off
 from .downtime import MIN_UPTIME
 from .first_causes import DEPENDENCY_DOWN, ON_ONE_NODE, SINGLE_REPLICA, DownCause, entry_name, first_cause
@@ -48,8 +50,12 @@ Causes = StepFunction[DownCause]
 NO_LEADER, NO_NODE = "no leader", "no suitable node"
 _UNKNOWN = DownCause(None, "")
 _NO_PLACE = (Reason.PENDING, Reason.NO_NODE, Reason.NODE_DOWN, Reason.NODE_PAUSED)
-#: The phases whose event is a fault itself, which need not be the one that began the outage.
-_DIRECT = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN, Reason.HANGING)
+_CIRCUMSTANCES = {
+    Reason.NEED_UNMET: DEPENDENCY_DOWN,
+    Reason.NO_LEADER: NO_LEADER,
+    Reason.NO_ADDRESS: "no address",
+    Reason.NO_REGISTRY: "no registry",
+}
 
 
 def causes_in(history: History, subject: Subject, periods: Iterable[Period]) -> list[Part]:
@@ -70,21 +76,24 @@ def main_cause(parts: Sequence[Part]) -> DownCause:
 
 
 def time_by_cause(parts: Iterable[Part]) -> Counter[str]:
-    return _totals((cause.text, period) for period, cause in parts)
+    by_text = group_pairs((cause.text, period.length) for period, cause in parts)
+    return Counter({text: sum(lengths) for text, lengths in by_text.items()})
 
 
 def time_by_entry(history: History, parts: Iterable[Part]) -> Counter[str]:
-    return _totals((entry_name(history, cause.entry), period) for period, cause in parts)
+    """Entries that are in force together share the time equally."""
+    times: Counter[str] = Counter()
+    for period, cause in parts:
+        first, *others = dict.fromkeys(entry_name(history, entry) for entry in cause.entries or [None])
+        share, rest = divmod(period.length, 1 + len(others))
+        times.update({first: share + rest, **dict.fromkeys(others, share)})
+    return times
 
 
 def shares(times: Counter[str]) -> dict[str, float]:
     """Return each key's fraction of the time, largest first."""
     total = times.total()
     return {key: time / total for key, time in times.most_common()}
-
-
-def _totals(periods: Iterable[tuple[str, Period]]) -> Counter[str]:
-    return Counter({key: sum(period.length for period in own) for key, own in group_pairs(periods).items()})
 
 
 def _service_causes(history: History, name: str) -> Causes:
@@ -105,51 +114,38 @@ def _causes_of_period(
     failure = "rejected tasks" if any(status.reason is Reason.REJECTED for _, status in phases) else "failed starts"
     # A task is pending for a moment when its node has just returned, which is no cause of its own.
     phases[1:] = [(phase, s) for phase, s in phases[1:] if phase.length >= MIN_UPTIME or s.reason not in _NO_PLACE]
-    waits = (faults.on_nodes_of(name, phase.since) for phase, status in phases if status.reason is Reason.PENDING)
+    waits = entries_behind(history, name, (part for part in phases if part[1].reason is Reason.PENDING))
     if cause.circumstance == SINGLE_REPLICA and cause.entry in waits:
         cause = DownCause(cause.entry, NO_NODE)  # the other nodes would have had no room for a second replica
     for phase, status in phases:
-        for at in faults.change_times(phase):
-            current = _cause_at(history, name, status, at, cause, failure)
+        for at, until in pairwise([*faults.change_times(phase), phase.until]):
+            entries = entries_behind(history, name, [(Period(at, until), status)])
+            current = _cause_at(history, name, status, at, cause.due_to(entries), failure)
             yield at, current
             if current.circumstance != NO_LEADER:
                 cause = current
 
 
 def _cause_at(history: History, name: str, status: Status, at: Micros, before: DownCause, failure: str) -> DownCause:
-    """Apply the table in the module's docstring. `failure` is the circumstance if tasks fail to start."""
-    faults, reason = history.derived(NodeFaults), status.reason
+    """Give `before` its circumstance from the module's docstring. `failure` is the one for tasks that fail to start."""
+    reason = status.reason
     if reason is Reason.NOT_RESTARTED:
-        return DownCause(before.entry, "not restarted")
+        return before.because("not restarted")
     if not history.hosts_on.at(at):
-        circumstance = "one-node swarm" if len(history.nodes.by_name) == 1 else "no node left"
-        return DownCause(faults.on_nodes_of(name, at) or before.entry, circumstance)
-    if reason in _NO_PLACE or not faults.has_node(name, at):
+        return before.because("one-node swarm" if len(history.nodes.by_name) == 1 else "no node left")
+    if reason in _NO_PLACE or not history.derived(NodeFaults).has_node(name, at):
         # These two would promise that another replica or another placement helps.
         is_ruled_out = before.circumstance in (SINGLE_REPLICA, ON_ONE_NODE)
         is_waiting = reason in (*_NO_PLACE, Reason.NO_LEADER)
-        circumstance = NO_NODE if is_waiting or is_ruled_out else before.circumstance
-        return DownCause(faults.on_nodes_of(name, at) or before.entry, circumstance)
+        return before.because(NO_NODE if is_waiting or is_ruled_out else before.circumstance)
     for needed in history.derived(_needs_without_cycles).get(name, ()):
         if period_at(history.downtime[needed].down_periods, at):
-            return DownCause(history.derived(_service_causes, needed).at(at).entry, DEPENDENCY_DOWN)
-    if reason is Reason.NEED_UNMET or (reason is Reason.FAILED_START and before.circumstance == DEPENDENCY_DOWN):
-        return DownCause(before.entry, DEPENDENCY_DOWN)
-    if reason is Reason.NO_LEADER:
-        return DownCause(faults.on_managers(at) or before.entry, NO_LEADER)
+            return history.derived(_service_causes, needed).at(at).because(DEPENDENCY_DOWN)
+    if reason is Reason.FAILED_START and before.circumstance == DEPENDENCY_DOWN:
+        return before.because(DEPENDENCY_DOWN)
     if reason in (Reason.REJECTED, Reason.FAILED_START):
-        return DownCause(faults.failing_starts(name, at) or before.entry, failure)
-    if reason is Reason.NO_ADDRESS:
-        return DownCause(before.entry, "no address")
-    if reason is Reason.NO_REGISTRY:
-        return DownCause(history.entry_behind(status.event.seq), "no registry")
-    if (
-        reason in _DIRECT
-        and (entry := history.entry_behind(status.event.seq))
-        and entry.is_active_in(Period(at, at + 1))
-    ):
-        return before._replace(entry=entry)
-    return before
+        return before.because(failure)
+    return before.because(_CIRCUMSTANCES[reason]) if reason in _CIRCUMSTANCES else before
 
 
 def unmet_needs(history: History) -> dict[str, list[str]]:
@@ -169,10 +165,8 @@ def _needs_without_cycles(history: History) -> dict[str, list[str]]:
 def _leader_causes(history: History) -> Causes:
     causes, faults = StepFunction(_UNKNOWN), history.derived(NodeFaults)
     for period in history.without_leader:
-        entry = None
         for at in faults.change_times(period):
-            entry = faults.on_managers(at) or entry or next(reversed(faults_behind(history, [period])), None)
-            causes.put(at, DownCause(entry, NO_LEADER))
+            causes.put(at, DownCause(None, NO_LEADER).due_to(faults_behind(history, [Period(at, at + 1)])))
     return causes
 
 

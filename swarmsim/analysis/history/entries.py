@@ -26,6 +26,7 @@ class TimelineAction:
     ended_at: Micros | None = None
     error: str = ""  # set if the step was refused
     seq: int = 0  # the position of `event` in the trace
+    is_split: bool = False  # it is a whole fault that has ended at different times for its nodes
 
     @property
     def label(self) -> str:
@@ -142,9 +143,10 @@ class EntryHistory:
         fault, index = action.event, self.actions.index(action)
         assert isinstance(fault, events.FaultStarted), f"{fault} is not a fault"
         over = fault._replace(nodes=end.event.nodes, duration=end.at - action.at)
-        self.actions[index] = self.parts[end.seq] = replace(action, event=over, ended_at=end.at)
+        self.actions[index] = self.parts[end.seq] = replace(action, event=over, ended_at=end.at, is_split=False)
         if end.event.remaining:
-            self._open[fault.entry] = replace(action, event=fault._replace(nodes=end.event.remaining))
+            self.by_seq[action.seq].is_split = True
+            self._open[fault.entry] = replace(action, event=fault._replace(nodes=end.event.remaining), is_split=False)
             self.actions.insert(index + 1, self._open[fault.entry])
         else:
             self.by_seq[action.seq].ended_at = end.at

@@ -12,6 +12,7 @@ all replicas at once        the entry hit several nodes, or the containers thems
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
@@ -28,19 +29,31 @@ SINGLE_REPLICA, ON_ONE_NODE, DEPENDENCY_DOWN = "single replica", "all replicas o
 
 
 class DownCause(NamedTuple):
-    entry: TimelineAction | None
+    entry: TimelineAction | None  # the last of the entries to begin
     circumstance: str
     on_one_node_since: Micros | None = None
+    earlier: tuple[TimelineAction, ...] = ()  # the other entries that are in force
+
+    @property
+    def entries(self) -> tuple[TimelineAction, ...]:
+        return (*self.earlier, self.entry) if self.entry else ()
 
     @property
     def text(self) -> str:
         """A text without names or times, which can be counted across runs, such as `crash: no leader`."""
-        verb, _ = verb_and_nodes(self.entry)
-        return f"{verb}: {self.circumstance}" if verb else self.circumstance
+        verbs = " and ".join(sorted({entry.verb for entry in self.entries}))
+        return f"{verbs}: {self.circumstance}" if verbs else self.circumstance
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        return verb_and_nodes(self.entry)[1]
+        return tuple(dict.fromkeys(node for entry in self.entries for node in verb_and_nodes(entry)[1]))
+
+    def due_to(self, entries: Sequence[TimelineAction]) -> DownCause:
+        """Return the cause with these entries, or with its own if there are none."""
+        return self._replace(entry=entries[-1], earlier=tuple(entries[:-1])) if entries else self
+
+    def because(self, circumstance: str) -> DownCause:
+        return self._replace(circumstance=circumstance, on_one_node_since=None)
 
 
 def first_cause(history: History, name: str, outage_since: Micros, down: Period) -> DownCause:

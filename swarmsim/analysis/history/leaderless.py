@@ -90,21 +90,37 @@ def leader_answers(history: History) -> StepFunction[bool]:
 
 def faults_behind(history: History, periods: Iterable[Period]) -> list[TimelineAction]:
     """Return the entries that kept a leader from committing in these periods, or that had taken the last one."""
-    entries: dict[int, TimelineAction] = {}
+    entries: dict[tuple[int, tuple[str, ...]], TimelineAction] = {}
     for since, until in periods:
         leaderless = period_at(history.without_leader, since)
         assert leaderless is not None, f"there is a leader at {since}"
         period = Period(leaderless.since, min(until, history.end + 1))
         members = set(history.reachability.membership.at(period.since).members)
-        faults = [action for action in history.entries.actions if _stops_a_manager(action, members, period, history)]
+        candidates = {id(a): a for _, _, open_ in history.derived(_open_actions).spans(*period) for a in open_}
+        faults = [action for action in candidates.values() if _stops_a_manager(action, members, period, history)]
         partitions = history.reachability.partitions
         states = [partitions.at(period.since), *(s for at, s in partitions.changes if period.since < at < period.until)]
         for fault in (fault for state in states for fault in state.faults if fault.covers(CONTROL)):
             if any(fault.affects(*pair) for pair in permutations(members, 2)):
                 faults += filter(None, [history.entry_behind(fault.seq)])
         for action in faults:
-            entries.update((entry.seq, entry) for entry in _first_causes(action, members, period, history))
-    return [entries[seq] for seq in sorted(entries)]
+            entries.update(((e.seq, e.nodes), e) for e in _first_causes(action, members, period, history))
+    return [entries[key] for key in sorted(entries)]
+
+
+def _open_actions(history: History) -> StepFunction[list[TimelineAction]]:
+    """Index the entries that can stop a manager at each time. The effect of a command or of damage has no known end."""
+    changes: list[tuple[Micros, bool, TimelineAction]] = []
+    for action in history.entries.actions:
+        event = action.event
+        if isinstance(event, HostCrashed) or event.disturbs is Disturbs.ENGINE:
+            changes.append((action.at, False, action))
+            if action.ended_at is not None and isinstance(event, FaultStarted) and not event.at_once:
+                changes.append((action.ended_at, True, action))
+    steps: StepFunction[list[TimelineAction]] = StepFunction([])
+    for at, has_ended, action in sorted(changes, key=lambda change: change[:2]):
+        steps.put(at, [other for other in steps.now if other is not action] if has_ended else [*steps.now, action])
+    return steps
 
 
 def _first_causes(action: TimelineAction, members: set[str], period: Period, history: History) -> list[TimelineAction]:

@@ -21,7 +21,7 @@ from typing import NamedTuple
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerExited, NodeFailedTask, TaskChanged
+from swarmsim.trace.events import ContainerExited, NodeFailedTask, NodeLeft, TaskChanged
 from swarmsim.trace.routes import Obstacle
 from . import History
 from .downtime import MIN_UPTIME, ServiceOutage
@@ -43,11 +43,12 @@ _NEED_A_LEADER = (
     Reason.FAILED_START, Reason.OLD_TASK, Reason.FAILED, Reason.REJECTED, Reason.NODE_DOWN,
 )  # fmt: skip
 #: The states in which a replica's new task may be held back, while its node already pulls the image.
-_HELD_BACK = (Reason.RESTART_DELAY, Reason.OLD_TASK, Reason.EXITED, *ON_A_LOST_NODE)
+_HELD_BACK = (Reason.RESTART_DELAY, Reason.FAILED_START, Reason.OLD_TASK, Reason.EXITED, *ON_A_LOST_NODE)
 _NOTICING = {
     Reason.NODE_OFF: "noticing that {node} was off",
     Reason.CUT_OFF: "noticing that a node was cut off",
     Reason.FROZEN: "noticing that a node was frozen",
+    Reason.EXITED: "noticing that {node} had left",
 }
 
 Statuses = StepFunction[Status | None]
@@ -160,6 +161,10 @@ def _stretches(history: History, name: str, outage: ServiceOutage) -> list[Phase
         if status.is_unnoticed:
             label = "detection" if status.reason is Reason.NODE_OFF else phase.name
             phase = phase._replace(name=label, phrase=_NOTICING[status.reason].format(node=status.node))
+        if phases and status.reason is Reason.PENDING and phases[-1].reason in ON_A_LOST_NODE:
+            lost = phases[-1].status  # the replacement does not fit, but it was only made when the node was noticed
+            if history.nodes.by_name[lost.node].state.at(period.since) is NodeState.DOWN:
+                phases[-1] = phases[-1]._replace(phrase=_NOTICING[lost.reason].format(node=lost.node))
         if phases and (phase.phrase == phases[-1].phrase or phase.length < MIN_STRETCH):
             last = phases.pop()
             latest = status if phase.phrase == last.phrase else last.status
@@ -261,6 +266,8 @@ def _split(
     edges = {at for with_leader in subtract_periods([period], history.without_leader) for at in with_leader}
     if period.since < (failed_at := _start_failed_at(history, status)) < period.until:
         edges.add(failed_at)
+    if node := history.nodes.by_name.get(status.node or getattr(status.event.event, "node", "")):
+        edges.update(at for at, _, _ in node.state.spans(*period))
     for steps in (count, service.desired, history.hosts_on, history.derived(_tasks_created, name)):
         edges.update(at for at, _, _ in steps.spans(*period))
     for since, until in pairwise(sorted({*edges, period.until})):
@@ -282,13 +289,25 @@ def _obstacle(history: History, name: str, statuses: Statuses, status: Status, a
         is_stuck = _lacks_leader(history, at) and not history.derived(NodeFaults).has_node(name, at)
         return status if is_stuck else _in_context(history, status, at)
     later = [(since, each) for since, _, each in islice(statuses.spans(at, FOREVER), 1, MAX_LOOKAHEAD) if each]
+    if status.reason is Reason.RESTART_DELAY and later and later[0][1].reason is Reason.PENDING:
+        if later[0][0] - status.event.at < MIN_UPTIME:  # the scheduler needs a moment to find that no node fits
+            return _obstacle(history, name, statuses, later[0][1], at)
     if status.reason not in ON_A_LOST_NODE and (partition := _partition_that_ends_it(history, later, at)):
         return partition
     if status.reason in _HELD_BACK and (pull := _longer_pull(history, name, later, at)):
         return pull if pull.event.at <= at else Status(Reason.PULLING, status.event)
     if status.reason in ON_A_LOST_NODE:
         return _obstacle_on_lost_node(history, name, statuses, status, at)
+    if status.reason is Reason.EXITED and (node := _node_that_left(history, status)):
+        status = status._replace(node=node, is_unnoticed=True)
     return _in_context(history, status, at)
+
+
+def _node_that_left(history: History, status: Status) -> str:
+    """Return the node of a container that exited as the node left the swarm. No agent is left to report that."""
+    event, departures = status.event.event, history.trace.of(NodeLeft)
+    nodes = (left.event.node for left in departures if abs(left.at - status.event.at) < MIN_UPTIME)
+    return event.node if isinstance(event, ContainerExited) and event.node in nodes else ""
 
 
 def _partition_that_ends_it(history: History, later: list[tuple[Micros, Status]], at: Micros) -> Status | None:
@@ -345,6 +364,11 @@ def _is_moved(history: History, statuses: Statuses, node: str, at: Micros) -> bo
 def _in_context(history: History, status: Status, at: Micros) -> Status:
     if _lacks_leader(history, at) and _needs_a_leader(history, status, at):
         return Status(Reason.NO_LEADER, status.event)
+    event = status.event.event
+    if status.reason is Reason.STARTING and event.was is event.now is TaskState.READY:
+        node = history.nodes.by_name.get(event.node)
+        if node and node.state.at(at) is NodeState.UNKNOWN:  # it hears that the task may start once it has registered
+            return status._replace(reason=Reason.SCHEDULING)
     if status.reason is Reason.NEED_UNMET:
         needed = status.event.event.needs
         is_available = history.replicas.of(needed).counts[View.AVAILABLE].at(at)

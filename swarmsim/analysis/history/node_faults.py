@@ -1,9 +1,9 @@
-"""Finds the timeline entry that keeps nodes from working at a given time, without searching all entries of a year."""
+"""Finds the timeline entries that keep nodes from working at a given time, without searching all entries of a year."""
 
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
 from swarmsim.api.states import Availability, TaskState
 from swarmsim.api.values import Micros
@@ -20,7 +20,7 @@ _AWAY = (Unsuitability.DOWN, Unsuitability.NOT_READY)
 
 
 class NodeFaults:
-    """Each method that returns an entry returns None if no active one explains the state."""
+    """An index of the active faults. An entry is None where no active one explains the state."""
 
     def __init__(self, history: History) -> None:
         self._history = history
@@ -36,13 +36,13 @@ class NodeFaults:
                 active[recorded.event.entry] = recorded
             self._active.put(recorded.at, active)
         self._node_writes = running_total({write.at: 1 for write in history.trace.of(ev.NodeChanged)})
-        self._failed_on: dict[str, StepFunction[str]] = {}  # by service: the node on which a task last failed
+        self._failures: dict[str, StepFunction[Recorded | None]] = {}  # by service: the last task that failed
         self._used: set[tuple[str, str, str]] = set()  # the service, template and node of each task that ran
         for write in history.trace.of(ev.TaskChanged):
             if write.event.now is TaskState.RUNNING:
                 self._used.add((write.event.service, write.event.template, write.event.node))
             if write.event.now in (TaskState.REJECTED, TaskState.FAILED) and write.event.was is not write.event.now:
-                self._failed_on.setdefault(write.event.service, StepFunction("")).put(write.at, write.event.node)
+                self._failures.setdefault(write.event.service, StepFunction(None)).put(write.at, write)
         self._refusals: dict[str, StepFunction[ev.TaskNotPlaced | None]] = {}  # by service: the scheduler's last one
         for refusal in history.trace.of(ev.TaskNotPlaced):
             if task := history.tasks.by_id.get(refusal.event.task):
@@ -62,20 +62,21 @@ class NodeFaults:
                 return True
         return False
 
-    def on_nodes_of(self, service: str, at: Micros) -> TimelineAction | None:
-        """Return the latest of the entries that keep the service off its nodes."""
-        entries, useless = [], self._useless_nodes(service, at)
+    def on_nodes_of(self, service: str, at: Micros) -> list[TimelineAction | None]:
+        """Return the entries that keep the service off its nodes."""
+        entries: list[TimelineAction | None] = []
+        useless = self._useless_nodes(service, at)
         for name, steps in self._nodes_of(service, at).items():
             if name in useless:
                 continue
             state = steps.at(at)
             if state is None or state.state in _AWAY:
-                entries.append(self._on_node(name, at))
+                entries.append(self._stopping(name, at))
                 if entries[-1] is None and not self._history.nodes.by_name[name].on.at(at):
-                    return None  # it is starting after its repair
+                    return []  # it is starting after its repair
             elif state.since is not None:
                 entries.append(self._history.entry_behind(state.since.seq))
-        return _latest(entries)
+        return entries
 
     def _useless_nodes(self, service: str, at: Micros) -> set[str]:
         """Return the nodes that would refuse the service's task even without a fault, and never run one like it."""
@@ -86,29 +87,20 @@ class NodeFaults:
         refused = refused_anyway(self._history, spec.constraints, refusal)
         return {name for name in refused if (service, spec.template, name) not in self._used}
 
-    def on_managers(self, at: Micros) -> TimelineAction | None:
-        return _latest(self._on_node(name, at) for name in self._history.reachability.membership.at(at).members)
-
-    def failing_starts(self, service: str, at: Micros) -> TimelineAction | None:
-        """Return the fault of containers or disks on the node where a task of the service has last failed."""
-        node = self._failed_on[service].at(at) if service in self._failed_on else ""
-        return _latest(self._failing_starts_on(node, at))
-
     def behind_failed_starts(self, service: str, period: Period) -> Iterator[TimelineAction | None]:
-        """Yield each such fault that was active on a node when the node could not start or run a task."""
-        for failure in self._history.trace.of(ev.NodeFailedTask, ev.OutOfMemory, ev.PullDenied):
-            is_relevant = isinstance(failure.event, ev.PullDenied) or failure.event.service == service
-            if is_relevant and period.since <= failure.at < period.until:
-                yield from self._failing_starts_on(failure.event.node, failure.at)
+        """Yield each fault of containers or disks that was active on a node when a task of the service failed there."""
+        for since, _, write in self._failures.get(service, StepFunction(None)).spans(*period):
+            if write is not None and write.at == since:
+                yield from self._failing_starts_on(write.event.node, since)
 
     def _failing_starts_on(self, node: str, at: Micros) -> Iterator[TimelineAction | None]:
-        for fault in self._faults_on(node, at):
+        for fault in self.on_node(node, at):
             if fault.event.disturbs is Disturbs.CONTAINERS or fault.event.disk_state:
                 yield self._history.entry_behind(fault.seq)
 
-    def _on_node(self, name: str, at: Micros) -> TimelineAction | None:
+    def _stopping(self, name: str, at: Micros) -> TimelineAction | None:
         """Return the oldest fault that stops the node. A second one adds nothing while that lasts."""
-        faults = self._faults_on(name, at)
+        faults = self.on_node(name, at)
         stopping = [f.seq for f in faults if f.event.stops_manager]
         if partition := self._history.reachability.partitions.at(at).cut_off.get(name):
             stopping.append(partition.seq)
@@ -116,7 +108,7 @@ class NodeFaults:
             return self._history.entry_behind(min(stopping))
         return next(faults_between_node_and_leader(self._history, name, at), None)
 
-    def _faults_on(self, node: str, at: Micros) -> list[Recorded]:
+    def on_node(self, node: str, at: Micros) -> list[Recorded]:
         return [fault for fault in self._active.at(at).values() if node in fault.event.nodes]
 
     def _nodes_of(self, service: str, at: Micros) -> dict[str, StepFunction[UnsuitableNode | None]]:
@@ -134,7 +126,3 @@ def faults_between_node_and_leader(history: History, node: str, at: Micros) -> I
     for block in history.reachability.blocks.at(at):
         if block.covers(CONTROL) and block.lies_between(node, leader):
             yield history.entry_behind(block.seq)
-
-
-def _latest(entries: Iterable[TimelineAction | None]) -> TimelineAction | None:
-    return max(filter(None, entries), key=lambda entry: entry.seq, default=None)

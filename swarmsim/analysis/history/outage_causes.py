@@ -8,7 +8,6 @@ phase of at least a second is listed too if it is due to a further entry, or if 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Iterator
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -18,28 +17,20 @@ from swarmsim.text import natural_key
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from . import History
+from .behind import FAILED_STARTS, entries_behind, in_order
 from .crash_loops import has_reached_run_time
 from .downtime import MIN_UPTIME, first_loss
 from .entries import TimelineAction
-from .leaderless import faults_behind
 from .missing import outage_statuses, shortfall
-from .node_faults import NodeFaults, faults_between_node_and_leader
-from .reasons import ON_A_LOST_NODE, Reason, Status, View
+from .reasons import Reason, Status, View
 from .replicas import Loss
-from .starts import MAX_DISPATCH_TIME
-from .step_function import Period
-from .unsuitable import UnsuitableNode, unsuitable_nodes
+from .step_function import Period, merge_periods
+from .unsuitable import UnsuitableNode, describe_unsuitable, unsuitable_nodes
 
 _LASTING = (
     Reason.NOT_RESTARTED, Reason.NO_NODE, Reason.PENDING, Reason.NO_ADDRESS, Reason.NO_LEADER, Reason.NODE_DOWN,
     Reason.NODE_PAUSED,
 )  # fmt: skip
-#: The reasons whose event is caused by the fault itself, and not by the replacement of a task.
-_DIRECT = (
-    Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN, Reason.NO_REGISTRY, Reason.HANGING, Reason.NEED_UNMET,
-    Reason.NO_ROUTE, Reason.SOME_ROUTES, Reason.NODE_PAUSED,
-)  # fmt: skip
-_FAILED_STARTS = (Reason.REJECTED, Reason.FAILED, Reason.FAILED_START, Reason.RESTART_DELAY)
 
 
 class Blocker(NamedTuple):
@@ -49,10 +40,15 @@ class Blocker(NamedTuple):
     length: Micros
     entries: list[TimelineAction]  # in the order of their start
     unsuitable: list[UnsuitableNode]
-    period: Period  # from the start of the phase's first part to the end of its last
+    parts: list[Period]
     at: Micros  # the time within the phase for which `status` and `unsuitable` hold
     #: If the replica's node is off, cut off or frozen, and a leader has yet to mark it DOWN: each such node.
     unnoticed: tuple[str, ...] = ()
+    nodes_change: bool = False  # `unsuitable` does not hold throughout the phase
+
+    @property
+    def period(self) -> Period:
+        return Period(self.parts[0].since, self.parts[-1].until)
 
     @property
     def decision(self) -> ev.TaskNotPlaced | None:
@@ -69,6 +65,7 @@ class OutageCauses(NamedTuple):
     phases: list[Blocker]  # the same, with every other phase too
     was_starting: bool  # `loss` is an interrupted start, so the replica had not been available
     healthy_node: str = ""  # the node of `loss`, if it had no fault, but registered too late with a new leader
+    unreachable: str = ""  # if the replica of `loss` still ran: a text such as "unreachable from some nodes"
 
     def is_further_cause(self, blocker: Blocker) -> bool:
         """Return whether the blocker is more than the usual consequence of the loss."""
@@ -84,12 +81,16 @@ def outage_causes(history: History, name: str, outage: Period, view: View = View
     loss = loss or _earlier_loss(history, name, period.since, view)
     losses = _simultaneous_losses(history, name, loss, view)
     replicas = sorted({each.replica for each in losses}, key=natural_key)
-    taken_by = _in_order(entry_of_loss(history, each) for each in losses)
+    taken_by = in_order(entry_of_loss(history, each) for each in losses)
     phases = _phases(history, name, period, view, losses)
     was_starting = loss is not None and loss not in history.replicas.of(name).losses[view]
     causes = OutageCauses(
         loss, replicas, taken_by, phases[:1], phases, was_starting, _late_node(history, loss, taken_by)
     )
+    replica = history.replicas.of(name).replicas.get(loss.replica) if loss else None
+    status = replica.status.at(loss.at) if replica and loss else None
+    if status and status.reason in (Reason.NO_ROUTE, Reason.SOME_ROUTES):
+        causes = causes._replace(unreachable=status.reason.text)
     further = [phase for phase in phases[1:] if phase.length >= MIN_UPTIME and causes.is_further_cause(phase)]
     return causes._replace(blockers=[*causes.blockers, *further])
 
@@ -120,7 +121,7 @@ def _phases(history: History, name: str, period: Period, view: View, first_losse
         given_up = _earlier_loss(history, name, period.until, view)
         if given_up and given_up not in first_losses and not blocker.entries:
             # The replica that stays away is not the one with which the outage began.
-            blocker = blocker._replace(entries=_in_order([entry_of_loss(history, given_up)]))
+            blocker = blocker._replace(entries=in_order([entry_of_loss(history, given_up)]))
         stuck.append(blocker)
 
     others = []
@@ -128,7 +129,7 @@ def _phases(history: History, name: str, period: Period, view: View, first_losse
         # At the very end of a phase, whatever ends it has already happened.
         longest = max((part for part, _ in parts), key=lambda part: part.length)
         # The error of failed starts can change, as after a rollback, and is reported as that of the last task.
-        shown = parts[-1][0] if parts[-1][1].reason in _FAILED_STARTS else longest
+        shown = parts[-1][0] if parts[-1][1].reason in FAILED_STARTS else longest
         others.append(_blocker(history, name, parts, shown.since + shown.length // 2))
     return [*stuck, *sorted(others, key=lambda blocker: -blocker.length)]
 
@@ -147,11 +148,6 @@ def _simultaneous_losses(history: History, name: str, loss: Loss | None, view: V
     losses = history.replicas.of(name).losses[view]
     first, last = (search(losses, loss.at, key=lambda each: each.at) for search in (bisect_left, bisect_right))
     return [loss, *losses[first:last]]
-
-
-def _in_order(entries: Iterable[TimelineAction | None]) -> list[TimelineAction]:
-    by_seq = {entry.seq: entry for entry in entries if entry is not None}
-    return [by_seq[seq] for seq in sorted(by_seq)]
 
 
 def entry_of_loss(history: History, loss: Loss) -> TimelineAction | None:
@@ -192,57 +188,20 @@ def _restarted_tasks(history: History) -> set[str]:
 def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at: Micros) -> Blocker:
     """Describe the phase that has these parts, with the status and the nodes as they are at the time `at`."""
     status = next(status for part, status in parts if at < part.until)
-    period = Period(parts[0][0].since, parts[-1][0].until)
     length = sum(part.length for part, _ in parts)
-    unsuitable = unsuitable_nodes(history, name, status, at)
-    entries: Iterable[TimelineAction | None] = ()
-    if unsuitable:
-        entries = (history.entry_behind(node.since.seq) for node in unsuitable if node.since)
-    elif status.reason is Reason.NO_LEADER:
-        entries = faults_behind(history, [part for part, _ in parts])
-    elif status.reason in _DIRECT:
-        entries = (history.entry_behind(each.event.seq) for _, each in parts)
-    elif status.reason in _FAILED_STARTS:
-        # The store learns of a failure a little later, and only then does the phase begin.
-        failing = Period(period.since - MIN_UPTIME, period.until)
-        entries = history.derived(NodeFaults).behind_failed_starts(name, failing)
-    elif status.reason in (Reason.NO_TASK, Reason.SCHEDULING) and length > MAX_DISPATCH_TIME:
-        entries = _faults_that_slow_the_leader(history, at)
-    elif status.reason is Reason.EXITED and isinstance(status.event.event, ev.ContainerExited):
-        entries = faults_between_node_and_leader(history, status.event.event.node, at)
-    if unsuitable or status.reason in (*ON_A_LOST_NODE, Reason.NODE_DOWN):
-        entries = [*entries, *_faults_that_leave_no_node(history, name, parts)]
     # A replacement may be placed on another lost node, and wait there even after that is marked DOWN.
     longer = (each for part, each in parts if part.length >= min(length, MIN_UPTIME))
     unnoticed = tuple(each.node if each.is_unnoticed else "" for each in longer)
+    margin = min(MIN_UPTIME, length // 2)  # at its edges, the nodes are already changing
+    times = at, parts[0][0].since + margin, parts[-1][0].until - 1 - margin
+    unsuitable, *at_edges = (unsuitable_nodes(history, name, status, time) for time in times)
     return Blocker(
         status=status,
         length=length,
-        entries=_in_order(entries),
+        entries=entries_behind(history, name, parts),
         unsuitable=unsuitable,
-        period=period,
+        nodes_change=any(describe_unsuitable(nodes) != describe_unsuitable(unsuitable) for nodes in at_edges),
+        parts=merge_periods(part for part, _ in parts),
         at=at,
         unnoticed=unnoticed if all(unnoticed) else (),
     )
-
-
-def _faults_that_leave_no_node(
-    history: History, name: str, parts: list[tuple[Period, Status]]
-) -> Iterator[TimelineAction | None]:
-    """Yield the entries that keep the service off its nodes. One may take over from another within a phase."""
-    faults = history.derived(NodeFaults)
-    for part, status in parts:
-        for at in faults.change_times(part):
-            if status.reason is Reason.PENDING or not faults.has_node(name, at):
-                yield faults.on_nodes_of(name, at)
-
-
-def _faults_that_slow_the_leader(history: History, at: Micros) -> Iterator[TimelineAction]:
-    """Yield the faults of the leader's engine or links that are active while it can still commit."""
-    leader = history.nodes.leader.at(at)
-    for action in history.entries.actions:
-        fault = action.event
-        if not isinstance(fault, ev.FaultStarted) or fault.at_once or not fault.disturbs.affects_nodes:
-            continue
-        if leader in fault.nodes and action.is_active_in(Period(at, at + 1)):
-            yield action

@@ -26,7 +26,7 @@ class OutageRecord(NamedTuple):
     down: Micros  # the time without any replica; 0 if the service was only degraded
     is_over: bool  # False if it lasts to the end of the run
     cause: str  # has no names or times
-    nodes: tuple[str, ...]  # those of the entry that `cause` names
+    nodes: tuple[str, ...]  # those of the entries that `cause` names
     down_since: Micros | None = None  # the start of the longest time down
     on_one_node_since: Micros | None = None  # set if the cause is `all replicas on one node`
 

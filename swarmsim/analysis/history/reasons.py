@@ -21,8 +21,8 @@ class Reason(Enum):
     """
 
     # These four are available, and are listed best first.
-    SERVING = "brief recoveries", "serving", "running briefly between failures"
-    FINISHED = "brief recoveries", "finished", "running briefly between failures"
+    SERVING = "brief recoveries", "serving", "running all replicas for a moment"
+    FINISHED = "brief recoveries", "finished", "running all replicas for a moment"
     SOME_ROUTES = "no route", "unreachable from some nodes", "waiting for a network route"
     NO_ROUTE = "no route", "unreachable", "waiting for a network route"
 
@@ -167,7 +167,8 @@ def _why_not_started(task: TaskRecord, stored: ev.TaskChanged, at: Micros) -> St
         return Status(Reason.NETWORK_SYNC, sync, f"{e.node} must sync with {e.peer}, which {e.why}")
     if stored.now <= TaskState.ASSIGNED:
         return Status(Reason.SCHEDULING, write, failure)
-    return Status(Reason.PULLING if stored.now <= TaskState.PREPARING else Reason.STARTING, write, failure)
+    is_pulling = stored.now <= TaskState.PREPARING and ev.ImagePulled not in task.latest
+    return Status(Reason.PULLING if is_pulling else Reason.STARTING, write, failure)
 
 
 def _why_running_without_answer(task: TaskRecord, at: Micros) -> Status:

@@ -140,6 +140,7 @@ class Replicas:
             ev.StateRestored: self._on_needed_nodes_changed,
             ev.TaskChanged: self._on_task_changed,
             ev.RestartScheduled: self._on_restart_scheduled,
+            ev.ImagePulled: self._on_image_pulled,
             ev.ContainerStarted: self._on_container_started,
             ev.ContainerHealthChanged: self._on_health_changed,
             ev.ContainerExited: self._on_container_exited,
@@ -497,6 +498,14 @@ class Replicas:
         e: ev.RestartScheduled = recorded.event
         self._note(recorded, e.replacement).predecessor = self.tasks.get(e.task)
         heappush(self._timers, (recorded.at + e.delay, recorded.seq, e.replacement))
+
+    def _on_image_pulled(self, recorded: Recorded) -> None:
+        """End the pull of each task that waited for the image. The store learns of that later, or not at all."""
+        e: ev.ImagePulled = recorded.event
+        for task in self._on_node.get(e.node, {}).values():
+            stored = task.stored
+            if stored and stored.now is TaskState.PREPARING and stored.image in (e.image, e.image.partition("@")[0]):
+                self._note(recorded, task.id)
 
     def _on_container_started(self, recorded: Recorded) -> None:
         task = self._note(recorded)

@@ -29,12 +29,17 @@ class NoVote(Enum):
     CUT_OFF = auto()
     OLDER_LOG = auto()
     VOTED = auto()
+    HAS_LEADER = auto()
+    REFUSED = auto()
     TOO_LATE = auto()
     BACKOFF = auto()
     HEALTH_CHECK = auto()
     LEASE = auto()
     LATER_TERM = auto()
     UNKNOWN = auto()
+
+
+_BY_RULE = {"older log": NoVote.OLDER_LOG, "has leader": NoVote.HAS_LEADER, "voted": NoVote.VOTED}
 
 
 class MissingVote(NamedTuple):
@@ -50,7 +55,7 @@ class Silences:
         trace = history.trace
         self.membership = read_membership(trace)
         answers = (r.event for r in trace.of(ev.VoteGranted, ev.VoteRefused))
-        self._answers = {(e.node, e.candidate, e.term): e for e in answers}
+        self._answers = {(e.node, e.candidate, e.term): e for e in answers if getattr(e, "rule", "") != "old term"}
         candidacies = (r.event for r in trace.of(ev.BecameCandidate))
         self._dropped = {(e.node, *request) for e in candidacies for request in e.dropped_requests}
         self._backoffs = group_by(trace.of(ev.ConnectionDelayed), lambda r: frozenset((r.event.node, r.event.peer)))
@@ -69,11 +74,15 @@ class Silences:
             return {name: MissingVote(NoVote.TOO_LATE) for name in granted if name != e.node}
         missing = {}
         for name, answer in answers.items():
-            if type(answer) is ev.VoteRefused:
+            if type(answer) is ev.VoteGranted or name == e.node or name not in self._history.nodes.by_name:
+                continue
+            missing[name] = MissingVote(self._why_no_answer(name, e, candidacy.at))
+            # A request that had to wait for the end of a fault is refused only long after the candidate asked.
+            if answer is not None and missing[name].why not in (NoVote.OFF, NoVote.CUT_OFF):
                 choice = answer.why.partition("voted for ")[2]
-                missing[name] = MissingVote(NoVote.VOTED if choice else NoVote.OLDER_LOG, choice)
-            elif answer is None and name != e.node and name in self._history.nodes.by_name:
-                missing[name] = MissingVote(self._why_no_answer(name, e, candidacy.at))
+                missing[name] = MissingVote(
+                    _BY_RULE.get(answer.rule, NoVote.VOTED if choice else NoVote.REFUSED), choice
+                )
         return missing
 
     def _why_no_answer(self, name: str, e: ev.BecameCandidate, at: Micros) -> NoVote:

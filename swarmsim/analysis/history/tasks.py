@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, ContainerStarted, RestartScheduled, TaskChanged, TaskNotAllocated
 from swarmsim.trace.recorder import Recorded
 from .services import ServiceHistories
 from .step_function import StepFunction
+
+if TYPE_CHECKING:
+    from . import History
 
 
 class TaskHistory:
@@ -93,3 +97,12 @@ class TaskHistories:
         task = self.by_id.get(recorded.event.task)
         if task is not None:
             task.container.put(recorded.at, node)
+
+
+def with_readable_name(fact: Any, history: History) -> Any:
+    """Name the task in slot 0 of a replicated job `job.0`. Docker names it after its node, which can change."""
+    task = history.tasks.by_id.get(getattr(fact, "task", ""))
+    if task is None or task.last.slot or not hasattr(fact, "name"):
+        return fact
+    is_replicated = history.services.by_name[task.last.service].mode == "replicated-job"
+    return fact._replace(name=f"{task.last.service}.0") if is_replicated else fact

@@ -134,8 +134,9 @@ def same_end_verdict(run: FinishedRun) -> Verdict:
     first, *others = texts.values()
     writes = _describe_writes(run, run.end_state, undisturbed.state, list(texts))
     telling = [text for fact, text in texts.items() if fact.is_telling] or [first, *others]
-    sentences = (describe_interruption(run), *writes, f"At the end, {join_and(telling, MAX_DIFFERENCES)}.")
-    explanation = Explanation("the run ends differently than without the interruption", sentences)
+    headline = "the run ends differently than without the interruption"
+    comparison = f"At the end, {join_and(telling, MAX_DIFFERENCES)}."
+    explanation = Explanation(headline, (describe_interruption(run), *writes), remarks=(comparison,))
     return Verdict(SAME_END, FAIL, first, details=tuple(others), violations=tuple(problems), explanation=explanation)
 
 

@@ -27,7 +27,7 @@ from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..checks import ConvergenceWatch, FailingContainers, dispatch_events
 from ..checks.expectations.cause_texts import because_of, describe_duplicates_at
-from ..checks.expectations.outage_texts import explain_outage
+from ..checks.expectations.outage_texts import describe_worst, explain_in_full
 from ..checks.verdict import INVARIANTS, Verdict
 from ..history import History, View
 from ..history.downtime import outage_periods
@@ -217,7 +217,9 @@ def outage_lines(history: History, service: str, at: Micros | None = None) -> li
     if not outages or (outages[-1].until <= at and shortfall(history, service, at, view)):
         return []  # there was none, or the replicas that are missing now are only starting
     since, until = outages[-1]
-    sentences = explain_outage(history, service, Period(since, min(until, at + 1)), view, with_worst=at >= until)
+    sentences = explain_in_full(history, service, Period(since, min(until, at + 1)), view)
+    if at >= until:
+        sentences.append(describe_worst(history, service, outages[-1], view))
     heading = "this outage, so far:" if at < until else f"the last outage, which ended at {format_seconds(until)}:"
     return ["", *block_lines(heading, (), list(map(with_short_digests, sentences)))] if sentences else []
 

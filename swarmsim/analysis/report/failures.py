@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Any, NamedTuple
 
@@ -11,15 +11,16 @@ from swarmsim.scenario.files.writer import as_flow
 from swarmsim.swarm.ablation import RULES
 from swarmsim.text import capitalize_first, join_and
 from ..checks.convergence.check import Convergence
+from ..checks.expectations.outage_texts import Wait
 from ..checks.explanations import explain_all
 from ..checks.outcome import Finding, Outcome
 from ..checks.result import RunResult
 from ..checks.verdict import PINS, STRICT, Explanation, Verdict
 from ..history.constraints import explain_unplaced_services
 from .phrases import strip_error, with_short_digests
+from .settings import settings_of_wait
 from .stopped_managers import stopped_managers
 from .tested_causes import Statement, describe_cause, statement_lines
-from .time_spent import explain_probe_wait
 
 MAX_BLOCKS = 4  # without `--all`
 MAX_SHARED_CAUSES = 2  # of each kind
@@ -42,10 +43,6 @@ class Failure(NamedTuple):
         lines = block_lines(f"{self.verdict.state}: {headline}", self.excerpts, sentences, width, margin)
         return [*lines, *statement_lines(self.tested, margin, width)]
 
-    def without(self, sentences: Collection[str]) -> Failure:
-        causes = tuple(cause for cause in self.explanation.causes if cause not in sentences)
-        return self._replace(explanation=self.explanation._replace(causes=causes))
-
     def to_json(self) -> dict[str, Any]:
         texts = {"headline": self.explanation.headline, "sentences": list(self.explanation.sentences)}
         place = {"name": self.verdict.name, "state": str(self.verdict.state), "line": self.verdict.line}
@@ -64,22 +61,53 @@ def find_failures(result: RunResult) -> list[Failure]:
     for verdict, explanation in explain_all(verdicts, result.history):
         own = tuple(finding for finding in left if verdict.name != PINS and _explains(finding, verdict))
         left = [finding for finding in left if finding not in own]
-        causes = [*explanation.causes, *_describe_findings(own, explanation)]
-        is_about_update = any(e.text == verdict.name and e.property == "update" for e in result.scenario.expect)
-        for problem in () if is_about_update else verdict.violations[:1]:
-            causes += explain_probe_wait(result.history, problem.service, result.container_specs)
+        causes = list(explanation.causes)
+        remarks = [*explanation.remarks, *_describe_findings(own, explanation)]
         if verdict.name == STRICT:
             caveats = (other.caveat for other in result.verdicts if other.caveat not in explanation.text)
             causes = [*(f"{capitalize_first(caveat)}." for caveat in islice(caveats, 1)), *causes]
         if not failures:
-            causes += [*_shared_causes(result, explanation), *_advise_waiver(result, verdict)]
-        explanation = explanation._replace(causes=tuple(causes))
+            managers = [manager.text for manager in stopped_managers(result.history)[:MAX_SHARED_CAUSES]]
+            causes[1:1] = [f"{'; '.join(managers)}."] if managers else []
+            causes += [f"{t}." for t in explain_unplaced_services(result.history).values() if t not in explanation.text]
+            remarks += [
+                f"The rule `{name}` is turned off: {RULES[name].description}." for name in result.scenario.without
+            ]
+            remarks += _advise_waiver(result, verdict)
+        explanation = explanation._replace(causes=tuple(causes), remarks=tuple(remarks))
         failure = Failure(verdict, explanation, _excerpts(result.scenario, verdict.line), own)
         if cause := result.tested_causes.get(verdict.name):
             tested = describe_cause(result, verdict.name, cause)
+            if same := next((other for other in failures if other.tested == tested), None):
+                tested = (Statement(f"The tested cause is the same as for `{same.verdict.name}`."),)
             failure = failure._replace(tested=tested, passes_without=cause.passes_without)
         failures.append(failure)
     return failures
+
+
+def failures_to_print(result: RunResult, has_times: bool = False) -> list[Failure]:
+    """Return the failures with the settings of their waits. `has_times` is set if "Where the time went" has those."""
+    failures = []
+    for failure in find_failures(result):
+        causes = (text for cause in failure.explanation.causes for text in _with_settings(result, cause, has_times))
+        failures.append(failure._replace(explanation=failure.explanation._replace(causes=tuple(causes))))
+    return failures
+
+
+def _with_settings(result: RunResult, sentence: str, has_times: bool) -> list[str]:
+    history = result.history
+    if not isinstance(sentence, Wait):
+        return [sentence]
+    outages = history.downtime[sentence.service].outages
+    outage = next((outage for outage in outages if outage.since <= sentence.at < outage.until), None)
+    if outage is None:
+        return [sentence]
+    if has_times and (sentence.service, outage) == history.worst_outage:
+        return [] if sentence.is_bare else [sentence]
+    settings = settings_of_wait(result, sentence.service, outage, sentence.phase)
+    if not settings:
+        return [sentence]
+    return [f"{sentence.removesuffix('.')}; see {join_and([f'`{setting}`' for setting in settings])}."]
 
 
 def _explains(finding: Finding, verdict: Verdict) -> bool:
@@ -123,14 +151,6 @@ def failure_lines(failures: list[Failure], everything: bool = False, width: int 
     names = join_and([f"`{failure.verdict.name}`" for failure in others], MAX_BLOCKS)
     rest = paragraph(f"`--all` explains {len(others)} more that did not pass: {names}", width=width) if others else []
     return join_sections([rest, *(failure.lines(width) for failure in reversed(shown))])
-
-
-def _shared_causes(result: RunResult, main: Explanation) -> list[str]:
-    """Name the stopped managers, the disabled rules, and the unmet constraints that `main` does not name."""
-    managers = [manager.text for manager in stopped_managers(result.history)[:MAX_SHARED_CAUSES]]
-    unplaced = [text for text in explain_unplaced_services(result.history).values() if text not in main.text]
-    rules = [f"The rule `{name}` is turned off: {RULES[name].description}" for name in result.scenario.without]
-    return [f"{text}." for text in (*managers, *unplaced[:MAX_SHARED_CAUSES], *rules)]
 
 
 def _excerpts(scenario: Any, line: int) -> tuple[Excerpt, ...]:

@@ -180,7 +180,6 @@ def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int 
 def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief: bool = False) -> list[Line]:
     from .settings import settings_of_parts
     from .summary import service_lines
-    from .time_spent import explain_probe_wait
 
     history = result.history
     stated = {(harm.kind, harm.service) for harm in result.harms} | {(REPLICAS, name) for name in accounted_for(result)}
@@ -191,8 +190,6 @@ def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief
     if history.without_leader and not history.worst_outage:
         total = sum(min(until, history.end) - since for since, until in history.without_leader)
         services += _wrapped([f"the cluster had no working leader for {format_run_time(total)} in total"])
-    if result.state == "PASS" and history.worst_outage:  # otherwise the failure's block says it
-        services += _wrapped(explain_probe_wait(history, history.worst_outage[0], result.container_specs))
     return _join_sections([services, request_lines(history)])
 
 
@@ -224,14 +221,9 @@ def _ending(result: RunResult, footer: list[Line], everything: bool = False, has
     """Return the failures and the footer. `has_times` is set if the report has already said where the time went."""
     if result.state == "PASS":
         return footer
-    from ..checks.expectations.outage_texts import bare_durations
-    from .failures import failure_lines, find_failures
+    from .failures import failure_lines, failures_to_print
 
-    failures, history = find_failures(result), result.history
-    outages = [(name, outage) for name, downtime in history.downtime.items() for outage in downtime.outages]
-    if has_times and len(outages) == 1:
-        repeated = set(bare_durations(history, *outages[0]))
-        failures = [failure.without(repeated) for failure in failures]
+    failures = failures_to_print(result, has_times)
     return [*map(Line, failure_lines(failures, everything, page_width())), Line(""), *footer]
 
 

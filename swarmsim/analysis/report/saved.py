@@ -48,17 +48,19 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "caveat_kind": verdict.caveat_kind,
         "explanation": verdict.explanation[:3] if verdict.explanation else None,
         "summary": verdict.explanation.summary if verdict.explanation else "",
+        "remarks": verdict.explanation.remarks if verdict.explanation else (),
         "sentence": verdict.sentence,
         "hidden_from": verdict.hidden_from,
         "note": verdict.note,
+        "exceeded_at": verdict.exceeded_at,
     }
 
 
 def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
     """Reverse `verdict_to_json`. Keys that were added later must be optional, so that older traces still open."""
     headline, details, causes = data.get("explanation") or ("", (), ())
-    summary = str(data.get("summary", ""))
-    explanation = Explanation(str(headline), tuple(map(str, details)), tuple(map(str, causes)), summary)
+    summary, remarks = str(data.get("summary", "")), tuple(map(str, data.get("remarks", ())))
+    explanation = Explanation(str(headline), tuple(map(str, details)), tuple(map(str, causes)), summary, remarks)
     return Verdict(
         name=str(data["name"]),
         state=State(data["state"]),
@@ -79,6 +81,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         sentence=str(data.get("sentence", "")),
         hidden_from=None if data.get("hidden_from") is None else int(data["hidden_from"]),
         note=str(data.get("note", "")),
+        exceeded_at=None if data.get("exceeded_at") is None else int(data["exceeded_at"]),
     )
 
 

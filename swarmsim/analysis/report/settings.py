@@ -17,7 +17,7 @@ from swarmsim.trace.events import ContainerExited, FaultStarted, RestartSchedule
 from ..checks.result import RunResult
 from ..history import ServiceOutage
 from ..history.downtime import MIN_UPTIME
-from ..history.missing import Phase
+from ..history.missing import Phase, outage_phases
 from ..history.outage_causes import Blocker, outage_causes
 from ..history.reasons import ON_A_LOST_NODE, Reason
 from ..history.settings import restart_limit, stop_first_setting
@@ -46,6 +46,16 @@ def settings_of_parts(result: RunResult, name: str, outage: ServiceOutage, phase
     if order and not any(phase.reason in (*ON_A_LOST_NODE, Reason.NO_LEADER) for phase in phases):
         settings[0].insert(0, order)  # it decides the whole outage
     return settings
+
+
+def settings_of_wait(result: RunResult, name: str, outage: ServiceOutage, wait: str) -> list[str]:
+    """Return the settings of the phases whose status has the code `wait`, and any that decides the whole outage."""
+    phases = outage_phases(result.history, name, outage)
+    order = stop_first_setting(result.history, name, Period(outage.since, outage.until))
+    parts = zip(phases, settings_of_parts(result, name, outage, phases), strict=True)
+    return list(
+        dict.fromkeys(s for phase, settings in parts for s in settings if phase.status.phase == wait or s == order)
+    )
 
 
 def _is_wait(phase: Phase) -> bool:

@@ -19,6 +19,7 @@ from ..checks.expectations.cause_texts import describe_duplicate
 from ..checks.expectations.outage_summary import OutageSummary
 from ..checks.warnings import DATA, REPLICAS, REQUESTS
 from ..history import Downtime, History, View
+from ..history.downtime import MIN_UPTIME
 from ..history.missing import describe_missing, shortfall
 from ..history.nodes import NodeHistory
 from ..history.requests import losses_by_service
@@ -131,6 +132,8 @@ def _outage_lines(history: History, name: str, remarks: list[str], settings: Set
     subject = (
         f"{name} {state} for {format_length(longest.length)}{' in its longest outage' if len(outages) > 1 else ''}"
     )
+    if all(shortfall(history, name, longest.since - lead) for lead in (1, MIN_UPTIME)):
+        subject += f", counted from {format_seconds(longest.since)}"  # a start is no outage until it is held up
     subject += "" if longest.is_over else ", until the end"
     lines = time_lines(describe_parts(history, name, longest, settings), subject)
     return [*lines, *wrap_each((f"{name} {text}" for text in remarks), "    ")]

@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from math import ceil
 from typing import Any, NamedTuple
 
+from swarmsim.api.grouping import group_by
+from swarmsim.api.values import format_duration
 from swarmsim.blocks import WIDTH, Excerpt, paragraph, quoted_lines
+from swarmsim.machine import SECOND
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.scenario.run_spec import repeat_command
 from swarmsim.text import count_of, format_seconds, join_and, shell_quote
@@ -40,10 +44,18 @@ def describe_cause(result: RunResult, name: str, cause: Cause, offers_why: bool 
     start = f"Cause (tested with {count_of(len(cause.seeds), 'seed')}): "
     if cause.passing_seed is not None:
         reason = f"where {join_and(cause.other_choices)}" if cause.other_choices else "so the failure depends on timing"
-        statements.append(Statement(f"It passes with seed {cause.passing_seed}, {reason}."))
-    for text, entries in _answers(cause):
-        statements.append(Statement(start + text, tuple(_quote(result.scenario, entry) for entry in entries)))
-        start = "Alternatively, "
+        rest = f" The file does not, because of {_names(cause.not_passed)}." if cause.not_passed else ""
+        subject = "This verdict" if rest else "It"
+        statements.append(Statement(f"{subject} passes with seed {cause.passing_seed}, {reason}.{rest}"))
+    answers = [(f"Alternatively, {text}" if n else start + text, own) for n, (text, own) in enumerate(_answers(cause))]
+    for removal in cause.lucky[:MAX_REMOVALS]:
+        answers.append(
+            (f"By luck, with this seed only, it passes without this entry{_remarks(removal)}:", removal.entries)
+        )
+    if cause.undecided and not cause.removals:
+        answers.append((f"Without {_any_of(cause.undecided)}, the run cannot decide it:", cause.undecided))
+    for text, entries in answers:
+        statements.append(Statement(text, tuple(_quote(result.scenario, entry) for entry in entries)))
     return tuple(statements)
 
 
@@ -60,36 +72,54 @@ def _not_tested(result: RunResult, name: str, cause: Cause, offers_why: bool) ->
 
 
 def _answers(cause: Cause) -> Iterator[tuple[str, Sequence[WrittenEntry]]]:
-    removals = cause.removals or ()
-    if not removals and cause.premises:
+    """Yield the alternatives. Single entries with the same remarks share a sentence."""
+    if not cause.removals:
+        others = "other" if cause.premises else "timeline"
+        text = f"removing {others} entries does not make it pass."
+        if cause.lucky or cause.undecided:
+            text = "none was found."
+        elif not cause.has_tried_all_sets:
+            text = f"removing one of the {others} entries, or all of them, does not make it pass."
         those = "this entry, so it stays" if len(cause.premises) == 1 else "these entries, so they stay"
-        yield f"removing other entries does not help. The expectation is about {those}:", cause.premises
-    elif not removals:
-        yield "removing timeline entries does not make it pass.", ()
-    plain = [removal for removal in removals if len(removal.entries) == 1 and not _remarks(removal)]
-    if len(plain) > 1:
-        yield "it passes without any one of these entries:", [removal.entries[0] for removal in plain]
-        removals = tuple(removal for removal in removals if removal not in plain)
-    for removal in removals[:MAX_REMOVALS]:
-        those = "this entry" if len(removal.entries) == 1 else "all of these entries together"
-        yield f"it passes without {those}{_remarks(removal)}:", removal.entries
-    if len(removals) > MAX_REMOVALS:
-        yield f"`run --json` lists {count_of(len(removals) - MAX_REMOVALS, 'more removal')}.", ()
+        yield f"{text} The expectation is about {those}:" if cause.premises else text, cause.premises
+    alike = group_by(cause.removals or (), lambda r: (_remarks(r), r.entries if len(r.entries) > 1 else ()))
+    for (remarks, together), removals in list(alike.items())[:MAX_REMOVALS]:
+        entries = together or [removal.entries[0] for removal in removals]
+        yield (
+            f"it passes without {'all of these entries together' if together else _any_of(entries)}{remarks}:",
+            entries,
+        )
+    if len(alike) > MAX_REMOVALS:
+        yield "`run --json` lists more removals.", ()
+
+
+def _any_of(entries: Sequence[WrittenEntry]) -> str:
+    return "this entry" if len(entries) == 1 else "any one of these entries"
 
 
 def _remarks(removal: Removal) -> str:
-    remarks = []
+    conditions, limits = [], []
     if removal.repairs:
-        remarks.append(f"with {_names(removal.repairs)} removed too")
-    if removal.kept_times:
-        remarks.append(
-            "with " + join_and([f"`{name}` kept at {format_seconds(at)}" for name, at in removal.kept_times])
+        conditions.append(f"{_names(removal.repairs)} removed too")
+    if removal.expectations:
+        conditions.append(
+            f"the expectation {_names(removal.expectations)} removed too, which would not load without it"
         )
+    conditions += (f"`{name}` kept at {format_seconds(at)}" for name, at in removal.kept_times)
+    if removal.duration is not None:
+        conditions.append(f"`duration: {format_duration(ceil(removal.duration / SECOND) * SECOND)}` to decide it")
+    if removal.error:
+        limits.append(f"the file would not load ({removal.error.splitlines()[0]})")
     if removal.caveat:
-        remarks.append(f"but with the caveat that {removal.caveat}")
+        limits.append(f"it has the caveat that {removal.caveat}")
     if removal.new_failures:
-        remarks.append(f"but then {_names(removal.new_failures)} would fail")
-    return "".join(f", {remark}" for remark in remarks)
+        limits.append(f"then {_names(removal.new_failures)} would fail")
+    if removal.not_passed:
+        limits.append(f"{_names(removal.not_passed)} would not pass")
+    if removal.fails_with:
+        limits.append(f"it still fails with seed {join_and(list(map(str, removal.fails_with)))}")
+    text = f", with {join_and(conditions, 5)}" if conditions else ""
+    return f"{text}, but {join_and(limits, 5)}" if limits else text
 
 
 def _names(names: Sequence[str]) -> str:

@@ -2,25 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from math import ceil
 from typing import NamedTuple, TypeVar
 
 from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_START_INTERVAL
-from swarmsim.api.specs import ContainerSpec, HealthConfig
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.specs import HealthConfig
+from swarmsim.api.values import Micros
 from swarmsim.text import format_length, format_run_time, wrap
-from swarmsim.trace.events import ContainerBoots
 from ..history import History, ServiceOutage, View
-from ..history.missing import Phase, outage_phases, outage_statuses
-from ..history.reasons import Reason
-from ..history.step_function import Period
+from ..history.missing import Phase, outage_phases
 from .columns import page_width, wrap_each
 
 T = TypeVar("T")
 
-#: A shorter wait for a health check's next probe is not explained.
-MIN_PROBE_WAIT = 10_000_000
 #: From this length on, `format_length` prints whole seconds.
 WHOLE_SECONDS = 600_000_000
 
@@ -86,26 +81,6 @@ def slowest_growth(history: History, name: str) -> ServiceOutage | None:
         if entry is not None and entry.label and reached is not None:
             waits.append(ServiceOutage(since, reached, True, available.at(since), desired))
     return max(waits, key=lambda wait: wait.length, default=None)
-
-
-def explain_probe_wait(history: History, name: str, specs: Mapping[str, ContainerSpec]) -> list[str]:
-    """Say so if a container that was ready prolonged an outage, because its health check is probed rarely."""
-    outages = history.downtime[name].outages if name in history.downtime else ()
-    for outage in sorted(outages, key=lambda outage: outage.length)[-1:]:
-        for period, status in outage_statuses(history, name, Period(outage.since, outage.until)):
-            event = status.event.event
-            if status.reason is not Reason.NOT_HEALTHY or event.health != "starting" or event.task not in specs:
-                continue
-            spec, latest = specs[event.task], history.replicas.tasks[event.task].latest
-            key, interval = last_probe_interval(spec.healthcheck or HealthConfig(), period.until - status.event.at)
-            ready = latest[ContainerBoots].event.takes if ContainerBoots in latest else 0
-            if spec.behaviour.health:
-                ready = max(ready, spec.behaviour.health[1])
-            if MIN_PROBE_WAIT <= period.until - status.event.at - ready <= interval:
-                when = f"after {format_run_time(ready)}" if ready else "at once"
-                cause = f"waited for the next health probe, because of `{key}: {format_duration(interval)}`"
-                return [f"The container of {event.name} was ready {when}, and {cause}."]
-    return []
 
 
 def last_probe_interval(check: HealthConfig, probed_after: Micros) -> tuple[str, Micros]:

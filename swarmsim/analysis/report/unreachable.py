@@ -39,6 +39,8 @@ def describe_unreachable(history: History) -> dict[str, str]:
         added = seen.total_degraded - history.downtime[name].total_degraded
         if name not in texts and added >= MIN_UPTIME:
             time = f"{format_seconds(seen.total_degraded)}{'' if seen.recovered else ' until the end'}"
+            if seen.recovered and (overtime := seen.degraded_periods[-1].until - history.end) > 0:
+                time += f", until {format_seconds(overtime)} after the run's end"
             cause = _cause(history, name, seen.degraded_periods, added)
             texts[name] = f"{name} was partly unreachable for {time}{cause}"
     return texts

@@ -22,9 +22,9 @@ from ..checks.verdict import Explanation, Verdict
 from ..history import History
 from ..history.constraints import explain_for_service, explain_for_task
 from ..history.missing import shortfall
+from ..history.tasks import with_readable_name
 from .causes import explain_causes, outage_lines
 from .columns import wrap_each
-from .timeline.notes import with_readable_name
 
 #: One rank of equally good nodes: recent failures, tasks of the service, all tasks, and the number of nodes.
 Rank = tuple[int, int, int, int]

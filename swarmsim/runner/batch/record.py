@@ -63,9 +63,9 @@ class RunRecord:
         reasons = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
         fields: dict[str, Any] = {}
         if reasons and with_blocks:
-            from swarmsim.analysis.report.failures import failure_lines, find_failures
+            from swarmsim.analysis.report.failures import failure_lines, failures_to_print
 
-            failures = find_failures(result)
+            failures = failures_to_print(result)
             sentences = [sentence for failure in failures for sentence in failure.explanation.sentences]
             fields = {
                 "blocks": tuple(failure_lines(failures, everything=True)),

@@ -171,6 +171,8 @@ class _Offers:
             return replace(problem, offer=format_candidates(key, value, nearest(key, value, keywords)))
         if key in VERBS and part[0] == "timeline":
             keywords = [word for word in verb_keywords(self.known) if word.key == value != key]
+        elif key in ("at", "after", "from", "until"):
+            keywords = []  # the value is the name of an entry, which may be a verb
         else:
             others = [word for word in keywords if word.key != key and not word.place]
             keywords = [word for word in others if isinstance(value, str) and value in word.values]

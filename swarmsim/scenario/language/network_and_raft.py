@@ -162,7 +162,9 @@ class RaftSettings(ScenarioModel):
         default="swarmkit",
         description="What to follow where Raft leaves a choice. `swarmkit` follows etcd, and considers a vote request "
         "only after the candidate has answered a health check. `paper` takes elections and timers from "
-        "Figure 2 of the Raft paper and Ongaro's thesis, but replicates as etcd does. `refloated` follows "
+        "Figure 2 of the Raft paper and Ongaro's thesis, but replicates as etcd does. Unlike Figure 2, "
+        "a server refuses its vote in a term whose leader it already knows, as in etcd; nobody else can win that term. "
+        "`refloated` follows "
         "the simulator of the paper Raft Refloated.",
     )
     tick: Annotated[Micros, BeforeValidator(parse_tick), WithJsonSchema(_TICK)] = Field(

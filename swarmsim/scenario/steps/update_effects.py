@@ -8,7 +8,7 @@ from typing import Any
 
 from swarmsim.api.behaviour import NEVER
 from swarmsim.api.health import Health, first_verdict, health_check
-from swarmsim.api.specs import GlobalJob, Placement, ReplicatedJob, ServiceSpec
+from swarmsim.api.specs import GlobalJob, Placement, PortConfig, ReplicatedJob, ServiceSpec
 from swarmsim.text import join_commas
 
 #: The items of a list or mapping. Each maps the part that identifies an item to its printable name and its value.
@@ -54,12 +54,15 @@ def _collections(spec: ServiceSpec) -> dict[str, Items]:
         "secrets": {f.target: (f.name, replace(f, id="")) for f in container.secrets},
         "configs": {f.target: (f.name, replace(f, id="")) for f in container.configs},
         "volumes": {m.target: (f"{m.source}:{m.target}".lstrip(":"), m) for m in container.mounts},
-        "ports": {
-            (p.published_port or -p.target_port, p.protocol): (f"{p.published_port}:{p.target_port}", p)
-            for p in spec.ports
-        },
+        "ports": {(p.published_port or -p.target_port, p.protocol): (_format_port(p), p) for p in spec.ports},
         **{key: _named(items) for key, items in plain.items() if isinstance(items, tuple | Mapping)},
     }
+
+
+def _format_port(port: PortConfig) -> str:
+    """Write it as in a Compose file, such as `80:8080`, `53:53/udp`, or `443` if Swarm picks the published port."""
+    text = f"{port.published_port}:{port.target_port}" if port.published_port else str(port.target_port)
+    return text if port.protocol == "tcp" else f"{text}/{port.protocol}"
 
 
 def _named(items: tuple[str, ...] | Mapping[str, Any]) -> Items:

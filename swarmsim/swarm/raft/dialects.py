@@ -3,8 +3,9 @@
     node_class = dialect("paper")                                    # a subclass of RawNode
     node_class = dialect("refloated", candidate_ticks=(23_000, 46_000), backoff=True)
 
-All dialects obey Figure 2 of the Raft paper, and differ only where the paper leaves a choice. Contested elections are
-sensitive to these choices, especially to when the election timer is reset:
+All dialects obey Figure 2 of the Raft paper, except that a server also refuses its vote in a term whose leader it
+knows. They differ only where the paper leaves a choice. Contested elections are sensitive to these choices, especially
+to when the election timer is reset:
 
 | situation                                   | etcd (`RawNode`)           | `PaperDialect`       | `RefloatedDialect` |
 |---------------------------------------------|----------------------------|----------------------|--------------------|
@@ -38,7 +39,7 @@ from .messages import (
 )
 from .quorum import VoteResult
 from .raft import RawNode
-from .state import FOLLOWER, LEADER
+from .state import FOLLOWER, LEADER, Refusal
 
 LEADER_MESSAGES = (AppendEntries, Heartbeat, InstallSnapshot)
 
@@ -94,7 +95,7 @@ class PaperDialect(RawNode):
         if kind is Heartbeat or kind is AppendEntries:
             self.send_after_append(AppendEntriesResponse(self.id, m.src, self.current_term, 0))
         elif kind is RequestVote:
-            self.send_after_append(RequestVoteResponse(self.id, m.src, self.current_term, False))
+            self.refuse_vote(m.src, Refusal.OLD_TERM)
         elif kind is PreVote:
             self.send_after_append(PreVoteResponse(self.id, m.src, self.current_term, False))
 
@@ -139,7 +140,7 @@ class RefloatedDialect(PaperDialect):
         deposed_by_request = type(m) is RequestVote and self.role is not FOLLOWER
         admitted = super().admit_later_term(m)
         if deposed_by_request and admitted:
-            self.send_after_append(RequestVoteResponse(self.id, m.src, self.current_term, False))
+            self.refuse_vote(m.src, Refusal.DEPOSED)
             return False
         return admitted
 

@@ -27,7 +27,7 @@ from .messages import (
 )
 from .quorum import VoteResult, joint_vote
 from .replication import Replication
-from .state import CANDIDATE, FOLLOWER, LEADER, PRE_CANDIDATE, Role
+from .state import CANDIDATE, FOLLOWER, LEADER, PRE_CANDIDATE, Refusal, Role
 
 
 class Election(Replication):
@@ -202,8 +202,15 @@ class Election(Replication):
             self.send_after_append(RequestVoteResponse(self.id, m.src, m.term, True))
             self.election_elapsed = 0
             self.voted_for = m.src
+        elif self.voted_for not in (NONE, m.src):
+            self.refuse_vote(m.src, Refusal.VOTED)
         else:
-            self.send_after_append(RequestVoteResponse(self.id, m.src, self.current_term, False))
+            self.refuse_vote(m.src, Refusal.HAS_LEADER if self.log_is_up_to_date(m) else Refusal.OLDER_LOG)
+
+    def refuse_vote(self, candidate: int, rule: Refusal) -> None:
+        """Answer no. The message has no reason, so the rule and the server's own vote are kept for the trace."""
+        self.refusals[candidate] = rule, self.voted_for
+        self.send_after_append(RequestVoteResponse(self.id, candidate, self.current_term, False))
 
     def handle_pre_vote(self, m: PreVote) -> None:
         """Answer a pre-vote by the same rules as a vote, but without recording it (thesis 9.6)."""

@@ -16,7 +16,7 @@ Read next: `election.py`.
 from __future__ import annotations
 
 from collections.abc import Callable
-from enum import IntEnum
+from enum import IntEnum, StrEnum
 from typing import Any, ClassVar, NamedTuple
 
 from .config import Config
@@ -51,6 +51,16 @@ CANDIDATE = Role.CANDIDATE
 LEADER = Role.LEADER
 
 Handler = Callable[[Any, Any], None]
+
+
+class Refusal(StrEnum):
+    """The rule by which a server refused its vote."""
+
+    VOTED = "voted"
+    OLDER_LOG = "older log"
+    HAS_LEADER = "has leader"
+    OLD_TERM = "old term"
+    DEPOSED = "deposed"
 
 
 class SoftState(NamedTuple):
@@ -94,6 +104,7 @@ class Server:
         "read_acks",
         "read_number",
         "read_states",
+        "refusals",
         "role",
         "uncommitted_size",
         "voted_for",
@@ -117,6 +128,7 @@ class Server:
         self.heartbeat_elapsed = 0
         self.randomized_election_timeout = 0
         self.votes: dict[int, bool] = {}
+        self.refusals: dict[int, tuple[Refusal, int]] = {}  # see `refuse_vote`
         self.conf = ConfState()
         self.progress: dict[int, Progress] = {}  # sorted by id
         self.peers: list[tuple[int, Progress]] = []  # `progress` without this server

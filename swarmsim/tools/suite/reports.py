@@ -43,7 +43,7 @@ For the keys of `findings`, see docs/reference/checks.md#violations-as-data.
 
 - `failures`: the `name`, `state` and `line` of each verdict that did not pass, with its `headline` and `sentences`.
   `passes_without` is its tested cause: a list of alternatives, each a list of the names of timeline entries. It is
-  empty if no removal helps, and `null` if the cause was not tested.
+  empty if no removal helps, and `null` if the cause was not tested or the repetitions decided nothing.
 - `outages`: each one's `service`, when it `began`, its `duration`, whether it `recovered`, the `desired` and `lowest`
   number of replicas, and the `time_at_lowest`.
 - `causes`: the causes that the report names, even if the run passed.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Self
 
-from swarmsim.analysis.checks.expectations.outage_texts import explain_outage
+from swarmsim.analysis.checks.expectations.outage_texts import explain_in_full
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.trace import events as ev
@@ -99,4 +99,4 @@ class OutageStory(Story):
 
     def explain(self, since: float = 10, until: float = 100) -> list[str]:
         """Explain why `web` lacked replicas: first its loss, and then each phase."""
-        return explain_outage(self.history(), "web", Period(us(since), us(until)), View.AVAILABLE, with_worst=False)
+        return explain_in_full(self.history(), "web", Period(us(since), us(until)), View.AVAILABLE)

@@ -105,12 +105,12 @@ def test_a_repetition_that_did_not_fire_leaves_the_verdict_open() -> None:
 
 
 @pytest.mark.parametrize(
-    ("node", "ending"), [("w2", "The other that failed hit w2."), ("[w2, m3]", "The others that failed hit m3 and w2.")]
+    ("node", "ending"), [("w2", "the other that failed hit w2."), ("[w2, m3]", "the others that failed hit m3 and w2.")]
 )
 def test_a_failure_names_the_nodes_of_the_other_failed_repetitions(node: str, ending: str) -> None:
     failure = failure_of(freezes("w2", "m3", "w2"), f"node: {node}, state: down, within: 1s, after: freeze", SERIES)
 
-    assert failure.facts[-1].endswith(ending)
+    assert failure.facts[0].endswith(ending)
 
 
 def test_a_last_repetition_without_a_measure_says_what_ended_it() -> None:

@@ -153,7 +153,7 @@ def test_a_single_period_of_losses_is_given_with_the_results_of_the_lost_request
     story = WebStory().at(2).add(client()).at(5).add(learned())
 
     assert failure_of(story, NO_LOSS, REQUESTS).facts == (
-        "Requests were lost for 3.0 s from 2.0 s. They were counted as `refused`.",
+        "Requests were lost for 3.0 s from 2.0 s; they were counted as `refused`.",
     )
 
 
@@ -163,8 +163,8 @@ def test_the_first_loss_is_given_if_it_is_not_in_the_longest_period() -> None:
     [some_allowed] = failure_of(story, "service: web, lost: ..1", REQUESTS).facts
     [none_allowed] = failure_of(story, NO_LOSS, REQUESTS).facts
 
-    assert "for 10.0 s from 50.0 s, and in 1 shorter period. The first was lost at 2.0 s." in some_allowed
-    assert "for 3.0 s from 2.0 s, and in 1 later period." in none_allowed
+    assert "for 10.0 s from 50.0 s, and in 1 shorter period, the first from 2.0 s;" in some_allowed
+    assert "for 3.0 s from 2.0 s, and in 1 later period;" in none_allowed
 
 
 def test_an_outage_does_not_explain_the_losses_after_its_end() -> None:

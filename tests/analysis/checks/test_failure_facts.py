@@ -61,12 +61,12 @@ REFUSALS = (("constraint", 1, ("m1",)), ("resources", 1, ("w2",)))
     ("story", "expected", "task", "parts"),
     [
         (Zones(), (1, 1), None, []),
-        (Zones().placed("t3", 3, "w1").placed("t4", 4, "w2"), (0, 1), "t3", ["web.1 and web.3", "web.3 on w1 at"]),
+        (Zones().placed("t3", 3, "w1").placed("t4", 4, "w2"), (0, 1), "t3", ["web.3 on w1 at", "web.1 and web.3"]),
         (
             Zones().loses_t2().placed("t3", 2, "w1", refusals=REFUSALS).placed("t4", 3, "w1"),
             (1, None),
             "t3",
-            ["web.2 stopped running on w2", "on w1 instead", "`resources` filter rejected w2"],
+            ["on w1 instead at 11.0 s: it is best; its `resources` filter rejected w2", "web.2 stopped running on w2"],
         ),
         (Zones().loses_t2(), (1, None), None, ["web.2 stopped"]),
         (Zones(mode="global").loses_t2().placed("t3", 2, "w1"), (1, None), None, ["web.2 stopped"]),
@@ -85,7 +85,7 @@ REFUSALS = (("constraint", 1, ("m1",)), ("resources", 1, ("w2",)))
             "t3",
             ["w1 instead"],
         ),
-        (Zones().node("w2", labels=A).at(21).node("w2", labels=B), (0, 1), "t2", ["in zone a", "web.2 on w2"]),
+        (Zones().node("w2", labels=A).at(21).node("w2", labels=B), (0, 1), "t2", ["web.2 on w2", "in zone a"]),
         (Zones().node("w2", labels=A).node("m1", labels=B), (1, None), None, ["zone b began only at 10.0 s"]),
     ],
 )
@@ -154,8 +154,8 @@ def with_outages(*outages: tuple[float, float | None, int], story: Story | None 
 @pytest.mark.parametrize(
     ("outages", "until", "count", "period", "more"),
     [
-        ([(10, 30, 1), (50, 55, 2)], None, 2, "10.0 s to 30.0 s", "1 more time, for up to 5.0 s"),
-        ([(10, 15, 1), (30, 32, 1), (50, 70, 1)], None, 2, "10.0 s to 15.0 s", "2 more times, for up to 20.0 s"),
+        ([(10, 30, 1), (50, 55, 2)], None, 2, "10.0 s to 30.0 s", "1 more time for up to 5.0 s"),
+        ([(10, 15, 1), (30, 32, 1), (50, 70, 1)], None, 2, "10.0 s to 15.0 s", "2 more times for up to 20.0 s"),
         ([(10, 30, 1), (50, 55, 2)], us(50), 2, "10.0 s to 30.0 s", ""),
         ([(10, 20, 1), (50, 90, 1)], us(55), 2, "10.0 s to 20.0 s", "1 more time"),
     ],
@@ -232,7 +232,7 @@ def test_a_shortage_adds_up_the_pending_tasks_that_lack_the_same_resource(lacks:
 @pytest.mark.parametrize(
     ("paused_until", "template", "image", "parts"),
     [
-        (90, "t2", "web:2", ["paused at 5.0 s", "had web:1, but its replacement got web:2"]),
+        (90, "t2", "web:2", ["paused at 5.0 s", "had web:1 and its replacement got web:2"]),
         (90, "t2", "web:1", ["paused at 5.0 s", "had the old spec"]),
         (90, "t1", "web:1", ["paused at 5.0 s"]),
         (11, "t2", "web:2", ["paused at 5.0 s"]),
@@ -268,4 +268,4 @@ def test_a_missing_health_check_is_that_of_the_task_that_does_not_listen(checked
     text = " ".join(explain_outage(History(story.end(100)), "web", Period(us(10), us(20)), View.AVAILABLE))
 
     assert "not accepting connections" in text
-    assert ("Without a health check" in text) == is_blamed
+    assert ("without a health check" in text) == is_blamed

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from functools import partial
 
 import pytest
@@ -12,44 +11,16 @@ from swarmsim.analysis.checks.expectations.evaluation import evaluate
 from swarmsim.analysis.checks.expectations.hidden_effects import entries_hiding_span
 from swarmsim.analysis.checks.expectations.quantity import ConditionSpan, Quantity
 from swarmsim.analysis.history import StepFunction
-from swarmsim.api.states import NodeState, UpdateState
-from swarmsim.trace.events import HostCrashed
-from .recovery_story import EXITS_ALONE, RecoveryStory, leader_restored, outage, restored
-from .story import S, Story, us
+from .recovery_story import RecoveryStory, leader_restored, outage, restored
+from .story import us
 
 
-def crash_of_w3(story: RecoveryStory, duration: int | None = None) -> RecoveryStory:
-    return story.begins("crash", "w3", duration=duration).add(HostCrashed("w3", "power"))
-
-
-WORK_UNDER_WAY: dict[str, Callable[[RecoveryStory], Story]] = {
-    "a node has yet to register": lambda story: story.node("w3", state=NodeState.DOWN),
-    "a crash is not noticed yet": crash_of_w3,
-    "a node will come back": lambda story: crash_of_w3(story, us(200)).node("w3", state=NodeState.DOWN),
-    "an update has just begun": lambda story: story.at(49.999999).service(update=UpdateState.UPDATING),
-    "containers exit alone": lambda story: story.service("cron", replicas=0, **EXITS_ALONE),
-    "a container is stopping": lambda story: story.task("t2", desired=S.SHUTDOWN),
-    "a task is starting": lambda story: story.service("db").task("d1", S.STARTING, name="db.1", service="db"),
-    "an exit is not stored yet": lambda story: (
-        story.service("db").running("d1", service="db").at(9).exits("d1", "w1", "db.1", "db", "killed")
-    ),
-}
-AT_REST: dict[str, Callable[[RecoveryStory], Story]] = {
-    "nothing has happened": lambda story: story,
-    "a node is down for good": lambda story: crash_of_w3(story).node("w3", state=NodeState.DOWN),
-    "a task was replaced": lambda story: story.kill(2, "first").at(8).gains(2),
-}
-
-
-@pytest.mark.parametrize("case", [*WORK_UNDER_WAY, *AT_REST])
-def test_a_later_entry_can_hide_a_failure_only_while_work_is_under_way(case: str) -> None:
-    story = RecoveryStory().at(5)
-    (WORK_UNDER_WAY | AT_REST)[case](story)
-    history = story.at(50).kill().history()
+def test_a_pass_says_so_if_the_run_cannot_be_repeated_without_a_later_entry() -> None:
+    history = RecoveryStory().at(50).kill().history()
 
     verdict = evaluate(restored(5, after=10), history, history.end)
 
-    assert ("not checked: whether it passes only because `kill` began" in verdict.seen) is (case in WORK_UNDER_WAY)
+    assert "not checked: whether it passes only because `kill` began" in verdict.seen
 
 
 @pytest.mark.parametrize(("fails_alone", "state"), [(True, "UNKNOWN"), (False, "PASS")])

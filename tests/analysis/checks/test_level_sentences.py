@@ -63,7 +63,7 @@ def test_a_missed_deadline_gives_the_last_value_if_it_differs() -> None:
     failure = failure_of(outage(10, 20), "service: web, running: 2, within: 5s, after: 10s")
 
     assert failure.headline == "expected web to have 2 running containers within 5 s, but it had 0"
-    assert failure.facts == ("That was not met for 50.0 s, from 10.0 s to the end of the run. At the end, it had 1.",)
+    assert failure.facts == ("That was not met for 50.0 s, from 10.0 s to the end of the run; at the end, it had 1.",)
 
 
 def test_a_failure_is_described_only_up_to_until() -> None:
@@ -75,7 +75,7 @@ def test_a_failure_is_described_only_up_to_until() -> None:
 def test_a_further_failure_that_never_ends_is_measured_to_the_end_of_the_run() -> None:
     failure = failure_of(fail(outage(10, 20).at(55), "t2"), "service: web, running: 1, from: 5s")
 
-    assert failure.facts[0].endswith("It happened 1 more time, for up to 5.0 s.")
+    assert failure.facts[0].endswith("and 1 more time for up to 5.0 s.")
 
 
 def test_a_condition_that_is_met_at_the_deadline_fails_for_its_later_end() -> None:
@@ -98,9 +98,9 @@ def test_reached_within_is_suggested_only_for_a_state_that_ends_for_good(returns
     if returns:
         story.at(30).node("w2", state=NodeState.DOWN)
 
-    facts = failure_of(story, "node: w2, state: down, within: 5s, after: 10s").facts
+    remarks = failure_of(story, "node: w2, state: down, within: 5s, after: 10s").remarks
 
-    assert ("If it need not last, use `reached_within`." in facts) != returns
+    assert ("If it need not last, use `reached_within`." in remarks) != returns
 
 
 @pytest.mark.parametrize(("count", "is_suggested"), [(1, True), (2, False)])
@@ -177,7 +177,7 @@ def test_a_paused_update_is_explained_by_the_outage() -> None:
     assert (
         failure.headline == "expected the update of web to reach the state `completed` at the end, but it was `paused`"
     )
-    assert failure.facts[-1] == "Swarm paused it when a new task failed, and does not resume it by itself."
+    assert failure.facts[0] == "Swarm paused it when a new task failed, and does not resume it by itself."
     assert failure.causes == failure_of(story, "service: web, running: 1").causes
 
 
@@ -205,4 +205,4 @@ def test_a_leader_is_said_to_be_unable_to_commit_only_without_a_majority() -> No
     minority = crash(crash(WebStory().at(5), "m2"), "m3", entry="second")
 
     assert failure_of(majority, "leader: none").causes == ()
-    assert failure_of(minority, "leader: none").causes[-1] == "m1 still acted as the leader, but could not commit."
+    assert failure_of(minority, "leader: none").causes[1] == "m1 still acted as the leader, but could not commit."

@@ -97,7 +97,7 @@ def test_a_fault_is_not_blamed_for_a_later_task_that_is_too_large_for_its_node()
 def test_a_fault_is_blamed_for_a_task_that_would_have_fitted() -> None:
     timeline: list[Data] = [{"at": "10s", "crash": "w1"}, {"at": "40s", "scale": "web", "replicas": 3}]
 
-    assert "Fewer nodes were available due to `crash w1`" in failure(LARGE | {"replicas": 0}, timeline, {"running": 3})
+    assert "fewer nodes were available due to `crash w1`" in failure(LARGE | {"replicas": 0}, timeline, {"running": 3})
 
 
 @pytest.mark.slow
@@ -112,7 +112,7 @@ def test_a_failed_repetition_names_its_nodes(expect: Data) -> None:
 
     seen = failure(GLOBAL, timeline, expect | {"after": "crash.end"})
 
-    assert "2 of 3 repetitions; this is the first, `crash-2`, which hit w2. The other that failed hit w3." in seen
+    assert "2 of 3 repetitions; this is the first, `crash-2`, which hit w2, and the other that failed hit w3." in seen
 
 
 def test_a_failed_repetition_of_a_step_names_its_nodes() -> None:

@@ -5,14 +5,14 @@ from __future__ import annotations
 import pytest
 
 from swarmsim.analysis.checks.expectations.outage_summary import OutageSummary
-from swarmsim.analysis.checks.expectations.outage_texts import describe_worst
+from swarmsim.analysis.checks.expectations.outage_texts import describe_worst, explain_outage
 from swarmsim.analysis.history import ServiceOutage, View
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.trace import events as ev
 from .outage_story import OutageStory
 from .story import S, UpdateState, us
 
-KILLED = "web.1 was lost at 10.0 s, because of `kill web.1`."
+KILLED = "web.1 was lost at 10.0 s, because of `kill web.1`"
 
 
 def worst(story: OutageStory, since: float = 10, until: float = 100, view: View = View.AVAILABLE) -> str:
@@ -33,21 +33,21 @@ def test_a_failing_container_names_the_service_that_it_misses(needs: str, reason
     assert story.explain()[0] == f"web.1 was lost at 10.0 s{reason}."
 
 
-@pytest.mark.parametrize(("needs", "text"), [("db", " That took away db, which web needs."), ("", "")])
+@pytest.mark.parametrize(("needs", "text"), [("db", "; that took away db, which web needs"), ("", "")])
 def test_an_entry_that_acts_through_a_needed_service_says_so(needs: str, text: str) -> None:
     story = OutageStory().at(10).step("drain", "w2").container(ev.ContainerFailing, needs, "fail", 0)
 
-    assert story.explain()[0] == f"web.1 was lost at 10.0 s, because of `drain w2`.{text}"
+    assert story.explain()[0] == f"web.1 was lost at 10.0 s, because of `drain w2`{text}."
 
 
 @pytest.mark.parametrize(
     ("verb", "at", "text"),
-    [("update", 20, " More were lost from 20.0 s on, because of `update web`."), ("update", 50, ""), ("scale", 20, "")],
+    [("update", 20, "; more were lost from 20.0 s on, because of `update web`"), ("update", 50, ""), ("scale", 20, "")],
 )
 def test_a_further_loss_in_the_period_is_named_unless_it_was_desired(verb: str, at: int, text: str) -> None:
     story = OutageStory(replicas=2).at(10).kill().at(at).step(verb).dies("web.2")
 
-    assert story.explain(until=50)[0] == KILLED + text
+    assert story.explain(until=50)[0] == f"{KILLED}{text}."
 
 
 @pytest.mark.parametrize("at", [5, 10])
@@ -57,18 +57,18 @@ def test_an_entry_from_before_the_outage_is_not_a_later_one(at: int) -> None:
     story.at(10).kill()
     story.trace.record(ev.ContainerExited("w2", "web.2", "web.2", "web", 0, "stopped"), us(20), drain)
 
-    assert story.explain()[0] == KILLED
+    assert story.explain()[0] == f"{KILLED}."
 
 
 @pytest.mark.parametrize(
     ("parallelism", "text"),
-    [(1, ""), (2, " The update replaces 2 tasks at a time."), (0, " The update replaces all tasks at a time.")],
+    [(1, ""), (2, "; the update replaces 2 tasks at a time"), (0, "; the update replaces all tasks at a time")],
 )
 def test_a_parallelism_other_than_1_is_named_only_for_an_update(parallelism: int, text: str) -> None:
     updated = OutageStory(parallelism=parallelism).at(10).step("update").dies()
 
-    assert updated.explain()[0] == f"web.1 was lost at 10.0 s, because of `update web`.{text}"
-    assert OutageStory(parallelism=parallelism).at(10).kill().explain()[0] == KILLED
+    assert updated.explain()[0] == f"web.1 was lost at 10.0 s, because of `update web`{text}."
+    assert OutageStory(parallelism=parallelism).at(10).kill().explain()[0] == f"{KILLED}."
 
 
 @pytest.mark.parametrize(
@@ -79,7 +79,7 @@ def test_exits_in_the_period_are_counted_from_three_on(why: str, until: int, is_
     for at in (10, 20, 30, 40):
         story.at(at).dies(why=why).at(at + 5).returns()
 
-    assert story.explain(until=until)[0].endswith("Its containers exited 3 times.") == is_loop
+    assert story.explain(until=until)[0].endswith("its containers exited 3 times.") == is_loop
 
 
 # ---- the main cause ----
@@ -90,45 +90,44 @@ def frozen_twice() -> OutageStory:
     return story.at(80).fault_ends("freeze", "w1", entry="long").fault("freeze", "w1", entry="short")
 
 
-def test_the_entry_with_the_most_time_down_is_never_left_out() -> None:
-    story = frozen_twice().at(90).fault_ends("freeze", "w1", entry="short").starts()
-
-    assert story.explain()[1].startswith("The main cause of its time down was `freeze w1` (long")
+def failure(story: OutageStory, failed_at: int = 100) -> str:
+    return " ".join(explain_outage(story.history(), "web", Period(us(10), us(100)), View.AVAILABLE, us(failed_at)))
 
 
-def test_the_main_cause_of_staying_down_is_the_last_entry() -> None:
-    story = frozen_twice().at(100).fault_ends("freeze", "w1", entry="short").starts()
+def test_every_entry_behind_the_time_down_is_named() -> None:
+    text = failure(frozen_twice().at(90).fault_ends("freeze", "w1", entry="short").starts())
 
-    assert story.explain(until=101)[1].startswith("The main cause of its time down was `freeze w1` (short")
+    assert "`freeze w1` (long" in text
+    assert "`freeze w1` (short" in text
 
 
-def test_a_crash_outside_the_timeline_is_not_called_the_main_cause() -> None:
-    story = OutageStory(replicas=2).at(10).kill("web.2").restart("web.2").at(11).dies().restart()
-    story.at(12).becomes(S.ASSIGNED).add(ev.HostCrashed("w1", "power")).at(90).add(ev.HostStarted("w1")).starts()
+def test_the_sentences_end_at_an_entry_that_began_after_the_failure() -> None:
+    text = failure(frozen_twice().at(90).fault_ends("freeze", "w1", entry="short").starts(), failed_at=50)
 
-    assert "main cause" not in " ".join(story.explain())
+    assert "For 70.0 s of the time before 80.0 s" in text
+    assert "short" not in text
 
 
 # ---- a paused update ----
-@pytest.mark.parametrize(("resumed_at", "text"), [(10, ""), (11, " The update paused at 5.0 s.")])
+@pytest.mark.parametrize(("resumed_at", "text"), [(10, ""), (11, "; the update paused at 5.0 s")])
 def test_a_pause_is_named_if_it_lasts_into_the_outage(resumed_at: int, text: str) -> None:
     story = OutageStory().at(5).service(update=UpdateState.PAUSED).at(10).kill()
 
-    assert story.at(resumed_at).service(update=UpdateState.UPDATING).explain()[0] == KILLED + text
+    assert story.at(resumed_at).service(update=UpdateState.UPDATING).explain()[0] == f"{KILLED}{text}."
 
 
-@pytest.mark.parametrize(("at", "text"), [(5, "Its update was paused already."), (6, "The update paused at 6.0 s.")])
+@pytest.mark.parametrize(("at", "text"), [(5, "its update was paused already"), (6, "the update paused at 6.0 s")])
 def test_a_pause_that_the_run_begins_with_has_no_time(at: int, text: str) -> None:
     story = OutageStory().at(5).add(ev.StateRestored(())).at(at).service(update=UpdateState.PAUSED)
 
-    assert story.at(10).kill().explain()[0] == f"{KILLED} {text}"
+    assert story.at(10).kill().explain()[0] == f"{KILLED}; {text}."
 
 
 @pytest.mark.parametrize(
     ("at", "template", "image", "text"),
     [
-        (10, "t2", "web:2", " web.1 had web:1, but its replacement got web:2, as every restart does."),
-        (15, "t2", "web:1", " web.1 had the old spec, but its replacement got the new one, as every restart does."),
+        (10, "t2", "web:2", ", yet web.1 had web:1 and its replacement got web:2, as every restart does"),
+        (15, "t2", "web:1", ", yet web.1 had the old spec and its replacement got the new one, as every restart does"),
         (15, "t1", "web:1", ""),
         (20, "t2", "web:2", ""),
     ],
@@ -139,7 +138,7 @@ def test_a_restart_during_the_pause_is_named_if_it_changes_the_spec(
     story = OutageStory().becomes(S.RUNNING, image="web:1").at(5).service(update=UpdateState.PAUSED).at(10).kill()
     story.at(at).restart(template=template, image=image).at(20).service(update=UpdateState.UPDATING)
 
-    assert story.explain()[0] == f"{KILLED} The update paused at 5.0 s.{text}"
+    assert story.explain()[0] == f"{KILLED}; the update paused at 5.0 s{text}."
 
 
 # ---- the worst count and the end ----
@@ -178,8 +177,8 @@ def test_an_outage_that_ends_without_a_recovery_says_so() -> None:
     scaled = OutageStory().at(10).kill().at(20).service(replicas=0)
     removed = OutageStory().at(10).kill().at(20).service(action="REMOVE")
 
-    assert worst(scaled).endswith("The outage ended only because fewer replicas were desired.")
-    assert worst(removed).endswith("The outage ended only because web was removed.")
+    assert scaled.explain(until=20)[0].endswith("the outage ended only because fewer replicas were desired.")
+    assert removed.explain(until=20)[0].endswith("the outage ended only because web was removed.")
 
 
 def test_a_command_is_not_named_for_coming_just_before_the_recovery() -> None:

@@ -30,8 +30,8 @@ def test_the_container_that_has_just_started_is_the_one_too_many() -> None:
     story = place(WebStory().at(10).service(replicas=2), "t2", "w1", slot=2)
 
     assert failure_of(story, "service: web, running: ..1, per: node, from: 5s").causes == (
-        "Counted on w1 at 10.0 s: web.1 and web.2.",
         "The scheduler placed web.2 on w1 at 10.0 s: fewest tasks.",
+        "Counted on w1 at 10.0 s: web.1 and web.2.",
     )
 
 

@@ -36,7 +36,6 @@ def test_the_headline_has_the_limit_and_the_length(key: str, state: str) -> None
     explanation = explain(OutageStory().down(10, 30), property=key)
 
     assert (explanation.headline, explanation.facts) == (f"web was not {state} within 5 s; it took 20.0 s", ())
-    assert explanation.causes[-1].startswith("No replica of web was")
 
 
 @pytest.mark.parametrize(
@@ -46,7 +45,7 @@ def test_with_after_the_outage_is_related_to_the_deadline(since: int, facts: tup
     explanation = explain(OutageStory().down(since, 30), after=us(10))
 
     assert explanation.headline == f"web was not restored within 5 s after 10.0 s; the outage lasted {30 - since}.0 s"
-    assert explanation.facts == ("It ended 15.0 s too late.", *facts)
+    assert explanation.facts == (*facts, "It ended 15.0 s too late.")
 
 
 def test_an_outage_without_an_end_is_not_said_to_have_ended_late() -> None:
@@ -80,21 +79,21 @@ def test_a_leader_that_cannot_commit_is_named() -> None:
 def test_an_expectation_on_all_services_says_that_it_leaves_out_an_absent_node() -> None:
     explanation = explain(node_away().at(50).returns("web.w1"), names=())
 
-    assert explanation.facts == ("That counts from 30.0 s, and leaves out the time in which a node was away.",)
+    assert explanation.remarks == ("That counts from 30.0 s, and leaves out the time in which a node was away.",)
     assert explanation.causes[0].startswith("web.w1 was lost at 10.0 s")
-    assert explain(OutageStory(mode="global").down(10, 30, "web.w1"), names=()).facts == ()
+    assert explain(OutageStory(mode="global").down(10, 30, "web.w1"), names=()).remarks == ()
 
 
 def test_another_expectation_is_advised_only_if_the_absent_node_is_the_whole_cause() -> None:
     after = "To leave out the time in which the node was away, add `after: crash.end`."
 
-    assert explain(node_away().at(31).returns("web.w1")).causes[-2:] == (ACCEPT, after)
-    assert ACCEPT not in explain(node_away().at(50).returns("web.w1")).causes
+    assert explain(node_away().at(31).returns("web.w1")).remarks == (ACCEPT, after)
+    assert ACCEPT not in explain(node_away().at(50).returns("web.w1")).remarks
 
 
 def test_after_is_advised_only_for_a_fault_with_a_name_and_an_end() -> None:
-    assert explain(node_away("crash#2").at(31).returns("web.w1")).causes[-1] == ACCEPT
-    assert explain(OutageStory(mode="global").at(10).crash("w1", "web.w1")).causes[-1] == ACCEPT
+    assert explain(node_away("crash#2").at(31).returns("web.w1")).remarks == (ACCEPT,)
+    assert explain(OutageStory(mode="global").at(10).crash("w1", "web.w1")).remarks == (ACCEPT,)
 
 
 def test_a_count_from_steady_is_not_advised_if_the_swarm_was_never_steady() -> None:

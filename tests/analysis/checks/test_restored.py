@@ -91,11 +91,9 @@ def test_a_failure_names_the_outage_its_cause_and_what_the_tasks_wait_for() -> N
     assert verdict.at == 50_000_000
 
 
-@pytest.mark.parametrize(
-    ("limit", "reason"), [("5s", "had not noticed that w1 was off"), ("17s", "waiting for the restart delay")]
-)
-def test_a_failure_names_the_phase_at_the_deadline(limit: str, reason: str) -> None:
-    assert reason in of_web(limit, at("10s", crash="w1")).seen
+@pytest.mark.parametrize("limit", ["5s", "17s"])
+def test_a_failure_names_the_longest_phase_wherever_the_deadline_is(limit: str) -> None:
+    assert "had not noticed that w1 was off" in of_web(limit, at("10s", crash="w1")).seen
 
 
 def test_every_repetition_of_a_fault_counts() -> None:
@@ -248,7 +246,7 @@ def test_containers_that_push_each_other_out_of_memory_are_a_crash_loop() -> Non
 
     verdict = of_web("30s", services={"web": large, "db": large}, cluster={"managers": 1})
 
-    assert verdict.state == "FAIL" and "The times above are totals of" in verdict.seen
+    assert verdict.state == "FAIL" and "the last task ran out of memory" in verdict.seen
 
 
 # ---- the leader ----

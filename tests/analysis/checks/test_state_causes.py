@@ -85,10 +85,10 @@ def test_a_stall_explains_an_election_less_than_a_second_after_it(elected: float
     story = WebStory().at(10).fault("freeze", "m1").at(20).fault_ends("freeze", "m1")
     history = history_of(story.at(elected).add(BecameLeader("m2", 3)))
 
-    *causes, election = state_texts.explain_election(history, us(elected))
+    [sentence] = state_texts.explain_election(history, us(elected))
 
-    assert (causes == state_texts.explain_leader(history, us(15))[:1]) == is_blamed
-    assert election == f"m2 was elected at {elected:.1f} s."
+    assert ("`freeze m1`" in sentence) == is_blamed
+    assert sentence.endswith(f"m2 was elected at {elected:.1f} s.")
 
 
 def test_the_immediate_loss_of_a_new_leader_does_not_explain_its_election() -> None:
@@ -102,7 +102,7 @@ def test_missed_heartbeats_explain_only_the_node_that_missed_them() -> None:
     history = history_of(story.node("m3", state=NodeState.DOWN))
 
     assert state_texts.explain_heartbeats(history, "w2", 0) == [
-        "The managers marked w2 Down at 21.0 s, after 16.0 s without a heartbeat. One is due every 5 s."
+        "The managers marked w2 Down at 21.0 s, after 16.0 s without a heartbeat; one is due every 5 s."
     ]
     assert state_texts.explain_heartbeats(history, "w1", 0) == [
         "No leader missed the heartbeats of w1 for long enough to mark it Down."

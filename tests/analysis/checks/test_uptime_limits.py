@@ -54,8 +54,8 @@ def test_a_failure_names_the_worst_service_the_others_and_lost_data() -> None:
     explanation = judge(story.history(starts_without_data={"db": [us(30)]}), names=()).explanation
 
     assert explanation.headline == "expected web to have an uptime of 90%, but it had 70%"
-    assert explanation.facts == (
-        "It was down for 30.0 s of 100.0 s, in 1 outage; the limit allows 10.0 s.",
+    assert explanation.facts == ("It was down for 30.0 s of 100.0 s, in 1 outage; the limit allows 10.0 s.",)
+    assert explanation.remarks == (
         "The limit is also missed by db.",
         "In addition, db started without its data 1 time.",
     )

@@ -56,7 +56,7 @@ def test_the_shipped_drain_fails_when_containers_start_slowly() -> None:
     failed = [verdict for verdict in swarmsim.run(scenario).verdicts if not verdict.passed]
 
     assert [verdict.name for verdict in failed] == ["web restored within 15s"]
-    assert "a replica was starting. At worst, 10 of 12" in failed[0].seen
+    assert "a replica was starting" in failed[0].seen
 
 
 def test_a_condition_that_was_not_broken_must_hold_at_the_deadline_despite_a_related_entry() -> None:

@@ -10,7 +10,8 @@ import swarmsim
 from swarmsim.analysis.history.missing import outage_phases
 from swarmsim.analysis.history.outage_causes import outage_causes
 from swarmsim.analysis.history.step_function import Period
-from swarmsim.analysis.report.time_spent import explain_probe_wait, round_phases
+from swarmsim.analysis.report.settings import settings_of_wait
+from swarmsim.analysis.report.time_spent import round_phases
 
 Data = dict[str, Any]
 
@@ -97,11 +98,10 @@ def test_parts_with_the_same_phrase_are_rounded_separately() -> None:
     assert round_phases(phases, 4_100_000) == [("a", 1_000_000), ("b", 1_000_000), ("a", 2_100_000)]
 
 
-@pytest.mark.parametrize(("listen", "setting"), [("0s", "`start_interval: 15s`"), ("35s", "`interval: 50s`")])
+@pytest.mark.parametrize(("listen", "setting"), [("0s", "start_interval: 15s"), ("35s", "interval: 50s")])
 def test_the_interval_that_timed_the_successful_probe_is_named(listen: str, setting: str) -> None:
     check = {"test": "true", "interval": "50s", "start_period": "30s", "start_interval": "15s"}
 
     result = run([{"at": "steady + 5s", "kill": "web"}], healthcheck=check, sim={"listen": listen})
 
-    (sentence,) = explain_probe_wait(result.history, "web", result.container_specs)
-    assert setting in sentence
+    assert settings_of_wait(result, *result.history.worst_outage, "health check") == [f"healthcheck.{setting}"]

@@ -26,6 +26,7 @@ COMPUTED_VARIANTS = {
     "expectations/evaluation.py": {"answer.variant"},
     "convergence/problems.py": {"task.now.name", "variant"},
     "safety/raft_safety.py": {"rule"},
+    "convergence/releases.py": {"variant"},
     "convergence/roles.py": {"role.name"},
     "safety/task_transitions.py": {"rule"},
     "checks/timeline.py": {"verb"},

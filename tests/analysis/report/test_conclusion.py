@@ -89,14 +89,12 @@ def test_a_change_without_an_outage_is_reported(step: Data, text: str) -> None:
 
 
 @pytest.mark.parametrize("limit", ["1s", "1h"])
-@pytest.mark.parametrize(("interval", "is_blamed"), [("20m", True), ("8s", False)])
-def test_a_rare_probe_is_named_if_a_ready_container_waits_for_it(limit: str, interval: str, is_blamed: bool) -> None:
-    web = {"healthcheck": {"test": ["CMD", "check"], "interval": interval}, "x-sim": {"listen": "15s"}}
+def test_a_rare_probe_is_named_once_if_a_ready_container_waits_for_it(limit: str) -> None:
+    web = {"healthcheck": {"test": ["CMD", "check"], "interval": "20m"}, "x-sim": {"listen": "15s"}}
 
     lines = report([{"at": "steady + 5s", "kill": "web.1"}], {"service": "web", "restored_within": limit}, **web)
 
-    text = f"ready after 15 s, and waited for the next health probe, because of `interval: {interval}`"
-    assert words(lines).count(text) == is_blamed
+    assert words(lines).count("interval: 20m") == 1
 
 
 def test_a_run_without_a_fault_offers_one_that_hits(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -59,8 +59,8 @@ def test_the_last_15_lines_have_the_line_of_the_file_both_causes_and_the_command
     block = lines[lines.index(f"FAIL: {HEADLINE}") :]
     assert block[1:3] == ["  --> q.yaml:8", " 8 | - {service: web, restored_within: 25s}"]
     text = " ".join(" ".join(block).split())
-    assert "web.3 and web.4 were lost at 10.0 s, because of `crash m1, m2` (power off, for 60 s)." in text
-    assert "For 71.0 s there was no leader, because of `crash m1, m2`." in text
+    assert "web.3 and web.4 were lost at 10.0 s, because of `crash m1, m2` (power off, for 60 s)" in text
+    assert "For 71.0 s there was no working leader, because of `crash m1, m2`;" in text
     assert "only 1 of 3 managers was working, which is no quorum." in text
     assert "web was at its lowest, 1/4, for 72.6 s" in whole
     assert block[-2] == "again: swarmsim run q.yaml --seed 1"
@@ -147,17 +147,17 @@ def test_a_time_without_a_leader_says_whether_there_was_a_quorum(fault: Data, se
     assert sentence.lower() in main_text(result).lower()
 
 
-def test_an_ordinary_recovery_names_the_detection_and_the_restart_delay() -> None:
+def test_an_ordinary_recovery_names_only_its_longest_phase() -> None:
     text = main_text(run([CRASH], RESTORED))
 
     assert "the managers had not noticed that w1 was off." in text
-    assert "For 5.0 s a replica was waiting for the restart delay." in text
+    assert "restart delay" not in text
 
 
 def test_a_single_node_is_not_said_to_wait_for_its_own_detection() -> None:
     text = main_text(run([{"at": "10s", "crash": "m1", "for": "60s"}], RESTORED, workers=0))
 
-    assert "The swarm has no other node." in text
+    assert "the swarm has no other node." in text
     assert "had not noticed" not in text
 
 
@@ -167,9 +167,9 @@ def test_a_hang_is_divided_between_the_health_check_and_the_stop() -> None:
     slow_stop = main_text(run([hang], RESTORED, healthcheck=check, stop_grace_period="1m"))
     unkillable = main_text(run([{"at": "30s", "unkillable": "web.1", "for": "2m"}], RESTORED, healthcheck=check))
 
-    assert "Then Docker waited 60.0 s for it to stop (`stop_grace_period`)." in slow_stop
-    assert "Then the container survived SIGKILL." in unkillable
-    assert "No health check stopped it." in main_text(run([hang], RESTORED))
+    assert "then Docker waited 60.0 s for it to stop (`stop_grace_period`)." in slow_stop
+    assert "then the container survived SIGKILL." in unkillable
+    assert "no health check stopped it." in main_text(run([hang], RESTORED))
 
 
 def test_a_second_fault_that_takes_replicas_is_named() -> None:
@@ -179,7 +179,7 @@ def test_a_second_fault_that_takes_replicas_is_named() -> None:
         {"at": "20s", "kill": "web.2"},
     ]
 
-    assert "More were lost from 20.0 s on, because of `kill web.2`" in main_text(run(timeline, RESTORED))
+    assert "more were lost from 20.0 s on, because of `kill web.2`" in main_text(run(timeline, RESTORED))
 
 
 def test_managers_that_come_back_locked_say_so() -> None:
@@ -227,7 +227,7 @@ def test_many_failures_keep_the_report_short_and_are_counted() -> None:
 def test_an_outage_that_a_removal_ends_says_so() -> None:
     text = main_text(run([CRASH, {"at": "18s", "remove": "web"}], RESTORED))
 
-    assert "The outage ended only because web was removed." in text
+    assert "the outage ended only because web was removed." in text
 
 
 def test_a_paused_update_is_named_but_not_a_rollback_after_the_deadline() -> None:
@@ -235,7 +235,7 @@ def test_a_paused_update_is_named_but_not_a_rollback_after_the_deadline() -> Non
 
     text = main_text(run([update, {"at": "90s", "rollback": "web"}], RESTORED))
 
-    assert "The update paused at " in text
+    assert "the update paused at " in text
     assert "`rollback web`" not in text
 
 

@@ -44,13 +44,35 @@ def test_a_short_timeline_keeps_its_repetitions() -> None:
 
 
 def test_the_repetition_in_which_the_run_failed_is_shown() -> None:
-    kills = [{"at": f"{20 * n}s", "kill": "web.1"} for n in range(1, 21)]
-    kills[12]["kill"] = ["web.1", "web.2"]
+    kills = {"at": "20s", "kill": "web.1", "every": "20s", "times": 20}
 
-    lines = texts(run(*kills, expect=[{"service": "web", "running": "5..", "from": "10s"}]))
+    lines = texts(
+        run(kills, {"at": "261s", "kill": "web.2"}, expect=[{"service": "web", "running": "5..", "from": "10s"}])
+    )
 
-    assert any(line.startswith("260.0 s") and "kill" in line for line in lines)
-    assert not any(line.startswith("240.0 s") for line in lines)
+    assert any(line.startswith("261.0 s") and "kill" in line for line in lines)
+    assert not any(line.startswith("220.0 s") for line in lines)
+
+
+def test_no_entry_is_folded_that_the_user_wrote_out() -> None:
+    kills = [{"at": f"{20 * n}s", "kill": "web.1"} for n in range(1, 41)]
+
+    text = "\n".join(texts(run(*kills)))
+
+    assert text.count("FAULT") == len(kills)
+    assert "more rows" in text
+
+
+def test_a_fold_names_every_verb_that_it_hides() -> None:
+    steps = [
+        {"drain": "each"},
+        {"wait": "10s", "stop_engine": "each", "for": "30s"},
+        {"wait": "40s", "activate": "each"},
+    ]
+
+    text = " ".join(" ".join(texts(run({"at": "10s", "for_each": "nodes", "do": steps}))).split())
+
+    assert re.search(r"\d × activate, \d × drain and \d × stop_engine", text)
 
 
 def test_a_long_timeline_without_repetitions_is_cut_around_the_failure() -> None:
@@ -83,8 +105,11 @@ def test_counts_during_an_update_are_in_the_order_of_time_and_the_recovery_has_a
 @pytest.mark.slow
 @pytest.mark.parametrize("files", nightly.first(1, [FILES[::20], FILES]), ids=["some", "all"])
 def test_the_median_report_of_the_shipped_scenarios_has_at_most_38_lines(files: list[Path]) -> None:
-    """Each expectation also gets a line, which is not counted."""
-    reports = [report_lines(swarmsim.run(file), "out/figure-1.svg") for file in files]
+    """Each expectation also gets a line, which is not counted. A long script may take more room."""
+    results = map(swarmsim.run, files)
+    entries, reports = zip(
+        *((len(r.scenario.timeline), report_lines(r, "out/figure-1.svg")) for r in results), strict=True
+    )
 
     assert median(sum(not line.text.startswith("PASS  ") for line in lines) for lines in reports) <= 38
-    assert max(map(len, reports)) <= MAX_LINES
+    assert all(len(lines) <= MAX_LINES for count, lines in zip(entries, reports, strict=True) if count <= 10)

@@ -48,4 +48,4 @@ def test_a_rejoined_node_is_named_only_once_it_exists(command: Command, steps: A
 
     assert ("removes the old node w1" if has_rejoined else "removes node w1") in text
     assert ("the node that rejoined" in text) is has_rejoined
-    assert "m1 and w1 are excluded." in text
+    assert "m1 and w1 are excluded" in text

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.report.causes import outage_lines
 from swarmsim.analysis.report.failures import find_failures
 from swarmsim.analysis.report.page import report_lines
 
@@ -93,7 +94,8 @@ def test_failed_starts_after_a_rollback_have_the_error_of_the_old_image() -> Non
 
     result = run(timeline, expect, web={"image": "hub.example.com/web:1", "deploy": deploy})
 
-    assert re.findall(r"ended with `the registry of \S+web:(\d)", explanation(result)) == ["1"]
+    sentences = outage_lines(result.history, "web")
+    assert set(re.findall(r"ended with `the registry of \S+web:(\d)", " ".join(" ".join(sentences).split()))) == {"1"}
     assert "starts the rollback" in report(result)
 
 

@@ -9,6 +9,7 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.history.missing import outage_phases
+from swarmsim.analysis.report.failures import failures_to_print
 from swarmsim.analysis.report.settings import settings_of_parts
 
 Keys = dict[str, Any]
@@ -28,7 +29,7 @@ def run(web: Keys, *timeline: Keys, **keys: Any) -> swarmsim.Result:
 
 
 def explanation(result: swarmsim.Result) -> str:
-    return next(verdict.explanation.text for verdict in result.verdicts if verdict.state == "FAIL")
+    return failures_to_print(result)[0].explanation.text
 
 
 @pytest.mark.parametrize(

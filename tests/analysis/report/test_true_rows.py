@@ -44,7 +44,7 @@ def test_the_repetitions_of_an_update_are_one_row_that_says_when_it_ends(
     text = format_group(row, result.history)[0]
 
     assert {row.kind, *(other.kind for other in row.between)} == {TaskStopped, TaskStarted}
-    assert f"until {last_start / 1e6:.1f} s" in text
+    assert f"(the last at {last_start / 1e6:.1f} s" in text
     assert ("one at a time" in text) is is_one_at_a_time
 
 

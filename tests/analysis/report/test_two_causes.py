@@ -58,10 +58,10 @@ def test_a_node_that_is_off_without_a_leader_is_charged_to_the_fault_that_took_t
 
     assert describe_worst_outage(result.history)[0].endswith("mostly waiting for a leader")
     assert "lost at 15.0 s, because of `crash w1`" in result.verdicts[0].seen
-    assert f"there was no leader, because of {text.removesuffix(')')}" in result.verdicts[0].seen
+    assert f"there was no working leader, because of {text.removesuffix(')')}" in result.verdicts[0].seen
     assert f"no leader can commit since 10.0 s, because of {text}" in why(result, "leader", 70)
     assert "lost at 15.0 s, because of `crash w1`" in why(result, "web", 70)
-    assert f"For 55.0 s there was no leader, because of {text.removesuffix(')')}" in why(result, "web", 70)
+    assert f"For 55.0 s there was no working leader, because of {text.removesuffix(')')}" in why(result, "web", 70)
     [lost], [blocked] = causes(result, "replica-lost"), causes(result, "recovery-blocked")
     assert (lost["nodes"], lost["outage"], len(lost["replicas"])) == (["w1"], 15, 2)
     assert (blocked["phase"], blocked["entries"], blocked["outage"]) == ("no leader", ["blocker"], 15)
@@ -95,7 +95,7 @@ def test_each_unsuitable_node_is_named_with_its_state(entries: list[Data], deplo
     result = run([*entries, CRASH], deploy={"replicas": 4} | deploy)
 
     text = f"no node was suitable: m1 is drained, w1 is down, w2 is {state}"
-    [blocked] = causes(result, "recovery-blocked")
+    [blocked, *_] = causes(result, "recovery-blocked")
     assert text in result.verdicts[0].seen
     assert text in why(result, "web", 50)
     assert blocked["unsuitable"] == {"m1": "drained", "w1": "down", "w2": state}

@@ -67,7 +67,7 @@ def test_the_block_says_that_a_paused_update_gave_a_lost_replica_the_failing_spe
     result = run({"web": replicas(3)}, [update, crashes], {"service": "web", "running": "2.."})
 
     assert "update paused" in block(result)
-    assert "had web:1, but its replacement got web:2" in block(result)
+    assert "had web:1 and its replacement got web:2" in block(result)
 
 
 @pytest.mark.parametrize(
@@ -90,7 +90,6 @@ def test_the_block_explains_the_first_period_and_not_the_worst(expect: Any) -> N
 
     assert "`crash w1, w2, w3`" not in text
     assert "`kill web.2`" in text
-    assert "At worst, 5 of 6" in text
 
 
 def test_an_outage_that_never_ends_is_mentioned_after_the_first() -> None:

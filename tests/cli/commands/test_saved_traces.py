@@ -69,7 +69,7 @@ def test_every_field_of_a_verdict_is_saved_and_read_back() -> None:
 
     read = saved_result(read_trace(trace_lines(result), "t.jsonl")).verdicts
 
-    assert set(verdict_to_json(read[0])) == {field.name for field in fields(Verdict)} | {"summary"}
+    assert set(verdict_to_json(read[0])) == {field.name for field in fields(Verdict)} | {"summary", "remarks"}
     assert list(map(verdict_to_json, read)) == list(map(verdict_to_json, result.verdicts))
 
 

@@ -36,6 +36,7 @@ class Answer(NamedTuple):
     later_entries: tuple[Disturbance, ...] = ()  # for PASS: those that may hide a failure; see `hidden_effects`
     hidden_from: Micros | None = None  # for UNKNOWN: it fails if no entry begins from this time on
     sentence: str = ""  # for PASS: the measure and the limit
+    exceeded_at: Micros | None = None  # for the FAIL of a count of events: when it became too high
     met_at: Micros | None = None  # for a PASS of `within`: when the condition became true, unless it was already
 
     def with_caveat(self, kind: str, text: str) -> Answer:

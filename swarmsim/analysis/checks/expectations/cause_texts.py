@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.duplicates import Duplicate
@@ -26,7 +26,7 @@ from swarmsim.trace.events import (
 
 #: The reasons whose own text does not complete "a replica was ...".
 _STATES = {
-    Reason.NO_LEADER: "there was no leader",
+    Reason.NO_LEADER: "there was no working leader",
     Reason.EXITED: "the managers had not noticed the exit",
     Reason.FAILED: "a task had failed",
     Reason.REJECTED: "its tasks were rejected",
@@ -39,7 +39,7 @@ _STATES = {
 MAX_DETAIL_LENGTH = 240
 MAX_TARGETS = 6
 #: Each completes "the node was ...".
-_LOST_NODE = {Reason.NODE_OFF: "off", Reason.CUT_OFF: "cut off", Reason.FROZEN: "frozen"}
+_LOST_NODE = {Reason.NODE_OFF: "off", Reason.CUT_OFF: "cut off", Reason.FROZEN: "frozen", Reason.EXITED: "gone"}
 
 
 def describe_entry(entry: TimelineAction, in_full: bool = False) -> str:
@@ -58,7 +58,7 @@ def describe_entry(entry: TimelineAction, in_full: bool = False) -> str:
         if state := event.is_ or event.disk_state:
             text += f": {state}"
         if in_full:
-            facts = [event.detail if event.detail != state else "", _describe_peers(event), _describe_duration(event)]
+            facts = [event.detail if event.detail != state else "", _describe_peers(event), _describe_duration(entry)]
     else:
         verb, text = event.verb, format_step(event)
     remark = ", ".join(filter(None, ["" if event.entry.startswith(verb) else event.entry, *facts]))
@@ -72,19 +72,17 @@ def _describe_peers(fault: FaultStarted) -> str:
     return f"from {peers}" if fault.kind == "partition" else f"on the links to {peers}"
 
 
-def _describe_duration(fault: FaultStarted) -> str:
-    if fault.at_once:
+def _describe_duration(entry: TimelineAction) -> str:
+    """Say how long the fault lasted, which a `recover` or `heal` may have decided."""
+    assert isinstance(entry.event, FaultStarted), f"{entry.event} is not a fault"
+    if entry.event.at_once or entry.is_split:
         return ""
-    return "until the end" if fault.duration is None else f"for {format_run_time(fault.duration)}"
+    length = entry.event.duration if entry.ended_at is None else entry.ended_at - entry.at
+    return "until the end" if length is None else f"for {format_run_time(length)}"
 
 
 def describe_entries(entries: Sequence[TimelineAction], in_full: bool = False) -> str:
     return join_and([describe_entry(entry, in_full) for entry in entries])
-
-
-def started_until(entries: Iterable[TimelineAction], failed_at: Micros) -> list[TimelineAction]:
-    """Leave out the entries that began after a verdict was certain, because they cannot have caused it."""
-    return [entry for entry in entries if entry.at <= failed_at]
 
 
 def because_of(entries: Sequence[TimelineAction], in_full: bool = False) -> str:
@@ -110,17 +108,25 @@ def describe_loss(causes: OutageCauses, in_full: bool = False) -> str:
     if in_full and causes.was_starting:
         reason = f", after {describe_entries(causes.taken_by, in_full)}" if causes.taken_by else reason
         return f"{names} could not start at {time}{reason}"
+    if causes.unreachable:
+        return f"{names} became {causes.unreachable} at {time}{reason}"
     return f"{names} {'was' if len(causes.replicas) == 1 else 'were'} lost at {time}{reason}"
 
 
-def describe_blocker(blocker: Blocker, in_full: bool = False) -> str:
-    """Return a text such as "for 71.0 s there was no leader, because of `crash m1, m2`"."""
+def describe_blocker(blocker: Blocker, in_full: bool = False, until: Micros | None = None) -> str:
+    """Return a text such as "for 71.0 s there was no working leader, because of `crash m1, m2`".
+
+    `until` is set if the blocker covers only the part of the outage before that time.
+    """
     length, status = format_length(blocker.length), blocker.status
+    if until is not None:
+        length += f" of the time before {format_seconds(until)},"
     if status.reason is Reason.PENDING and (decision := blocker.decision) and decision.declined:
         suitable = f"{join_and(decision.declined)} {'was' if len(decision.declined) == 1 else 'were'} suitable"
         return f"for {length} {decision.declined_by} chose no node, although {suitable}"
     if blocker.unsuitable:
-        return f"for {length} no node was suitable: {describe_unsuitable(blocker.unsuitable)}"
+        when = f" (as of {format_seconds(blocker.at)})" if blocker.nodes_change else ""
+        return f"for {length} no node was suitable: {describe_unsuitable(blocker.unsuitable)}{when}"
     if blocker.unnoticed:
         nodes = f"{join_and(blocker.unnoticed)} {'was' if len(set(blocker.unnoticed)) == 1 else 'were'}"
         text = f"for {length} the managers had not noticed that {nodes} {_LOST_NODE[status.reason]}"

@@ -32,23 +32,29 @@ def explain_lost_requests(e: BoundExpectation, history: History) -> Explanation:
     shown = min(periods) if allows_none else max(periods, key=lambda period: period.length)
     time = f"Requests were lost for {format_length(shown.length)} from {format_seconds(shown.since)}"
     others = count_of(len(periods) - 1, "later period" if allows_none else "shorter period")
-    time += f", and in {others}." if len(periods) > 1 else "."
+    time += f", and in {others}" if len(periods) > 1 else ""
     if (first := min(periods)).since < shown.since:
-        time += f" The first was lost at {format_seconds(first.since)}."
+        time += f", the first from {format_seconds(first.since)}"
     results = dict.fromkeys(kind for client in clients for kind, n in client.counts.items() if n and kind is not SERVED)
-    time += f" They were counted as {join_and([f'`{result}`' for result in results], 4)}."
+    time += f"; they were counted as {join_and([f'`{result}`' for result in results], 4)}."
     outages = outage_periods(history, name, View.REACHABLE)
     outage = next((outage for outage in outages if outage.since <= shown.until and shown.since < outage.until), None)
     failed_at = shown.since if allows_none else FOREVER
-    causes = explain_outage(history, name, outage, View.REACHABLE, failed_at=failed_at) if outage else []
+    causes = explain_outage(history, name, outage, View.REACHABLE, failed_at) if outage else []
     drops = (r for r in history.trace.of(EndpointDropped) if abs(r.at - shown.until) < MIN_UPTIME)
-    drop = next((r for r in drops if service_of(r.event.name) == name), None)
-    if outage and drop and outage.until > shown.until + MIN_UPTIME:  # the rest of the outage lost no requests
-        causes[1:] = [f"The load balancers sent requests to a lost replica until {format_seconds(drop.at)}."]
+    own = (r for r in drops if service_of(r.event.name) == name)
+    drop = min(own, key=lambda r: abs(r.at - shown.until), default=None)
+    clauses = []
+    if (
+        outage and drop and shown.length >= MIN_UPTIME and outage.until > shown.until + MIN_UPTIME
+    ):  # the rest of the outage lost no requests
+        clauses.append(f"the load balancers sent requests to a lost replica until {format_seconds(drop.at)}")
     if misdirected := sum(client.misdirected for client in clients):
-        causes.append(f"Clients sent {misdirected} of the lost requests to a node that had failed.")
+        clauses.append(f"clients sent {misdirected} of the lost requests to a node that had failed")
     if killed := sum(client.killed for client in clients):
-        causes.append(f"{killed} of them took longer than `stop_grace_period`, and were killed with their container.")
+        clauses.append(f"{killed} of them took longer than `stop_grace_period`, and were killed with their container")
+    if clauses:
+        causes[1:] = [f"{capitalize_first('; '.join(clauses))}."]
     return Explanation(headline, (time,), tuple(causes))
 
 
@@ -62,11 +68,12 @@ def explain_count(e: BoundExpectation, times: list[Micros], history: History) ->
     at = surplus[0] if surplus else min(e.until or FOREVER, history.end)
     if e.subject != "service":
         elections = [time for time in times if time <= at][-MAX_ELECTIONS:]
-        causes = [" ".join(explain_election(history, time)) for time in elections]
+        causes = [sentence for time in elections for sentence in explain_election(history, time)]
         return Explanation(headline, (), tuple(causes))
-    facts = [f"The first one too many was {_describe_event(e, history, at)}."] if surplus else []
-    if surplus and e.property == "starts_without_data" and (place := history.data.describe_at(e.names[0], at)):
-        facts.append(f"{capitalize_first(place)}.")
+    place = history.data.describe_at(e.names[0], at) if e.property == "starts_without_data" else ""
+    facts = (
+        [f"The first one too many was {_describe_event(e, history, at)}{place and f'; {place}'}."] if surplus else []
+    )
     causes = explain_shortfall(history, e.names[0], at - 1, View.AVAILABLE)
     if surplus and not causes:
         causes = explain_change(history, e.names[0], at)

@@ -68,9 +68,10 @@ class LostRequests(Property):
         if lost:
             first_losses = [client.lost[0].since for client in clients if client.lost]
             seen += f", the first at {format_seconds(min(first_losses, default=0))}"
-        if not in_counts(lost, counts_of(e)):
-            return Answer(FAIL, failed_at=end, variant="count")
         _, maximum = counts_of(e)
+        if not in_counts(lost, counts_of(e)):
+            exceeded_at = first_loss_known_at(clients) if maximum == 0 else None
+            return Answer(FAIL, failed_at=end, variant="count", exceeded_at=exceeded_at)
         sentence = f"{e.names[0]} lost {lost} of {sent} requests (expected {format_counts(counts_of(e))})"
         if maximum is not None and maximum < sent and (caveat := describe_ignored_faults(history, e.names[0])):
             return Answer(PASS, seen, sentence=sentence).with_caveat(UNREACHABLE, caveat)
@@ -81,7 +82,12 @@ class LostRequests(Property):
         from .counter_texts import explain_lost_requests
 
         explanation, ignored = explain_lost_requests(e, history), describe_ignored_faults(history, e.names[0])
-        return explanation.with_fact(f"{capitalize_first(ignored)}.") if ignored else explanation
+        return explanation._replace(remarks=(f"{capitalize_first(ignored)}.",)) if ignored else explanation
+
+
+def first_loss_known_at(clients: list[ClientRequests]) -> Micros:
+    """Return a time by which the first request had been lost. A fault can cut a request that was sent before it."""
+    return min(c.lost[0].since + c.event.takes + c.event.per // c.event.count for c in clients if c.lost)
 
 
 def why_requests_prove_nothing(service: str, history: History) -> str:
@@ -151,7 +157,7 @@ def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answe
     n = count_between(times, start, min(stop, end + 1))
     _, maximum = counts
     if maximum is not None and n > maximum:
-        return Answer(FAIL, failed_at=end, variant="count")
+        return Answer(FAIL, failed_at=end, variant="count", exceeded_at=times[bisect_left(times, start) + maximum])
     if stop > end + 1:
         return Answer(UNKNOWN, f"{n} when the run ended at {format_seconds(end)}, before {format_seconds(stop)}")
     if not in_counts(n, counts):

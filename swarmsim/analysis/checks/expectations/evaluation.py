@@ -21,7 +21,7 @@ from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import RouteAssumed
 from ..applications import describe_assumed_route
-from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, Verdict
+from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, State, Verdict
 from ..violation import violation
 from .answer import Answer
 from .cause_texts import MAX_TARGETS
@@ -44,6 +44,16 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
         if len(parts) > 1:
             explanation = explanation.with_fact(_describe_failed_batches(e, failed, history))
         return _failure(e, answer, explanation, history)
+    return _without_failure(e, answers, history)
+
+
+def state_of(e: BoundExpectation, history: History, end: Micros) -> State:
+    """Return the state of that verdict, and save the time of explaining a FAIL."""
+    answers = [_judge(part, history, end) for part in [batch.expectation for batch in e.batches] or [e]]
+    return FAIL if any(answer.state is FAIL for answer in answers) else _without_failure(e, answers, history).state
+
+
+def _without_failure(e: BoundExpectation, answers: list[Answer], history: History) -> Verdict:
     answer = _combine_batches(e, answers) if e.batches else answers[0]
     if answer.state is PASS and e.not_measured:
         answer = Answer(UNKNOWN, f"not judged: {e.not_measured}")
@@ -58,13 +68,13 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
 
 def _describe_failed_batches(e: BoundExpectation, failed: list[int], history: History) -> str:
     """Count the batches at the positions `failed`, and name the nodes that they hit."""
-    first, *others = (history.entries.affected_nodes.get(e.batches[index].label, ()) for index in failed)
-    label = e.batches[failed[0]].label
+    label, *others = (e.batches[index].label for index in failed)
     text = f"It failed in {len(failed)} of {len(e.batches)} repetitions; this is the first, `{label}`"
-    text += f", which hit {join_and(first, MAX_TARGETS)}." if first else "."
-    if nodes := [node for hit in others for node in hit]:
-        text += f" The {'other' if len(others) == 1 else 'others'} that failed hit {join_and(nodes, MAX_TARGETS)}."
-    return text
+    if nodes := history.entries.affected_nodes.get(label):
+        text += f", which hit {join_and(nodes, MAX_TARGETS)}"
+    if more := dict.fromkeys(node for other in others for node in history.entries.affected_nodes.get(other, ())):
+        text += f", and the other{'s' if len(others) > 1 else ''} that failed hit {join_and(list(more), MAX_TARGETS)}"
+    return f"{text}."
 
 
 def _failure(e: BoundExpectation, answer: Answer, explanation: Explanation, history: History) -> Verdict:
@@ -81,7 +91,7 @@ def _failure(e: BoundExpectation, answer: Answer, explanation: Explanation, hist
         facts |= {"cause": answer.decision, "task": placed.task, "node": placed.node}
     problem = violation(EXPECTATION, "{wanted}: {seen}", lacks_replicas=answer.lacks_replicas, **facts)
     verdict = Verdict(e.text, FAIL, seen, e.line, at=answer.failed_at, deadline=answer.deadline)
-    return replace(verdict, violations=(problem,), explanation=explanation)
+    return replace(verdict, violations=(problem,), explanation=explanation, exceeded_at=answer.exceeded_at)
 
 
 def _assumed_route(e: BoundExpectation, history: History) -> RouteAssumed | None:

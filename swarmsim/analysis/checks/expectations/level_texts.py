@@ -62,23 +62,25 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
     outcome = texts.describe_value(failure.value)
     time = _describe_period(e, failure, history.end)
     if e.within is not None and span.until is None and (last := q.steps.at(history.end)) != failure.value:
-        time += f" At the end, {texts.describe_value(last)}."
-    facts = [time]
+        time += f"; at the end, {texts.describe_value(last)}"
+    facts, remarks = [f"{time}."], []
     if e.property == "update":
-        facts += explain_update(history, e.names[0], failure.at)
+        facts[:0] = explain_update(history, e.names[0], failure.at)
     if e.within is not None and (held := _temporary_success(q, spans, failure, answer.failed_at)):
         outcome = f"that held only from {format_seconds(held.since)} to {format_seconds(span.since)}; then {outcome}"
         if q.includes is None and span.until is None:  # containers that run only briefly are a real problem
-            facts.append("If it need not last, use `reached_within`.")
+            remarks.append("If it need not last, use `reached_within`.")
 
     causes = texts.causes(span.since, failure.at)
     if q.service and _is_first_start(e, period, history):
         later = format_duration(SECOND * ceil(period.length / SECOND + 1))
-        causes.append(f"`steady` does not wait for containers with a `run` time; write `from: steady + {later}`.")
+        remarks.append(f"`steady` does not wait for containers with a `run` time; write `from: steady + {later}`.")
+    if q.service and e.within is not None and not q.places and _has_duplicates(e, failure, history):
+        remarks.append("Old tasks count too, so to check that the replicas are restored, use `restored_within`.")
     summary = ""
     if e.within is not None and span.until is not None and span.since <= answer.failed_at < span.until:
         summary = describe_level(e, [q], span.until, history)
-    return Explanation(f"{expected}, but {outcome}", tuple(facts), tuple(causes), summary)
+    return Explanation(f"{expected}, but {outcome}", tuple(facts), tuple(causes), summary, tuple(remarks))
 
 
 def _choose_failure(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan], at: Micros, end: Micros) -> _Failure:
@@ -113,13 +115,19 @@ def _describe_period(e: BoundExpectation, failure: _Failure, end: Micros) -> str
     ending = "the end of the run" if span.until is None and not e.until else format_seconds(period.until)
     if e.within is not None and span.until is not None:
         if span.since == e.after:
-            return f"That was met only after {format_length(period.length)}."
-        return f"That was met again only at {ending}, after {format_length(period.length)}."
-    text = f"That was not met for {format_length(period.length)}, from {format_seconds(period.since)} to {ending}."
+            return f"That was met only after {format_length(period.length)}"
+        return f"That was met again only at {ending}, after {format_length(period.length)}"
+    text = f"That was not met for {format_length(period.length)}, from {format_seconds(period.since)} to {ending}"
     if more:
         longest = format_length(max((other.until or end) - other.since for other in more))
-        text += f" It happened {count_of(len(more), 'more time')}, for up to {longest}."
+        text += f", and {count_of(len(more), 'more time')} for up to {longest}"
     return text
+
+
+def _has_duplicates(e: BoundExpectation, failure: _Failure, history: History) -> bool:
+    """Return whether a count was too high while a replica had two containers."""
+    is_too_high = type(failure.value) is int and failure.value > counts_of(e)[0]
+    return is_too_high and bool(describe_duplicates_at(history, e.names[0], failure.at))
 
 
 def _is_first_start(e: BoundExpectation, period: Period, history: History) -> bool:
@@ -167,12 +175,11 @@ def _explain_count(e: BoundExpectation, q: Quantity, history: History, at: Micro
     if not q.service:
         # Missing replicas explain too many tasks that are pending or have failed, but not too few.
         causes = explain_shortfall(history, name, at, View.AVAILABLE) if is_too_high else []
-        return [*(causes or entries), *(explain_failed_task(history, name, at) if e.error or not causes else ())]
+        errors = explain_failed_task(history, name, at) if e.error or not causes else []
+        return [*(causes or entries)[:1], *errors, *causes[1:]]
     if not is_too_high:
         return explain_shortfall(history, name, at, outage_view(e)) or [*entries, *explain_desired(history, name, at)]
     causes = [f"{capitalize_first(text)}." for text in describe_duplicates_at(history, name, at)[:1]]
-    if causes and e.within is not None:
-        causes.append("Old tasks count too, so to check that the replicas are restored, use `restored_within`.")
     return [*entries, *(causes or explain_desired(history, name, at))]
 
 
@@ -209,14 +216,14 @@ def node_state_wording(e: BoundExpectation, q: Quantity, history: History) -> Wo
 
     def causes(since: Micros, at: Micros) -> list[str]:
         entries = explain_onset(q, q.node, history, at)
-        return [*entries, *explain_heartbeats(history, q.node, since), *explain_leader(history, at)]
+        return [*entries, *explain_leader(history, at)[:1], *explain_heartbeats(history, q.node, since)]
 
     return Wording(f"{q.node} to be {e.expected.capitalize()}", describe, causes)
 
 
 def reachability_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
     def causes(_: Micros, at: Micros) -> list[str]:
-        sentences = explain_leader(history, at) or explain_onset(q, q.node, history, at)
+        sentences = explain_leader(history, at)[:1] or explain_onset(q, q.node, history, at)
         if not sentences and (off := history.nodes.off.at(q.node, at)):  # the leader notices that only later
             sentences = explain_change(history, q.node, off.since)
         if q.steps.at(at) == "unreachable":
@@ -233,10 +240,11 @@ def node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wor
     def causes(_: Micros, at: Micros) -> list[str]:
         views, sentences = history.node_views, explain_onset(q, q.node, history, at)
         if e.property == "gossip" and q.steps.at(at) != OUTSIDE:
-            beliefs = views.beliefs(q.node, at)
+            beliefs, clauses = views.beliefs(q.node, at), []
             for belief, names in group_by(beliefs, beliefs.__getitem__).items():
                 text = f"had not heard of {q.node}" if belief == UNHEARD else f"believed that {q.node} was {belief}"
-                sentences.append(f"At {format_seconds(at)}, {join_and(names, MAX_TARGETS)} {text}.")
+                clauses.append(f"{join_and(names, MAX_TARGETS)} {text}")
+            sentences += [f"At {format_seconds(at)}, {'; '.join(clauses)}."] if clauses else []
         elif q.steps.at(at) == BEHIND:
             applied = f"{q.node} had applied the log up to index {views.applied[q.node].at(at)}"
             sentences.append(f"{applied}, but index {views.due_index(at)} had been committed for a second or more.")
@@ -256,7 +264,7 @@ def leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordin
     def causes(_: Micros, at: Micros) -> list[str]:
         leader, sentences = history.nodes.leader.at(at), explain_leader(history, at)
         if leader and sentences:
-            sentences.append(f"{leader} still acted as the leader, but could not commit.")
+            sentences.insert(1, f"{leader} still acted as the leader, but could not commit.")
         return sentences or explain_election(history, at)
 
     names = " or ".join(e.names)

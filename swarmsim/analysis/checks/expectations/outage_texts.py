@@ -1,20 +1,20 @@
-"""Explains an outage in whole sentences: its start, its phases and its worst count."""
+"""Explains an outage in whole sentences: what took the replicas, and what kept them away."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
-from swarmsim.analysis.history import History, ServiceOutage, View
+from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.behind import in_order
 from swarmsim.analysis.history.constraints import explain_for_service
-from swarmsim.analysis.history.down_causes import causes_in, main_cause
+from swarmsim.analysis.history.down_causes import causes_in
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.entries import TimelineAction
 from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, entry_of_loss, outage_causes
 from swarmsim.analysis.history.reasons import ON_A_LOST_NODE, Reason
 from swarmsim.analysis.history.rollbacks import explain_useless_rollback
 from swarmsim.analysis.history.services import should_run
-from swarmsim.analysis.history.settings import stop_first_setting
 from swarmsim.analysis.history.step_function import FOREVER, Period, clip_periods, period_at
 from swarmsim.analysis.history.unsuitable import Unsuitability
 from swarmsim.api.states import UpdateState
@@ -29,7 +29,7 @@ from swarmsim.trace.events import (
     TaskNotPlaced,
 )
 from swarmsim.trace.recorder import Recorded
-from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss, shorten_error, started_until
+from .cause_texts import because_of, describe_blocker, describe_entries, describe_loss, shorten_error
 from .leader_texts import explain_quorum
 from .outage_summary import OutageSummary
 
@@ -38,105 +38,114 @@ MAX_PHASES = 3
 MIN_SHARE = 0.15
 #: From this many exits on, an outage is called a crash loop.
 MIN_EXITS = 3
+#: The most statements that one sentence joins.
+MAX_CLAUSES = 3
 _STARTS = (Reason.SCHEDULING, Reason.PULLING, Reason.STARTING, Reason.NOT_HEALTHY)
 
 
-def explain_outage(
-    history: History, service: str, period: Period, view: View, with_worst: bool = True, failed_at: Micros = FOREVER
-) -> list[str]:
-    """Explain a period in which the service lacked replicas. It may be one outage, or a crash loop of many.
+class Wait(str):
+    """The sentence on what kept a replica away. A report may add the setting, or leave it to "Where the time went"."""
 
-    No entry is named that began after `failed_at`.
+    service: str
+    at: Micros  # a time within the phase
+    phase: str  # as `Status.phase` names it
+    is_bare: bool  # it says no more than the length of the phase
+
+
+def explain_outage(
+    history: History, service: str, period: Period, view: View, failed_at: Micros = FOREVER, counted_from: Micros = 0
+) -> list[str]:
+    """Return a sentence on what took the replicas in the period, and one on what kept them away.
+
+    The period may be one outage, or a crash loop of many. The sentences end at the first entry that began after
+    `failed_at`. The second is about the phase that took longest from `counted_from` on.
     """
-    causes = outage_causes(history, service, period, view)
-    causes = causes._replace(taken_by=started_until(causes.taken_by, failed_at))
-    loss = list(_explain_loss(history, service, period, causes))
-    later = started_until(_later_losses(history, service, period, view, causes.taken_by), failed_at)
-    if later:
-        loss.append(f"More were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}.")
-    phases = _main_phases(causes, min(period.until, history.end) - period.since)
-    phases = [phase._replace(entries=started_until(phase.entries, failed_at)) for phase in phases]
+    part = _before_later_entries(history, service, period, view, failed_at)
+    causes = outage_causes(history, service, part, view)
+    later = _later_losses(history, service, part, view, causes.taken_by)
+    loss = list(_explain_loss(history, service, part, causes, later))
+    sentences = [_sentence(loss[:MAX_CLAUSES], causes.loss is not None)] if loss else []
+    if (rollback := explain_useless_rollback(history, service, period.until)) or not causes.phases:
+        return [*sentences, *rollback]
+    phase, until = causes.phases[0], None if part == period else part.until
+    if until is not None or (counted_from > period.since and period.until <= history.end):
+        counted = Period(counted_from, FOREVER)
+        phase = max(causes.phases, key=lambda each: sum(p.length for p in clip_periods(each.parts, counted)))
+    retries = next((each for each in causes.phases if each.status.reason is Reason.FAILED_START), None)
+    if retries and phase.status.reason in _STARTS:  # it is the longer part of each attempt, and has the same error
+        phase = phase._replace(status=phase.status._replace(detail=retries.status.detail))
     named = [*causes.taken_by, *later]
-    sentences = [" ".join(loss), *_explain_phases(history, service, period, phases, named, failed_at)]
+    clauses = list(_explain_phase(history, service, part, phase, named, failed_at, until))
+    named += phase.entries
+    if others := [entry for entry in _all_entries(history, service, part, causes) if entry not in named]:
+        verb = "was" if len(others) == 1 else "were"
+        clauses[MAX_CLAUSES - 1 :] = [f"during the outage, {describe_entries(others, True)} {verb} also in force"]
+    wait = Wait(_sentence(clauses[:MAX_CLAUSES]))
+    wait.service, wait.at, wait.phase = service, phase.at, phase.status.phase
+    wait.is_bare = len(clauses) == 1 and not (phase.status.detail or causes.is_further_cause(phase))
+    return [*sentences, wait]
+
+
+def _all_entries(history: History, service: str, period: Period, causes: OutageCauses) -> list[TimelineAction]:
+    """Return the entries behind the main phases, and behind the time without any replica."""
+    down = causes_in(history, service, clip_periods(history.downtime[service].down_periods, period))
+    entries = [entry for _, cause in down for entry in cause.entries if entry.label]
+    return in_order([*entries, *(entry for phase in causes.blockers for entry in phase.entries)])
+
+
+def explain_in_full(history: History, service: str, period: Period, view: View) -> list[str]:
+    """Explain the same for `why`, with all details and each of the main phases."""
+    causes = outage_causes(history, service, period, view)
+    later = _later_losses(history, service, period, view, causes.taken_by)
+    loss, named = list(_explain_loss(history, service, period, causes, later)), [*causes.taken_by, *later]
+    sentences = [_sentence(loss, causes.loss is not None)] if loss else []
+    phases = _main_phases(causes, min(period.until, history.end) - period.since)
+    for phase in phases:
+        sentences.append(_sentence(list(_explain_phase(history, service, period, phase, named))))
+        named += phase.entries
     needed = getattr(causes.loss.event.event, "needs", "") if causes.loss else ""
     if needed and all(phase.status.reason is not Reason.NEED_UNMET for phase in phases):
-        sentences += _explain_need(history, needed, period.since, failed_at)
-    # The sentences above leave out phases and entries if there are many, but the main cause must not be missing.
-    main = _describe_main_cause(history, service, period, failed_at)
-    if main not in " ".join(sentences):
-        sentences.insert(1, f"The main cause of its time down was {main}.")
-    sentences += explain_useless_rollback(history, service, period.until)
-    if with_worst:
-        sentences.append(describe_worst(history, service, period, view))
-    return [sentence for sentence in sentences if sentence]
+        sentences += (_sentence([text]) for text in _explain_need(history, needed, period.since, FOREVER))
+    return [*sentences, *explain_useless_rollback(history, service, period.until)]
 
 
-def _describe_main_cause(history: History, service: str, period: Period, failed_at: Micros) -> str:
-    """Describe the entry to which `Result.outages` gives the time without any replica, or return ""."""
-    within_run = Period(period.since, min(period.until, history.end))
-    parts = causes_in(history, service, clip_periods(history.downtime[service].down_periods, within_run))
-    if not parts:
-        return ""
-    last_part, last_cause = parts[-1]
-    entry = last_cause.entry if last_part.until == history.end else main_cause(parts).entry
-    return describe_entries([entry], in_full=True) if entry and entry.label and entry.at <= failed_at else ""
+def _sentence(clauses: Sequence[str], starts_with_name: bool = False) -> str:
+    text = "; ".join(clauses)
+    return f"{text if starts_with_name else capitalize_first(text)}."
 
 
-def bare_durations(history: History, service: str, outage: ServiceOutage) -> Iterator[str]:
-    """Yield the sentences of `explain_outage` that only give the length of the outage, or of a phase that is normal."""
-    period = Period(outage.since, outage.until)
-    for phase in outage_causes(history, service, period, View.AVAILABLE).phases:
-        if phase.unnoticed or phase.status.reason in (Reason.RESTART_DELAY, *_STARTS):
-            bare = phase._replace(entries=[], status=phase.status._replace(detail=""))
-            yield f"{capitalize_first(describe_blocker(bare))}."
-    yield OutageSummary.of(history, service, outage).sentence("available")
+def _before_later_entries(history: History, service: str, period: Period, view: View, failed_at: Micros) -> Period:
+    """End the period at the first entry that is behind it, and that began when the verdict was already certain."""
+    if failed_at >= min(period.until, history.end):
+        return period
+    causes = outage_causes(history, service, period, view)
+    entries = [*causes.taken_by, *_later_losses(history, service, period, view, [])]
+    entries += _all_entries(history, service, period, causes._replace(blockers=causes.phases))
+    starts = (entry.at for entry in entries if entry.at > max(failed_at, period.since))
+    return Period(period.since, min([period.until, *starts]))
 
 
-def _explain_phases(
-    history: History,
-    service: str,
-    period: Period,
-    phases: list[Blocker],
-    named: list[TimelineAction],
-    failed_at: Micros,
+def _explain_loss(
+    history: History, service: str, period: Period, causes: OutageCauses, later: list[TimelineAction]
 ) -> Iterator[str]:
-    """Yield a text for each phase. None repeats an error, or an entry that has been `named`."""
-    by_reason = {phase.status.reason: phase for phase in phases}
-    retries = by_reason.get(Reason.FAILED_START)
-    waits = retries if Reason.REJECTED in by_reason else None  # these two take turns, and have one cause
-    errors: list[str] = []
-    for phase in (phase for phase in phases if phase is not waits):
-        reason, detail = phase.status.reason, phase.status.detail
-        # The detail of a start is the error of the task before, which belongs to the sentence on the failed starts.
-        is_misplaced = reason is Reason.NOT_LISTENING or (retries is not None and reason in _STARTS)
-        if is_misplaced or any(error in detail for error in errors):
-            phase = phase._replace(status=phase.status._replace(detail=""))
-        elif detail:
-            errors.append(detail)
-        further = [entry for entry in phase.entries if entry not in named]
-        named = [*named, *further]
-        sentences = list(_explain_phase(history, service, period, phase, further))
-        if reason is Reason.NEED_UNMET:
-            sentences += _explain_need(history, phase.status.event.event.needs, phase.at, failed_at)
-        yield " ".join(sentences)
-    if waits is not None:
-        yield f"Between the attempts, the restart delay took {format_length(waits.length)} in all."
-
-
-def _explain_loss(history: History, service: str, period: Period, causes: OutageCauses) -> Iterator[str]:
+    """Yield clauses, the most important first. `later` has the entries that took further replicas."""
     if causes.loss is not None:
-        yield f"{describe_loss(causes, in_full=True)}."
+        yield describe_loss(causes, in_full=True)
         if causes.taken_by and isinstance(event := causes.loss.event.event, ContainerFailing) and event.needs:
-            yield f"That took away {event.needs}, which {service} needs."
-    spec = history.services.by_name[service].spec_at(causes.loss.event.seq) if causes.loss else None
-    if spec and spec.parallelism != 1 and any(getattr(entry.event, "updates", False) for entry in causes.taken_by):
-        yield f"The update replaces {f'{spec.parallelism} tasks' if spec.parallelism else 'all tasks'} at a time."
-    if setting := stop_first_setting(history, service, period):
-        yield f"The old task stops before the new one starts, because of `{setting}`."
+            yield f"that took away {event.needs}, which {service} needs"
+    if later:
+        yield f"more were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}"
+    own = history.services.by_name[service]
+    if period.until <= history.end and own.desired.at(period.until) < own.desired.at(period.until - 1):
+        reason = "fewer replicas were desired" if own.stored.at(period.until) else f"{service} was removed"
+        yield f"the outage ended only because {reason}"
     yield from _explain_pause(history, service, period)
     exits = _events_in(history, ContainerExited, service, period)
     if (count := sum(event.why == "exited" for event in exits)) >= MIN_EXITS:
-        yield f"Its containers exited {count} times."
+        yield f"its containers exited {count} times"
+    spec = own.spec_at(causes.loss.event.seq) if causes.loss else None
+    if spec and spec.parallelism != 1 and any(getattr(entry.event, "updates", False) for entry in causes.taken_by):
+        yield f"the update replaces {f'{spec.parallelism} tasks' if spec.parallelism else 'all tasks'} at a time"
 
 
 def _explain_pause(history: History, service: str, period: Period) -> Iterator[str]:
@@ -147,14 +156,15 @@ def _explain_pause(history: History, service: str, period: Period) -> Iterator[s
     if paused is None:
         return
     is_earlier = history.entries.restored is not None and paused.since <= history.entries.restored.at
-    yield "Its update was paused already." if is_earlier else f"The update paused at {format_seconds(paused.since)}."
+    text = "its update was paused already" if is_earlier else f"the update paused at {format_seconds(paused.since)}"
     for task in history.replicas.of(service).tasks:
         old, new = task.predecessor and task.predecessor.stored, task.stored
         is_in_pause = old and max(paused.since, period.since) <= task.latest[RestartScheduled].at < paused.until
         if old and new and is_in_pause and old.template != new.template:
             specs = (old.image, new.image) if old.image != new.image else ("the old spec", "the new one")
-            yield f"{task.name} had {specs[0]}, but its replacement got {specs[1]}, as every restart does."
-            return
+            text += f", yet {task.name} had {specs[0]} and its replacement got {specs[1]}, as every restart does"
+            break
+    yield text
 
 
 def _later_losses(
@@ -191,11 +201,6 @@ def describe_worst(history: History, service: str, period: Period, view: View) -
         covered = f"from {format_seconds(outages[0].since)} to {format_seconds(outages[-1].until)}"
         sentence = f"{sentence.removesuffix('.')}, in the outage that began at {format_seconds(worst.since)}."
         return f"The times above are totals of the {len(outages)} outages {covered}. {sentence}"
-    desired = history.services.by_name[service].desired
-    if worst.is_over and desired.at(worst.until) < desired.at(worst.until - 1):
-        if not history.services.by_name[service].stored.at(worst.until):
-            return f"{sentence} The outage ended only because {service} was removed."
-        return f"{sentence} The outage ended only because fewer replicas were desired."
     return sentence
 
 
@@ -207,63 +212,72 @@ def _main_phases(causes: OutageCauses, length: Micros) -> list[Blocker]:
 
 
 def _explain_phase(
-    history: History, service: str, outage: Period, phase: Blocker, further: list[TimelineAction]
+    history: History,
+    service: str,
+    outage: Period,
+    phase: Blocker,
+    named: list[TimelineAction],
+    failed_at: Micros = FOREVER,
+    until: Micros | None = None,
 ) -> Iterator[str]:
-    """Yield a sentence for the phase, and then any that explain it. `further` has its entries not named yet."""
-    reason = phase.status.reason
-    # Several entries together can cost the quorum, so that sentence repeats those that were already named.
-    entries = phase.entries if reason is Reason.NO_LEADER else further
-    yield f"{capitalize_first(describe_blocker(phase._replace(entries=entries), in_full=bool(further)))}."
+    """Yield a clause for the phase, and then any that explain it. `named` has the entries named so far."""
+    reason, further = phase.status.reason, [entry for entry in phase.entries if entry not in named]
+    if reason is Reason.NOT_LISTENING:  # the detail of a start is the error of the task before
+        phase = phase._replace(status=phase.status._replace(detail=""))
+    # A clause that names any entry names them all, so that none gets the blame alone.
+    entries = phase.entries if further or reason is Reason.NO_LEADER else []
+    yield describe_blocker(phase._replace(entries=entries), in_full=bool(further), until=until)
     if reason is Reason.NO_LEADER:
-        since, until = period_at(history.without_leader, phase.at) or phase.period
-        yield from explain_quorum(history, Period(max(since, phase.period.since), min(until, phase.period.until)))
+        yield from explain_quorum(history, phase.parts)
     elif phase.unsuitable and not (phase.decision and phase.decision.declined):
-        yield from _explain_unsuitable(history, service, phase, further)
+        if further:
+            yield f"fewer nodes were available due to {describe_entries(further, in_full=True)}"
+        yield from _explain_unsuitable(history, service, phase)
     elif phase.unnoticed and any(outage.since < at < phase.at for at in history.nodes.elected):
-        yield "A new leader starts to wait for heartbeats anew, and waits twice as long."
+        yield "a new leader starts to wait for heartbeats anew, and waits twice as long"
     elif reason in ON_A_LOST_NODE and not phase.unnoticed and len(history.nodes.by_name) == 1:
-        yield "The swarm has no other node."
+        yield "the swarm has no other node"
     elif reason in ON_A_LOST_NODE and history.services.by_name[service].mode == "global":
-        yield "A global service's replica is never moved to another node."
+        yield "a global service's replica is never moved to another node"
     elif reason is Reason.HANGING:
-        yield from _explain_hang(history, phase.status.event)
+        yield _explain_hang(history, phase.status.event)
     elif reason is Reason.NOT_LISTENING and not _has_health_check(history, phase.status.event.event.task):
-        yield "Without a health check, Swarm takes it for ready."
+        yield "without a health check, Swarm takes it for ready"
     elif reason is Reason.NOT_RESTARTED and (task := history.tasks.by_id.get(phase.status.event.event.task)):
-        yield from [f'The last task ended with "{shorten_error(task.last.error)}".'] if task.last.error else []
+        yield from [f'the last task ended with "{shorten_error(task.last.error)}"'] if task.last.error else []
+    elif reason is Reason.NEED_UNMET:
+        yield from _explain_need(history, phase.status.event.event.needs, phase.at, failed_at)
 
 
 def _has_health_check(history: History, task: str) -> bool:
     return ContainerHealthChanged in history.replicas.tasks[task].latest
 
 
-def _explain_hang(history: History, failing: Recorded) -> Iterator[str]:
+def _explain_hang(history: History, failing: Recorded) -> str:
     """Say how long it took to notice a container that hangs, and then to stop it."""
     events = history.trace.of(ContainerHealthChanged, ContainerExited, ContainerNotKilled)
     later = [r for r in events if r.event.task == failing.event.task and r.seq > failing.seq]
     noticed = next((r.at for r in later if getattr(r.event, "health", "") == "unhealthy"), None)
     if noticed is None:
-        yield "No health check stopped it."
-        return
-    yield f"The health check failed after {format_length(noticed - failing.at)}."
+        return "no health check stopped it"
+    text = f"the health check failed after {format_length(noticed - failing.at)}"
     exited = next((r.at for r in later if isinstance(r.event, ContainerExited)), history.end)
     if any(isinstance(r.event, ContainerNotKilled) for r in later):
-        yield "Then the container survived SIGKILL."
-    elif exited - noticed > MIN_UPTIME:
-        yield f"Then Docker waited {format_length(exited - noticed)} for it to stop (`stop_grace_period`)."
+        return f"{text}, and then the container survived SIGKILL"
+    if exited - noticed > MIN_UPTIME:
+        return f"{text}, and then Docker waited {format_length(exited - noticed)} for it to stop (`stop_grace_period`)"
+    return text
 
 
-def _explain_unsuitable(history: History, service: str, phase: Blocker, further: list[TimelineAction]) -> Iterator[str]:
+def _explain_unsuitable(history: History, service: str, phase: Blocker) -> Iterator[str]:
     if constraint := explain_for_service(history, service, phase.at):
-        yield f"{service} cannot be placed: {constraint}."
+        yield f"{service} cannot be placed: {constraint}"
     elif phase.decision and phase.decision.lacks:
         yield from explain_shortage(history, service, phase.decision, phase.at)
     elif phase.status.detail and any(
         node.state in (Unsuitability.FULL, Unsuitability.EXCLUDED) for node in phase.unsuitable
     ):
-        yield f'Docker says "{phase.status.detail}".'
-    if further:
-        yield f"Fewer nodes were available due to {describe_entries(further, in_full=True)}."
+        yield f'Docker says "{phase.status.detail}"'
 
 
 def explain_shortage(history: History, service: str, decision: TaskNotPlaced, at: Micros) -> Iterator[str]:
@@ -276,12 +290,12 @@ def explain_shortage(history: History, service: str, decision: TaskNotPlaced, at
     pending = [(name, status.event.event) for name, status in statuses if status and status.reason is Reason.PENDING]
     for resource, reserved, free in decision.lacks:
         needs = [(name, amount) for name, e in pending for kind, amount, _ in e.lacks if kind == resource]
-        text = f"A task of {service} reserves {_format_amount(resource, reserved)}"
+        text = f"a task of {service} reserves {_format_amount(resource, reserved)}"
         text += f", but at most {_format_amount(resource, free)} is free on one node" if free else ", but none is free"
         if len(needs) > 1:
             total = _format_amount(resource, sum(amount for _, amount in needs))
-            text += f"; {len(needs)} tasks of {join_and(sorted(name for name, _ in needs))} need {total} in all"
-        yield f"{text}."
+            text += f" ({len(needs)} tasks of {join_and(sorted(name for name, _ in needs))} need {total} in all)"
+        yield text
 
 
 def _should_run(history: History, task: str, at: Micros) -> bool:
@@ -297,5 +311,6 @@ def _format_amount(resource: str, amount: int) -> str:
 def _explain_need(history: History, needed: str, at: Micros, failed_at: Micros) -> Iterator[str]:
     """Yield the main phase of the needed service's outage at that time, if it had one."""
     if outage := period_at(outage_periods(history, needed), at):
-        for phase in outage_causes(history, needed, outage).blockers[:1]:
-            yield f"In {needed}, {describe_blocker(phase._replace(entries=started_until(phase.entries, failed_at)))}."
+        part = _before_later_entries(history, needed, outage, View.AVAILABLE, failed_at)
+        for phase in outage_causes(history, needed, part).blockers[:1]:
+            yield f"in {needed}, {describe_blocker(phase, until=None if part == outage else part.until)}"

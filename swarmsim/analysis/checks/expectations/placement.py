@@ -68,7 +68,8 @@ def _causes(e: BoundExpectation, q: Quantity, history: History, since: Micros, a
     causes = outage or explain_onset(q, q.service, history, at)
     place = _wrong_place(e, history, at)
     stays = explain_no_rebalancing(history, e.names, place.nodes, at) if place and not place.has_too_many else []
-    return [*causes, *explain_place(e, history, at), *stays] or explain_desired(history, q.service, at)
+    own = [] if outage and deciding_placement(e, history, at) is None else explain_place(e, history, at)
+    return [*causes[:1], *stays, *own, *causes[1:]] or explain_desired(history, q.service, at)
 
 
 def _lacks_replica(e: BoundExpectation, history: History, at: Micros) -> bool:
@@ -197,13 +198,11 @@ def explain_place(e: BoundExpectation, history: History, at: Micros) -> list[str
         return sentences or _describe_nodes(history, place, at)
     placed: TaskPlaced = decision.event
     where = placed.node if place.has_too_many else f"{placed.node} instead"
-    sentences.append(f"The scheduler placed {placed.name} on {where} at {format_seconds(decision.at)}: {placed.why}.")
-    if place.has_too_many:
-        return sentences
-    for name, _, rejected in placed.refusals:
+    text = f"The scheduler placed {placed.name} on {where} at {format_seconds(decision.at)}: {placed.why}"
+    for name, _, rejected in () if place.has_too_many else placed.refusals:
         if own := [node for node in rejected if node in place.nodes]:
-            sentences.append(f"Its `{name}` filter rejected {join_and(own, MAX_NAMES)}.")
-    return sentences
+            text += f"; its `{name}` filter rejected {join_and(own, MAX_NAMES)}"
+    return [f"{text}.", *sentences]
 
 
 def _describe_nodes(history: History, place: WrongPlace, at: Micros) -> list[str]:

@@ -23,26 +23,28 @@ def explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> E
     assert answer.late, f"`{e.text}` failed without a late recovery"
     first, *others = answer.late
     service, period = first.service, Period(first.since, first.until)
-    facts = _describe_lateness(e, first)
+    facts, remarks = _describe_lateness(e, first), []
     if others:
-        facts.append(_describe_others(others, history.end, with_names=bool(service) and not e.names))
+        facts.insert(0, _describe_others(others, history.end, with_names=bool(service) and not e.names))
     whole = period_at(outage_periods(history, service, view_of(e)), period.since) or period
     if whole.since < period.since and not e.names and history.services.by_name[service].mode == "global":
-        facts.append(
+        remarks.append(
             f"That counts from {format_seconds(period.since)}, and leaves out the time in which a node was away."
         )
         period = Period(whole.since, period.until)
 
     at = max(first.since, deadline_of(first, e))
     if service:
-        causes = _causes(e, service, period, answer.failed_at, history)
+        causes = explain_outage(history, service, period, view_of(e), answer.failed_at, e.after or 0)
+        if e.names and is_late_only_for_absent_nodes(e, service, history):
+            remarks += _advise_on_absent_nodes(e, service, period, history)
     else:
         causes = explain_leaderless(history, period, answer.failed_at)
         if leader := history.nodes.leader.at(at):
             causes.append(f"At {format_seconds(at)}, {leader} still acted as the leader, but could not commit.")
     if not causes or _loses_only_requests(e, service, at, history):
-        facts.append(f"At {format_seconds(at)}, all replicas ran, but requests through some nodes were lost.")
-    return Explanation(_headline(e, first, history), tuple(facts), tuple(causes))
+        facts.insert(0, f"At {format_seconds(at)}, all replicas ran, but requests through some nodes were lost.")
+    return Explanation(_headline(e, first, history), tuple(facts), tuple(causes), remarks=tuple(remarks))
 
 
 def _describe_lateness(e: BoundExpectation, late: RecoveryPeriod) -> list[str]:
@@ -52,7 +54,7 @@ def _describe_lateness(e: BoundExpectation, late: RecoveryPeriod) -> list[str]:
     if e.after is not None and late.until != FOREVER:
         facts.append(f"It ended {format_length(late.until - deadline)} too late.")
     if late.since > deadline:
-        facts.append("It began after the deadline, but no later fault or command caused it.")
+        facts.insert(0, "It began after the deadline, but no later fault or command caused it.")
     return facts
 
 
@@ -62,10 +64,10 @@ def _describe_others(others: list[RecoveryPeriod], end: Micros, with_names: bool
     if with_names:
         outages += f" of {join_and(sorted(other.service for other in others), 5)}"
     longest = max(min(other.until, end) - other.since for other in others)
-    text = f"{outages} took too long, up to {format_length(longest)}."
+    text = f"{outages} took too long, up to {format_length(longest)}"
     if endless := next((other for other in others if other.until == FOREVER), None):
-        text += f" The one that began at {format_seconds(endless.since)} lasted to the end of the run."
-    return text
+        text += f"; the one that began at {format_seconds(endless.since)} lasted to the end of the run"
+    return f"{text}."
 
 
 def _loses_only_requests(e: BoundExpectation, service: str, at: Micros, history: History) -> bool:
@@ -86,13 +88,6 @@ def _headline(e: BoundExpectation, late: RecoveryPeriod, history: History) -> st
     if late.until == FOREVER:
         return f"{text}; the run ended {length} into the outage"
     return f"{text}; {'it took' if e.after is None else 'the outage lasted'} {length}"
-
-
-def _causes(e: BoundExpectation, service: str, period: Period, failed_at: Micros, history: History) -> list[str]:
-    causes = explain_outage(history, service, period, view_of(e), failed_at=failed_at)
-    if e.names and is_late_only_for_absent_nodes(e, service, history):
-        causes += _advise_on_absent_nodes(e, service, period, history)
-    return causes
 
 
 def _advise_on_absent_nodes(e: BoundExpectation, name: str, outage: Period, history: History) -> Iterator[str]:

@@ -14,6 +14,7 @@ from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.settings import explain_late_failure
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, period_at
+from swarmsim.analysis.history.tasks import with_readable_name
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.unsuitable import Unsuitability, UnsuitableNode, matching_nodes
 from swarmsim.api.states import NodeState, UpdateState
@@ -58,7 +59,7 @@ def explain_update(history: History, name: str, at: Micros) -> list[str]:
     waiting = [r.event for r in history.trace.of(TaskNotPlaced) if r.at <= at and service_of(r.event.name) == name]
     if state is UpdateState.UPDATING and waiting and waiting[-1].holder:
         shortage = explain_shortage(history, name, waiting[-1], at)
-        return [f"The new task cannot be placed: {waiting[-1].holder_explanation}.", *shortage]
+        return [f"The new task cannot be placed: {'; '.join([waiting[-1].holder_explanation, *shortage])}."]
     if state is UpdateState.UPDATING and (spec := history.services.by_name[name].event) and spec.parallelism:
         delay = f", {format_run_time(spec.update_delay)} apart" if spec.update_delay else ""
         return [f"The update replaces {count_of(spec.parallelism, 'task')} at a time{delay}."]
@@ -79,7 +80,7 @@ def explain_no_rebalancing(history: History, names: Iterable[str], nodes: Iterab
             has_older_task = any(task.created_at < since and task.container.at(at) not in ("", node) for task in tasks)
             if has_older_task and history.nodes.by_name[node].on.at(at) and not shortfall(history, name, at):
                 command = f"`update: {history.application.short_names.get(name, name)}, force: true`"
-                return [f"Swarm moves no running task to {node}. Only new tasks can go there, as after {command}."]
+                return [f"Swarm moves no running task to {node}; only new tasks can go there, as after {command}."]
     return []
 
 
@@ -90,7 +91,7 @@ def _is_lasting(why: UnsuitableNode | None) -> bool:
 
 def explain_failed_task(history: History, service: str, at: Micros) -> list[str]:
     states = (task.at(at) for task in history.tasks.by_id.values() if task.last.service == service)
-    failed = [state for state in states if state is not None and state.error]
+    failed = [with_readable_name(state, history) for state in states if state is not None and state.error]
     sentences = [
         f'The last error of a task was "{shorten_error(state.error)}", for {state.name}.' for state in failed[-1:]
     ]
@@ -113,7 +114,10 @@ def explain_election(history: History, at: Micros) -> list[str]:
     longest = max(periods, key=lambda period: period.length, default=None)
     leader = history.nodes.leader.at(elected)
     causes = explain_leaderless(history, longest, at)[:1] if longest else explain_change(history, leader, elected)
-    return [*causes, f"{leader or 'A manager'} was elected at {format_seconds(elected)}."]
+    result = f"was elected at {format_seconds(elected)}."
+    if not causes:
+        return [f"{leader or 'A manager'} {result}"]
+    return [f"{causes[0].removesuffix('.')}; {leader or 'a manager'} {result}"]
 
 
 def explain_heartbeats(history: History, node: str, since: Micros) -> list[str]:
@@ -128,8 +132,8 @@ def explain_heartbeats(history: History, node: str, since: Micros) -> list[str]:
     marked_at = next((at for at, _, state in states if state is NodeState.DOWN), None)
     if marked_at is None:
         return []
-    text = f"The managers marked {node} Down at {format_seconds(marked_at)}, after {silence} without a heartbeat."
-    return [f"{text} One is due every {format_run_time(history.heartbeat.at(expiry.at))}."]
+    text = f"The managers marked {node} Down at {format_seconds(marked_at)}, after {silence} without a heartbeat"
+    return [f"{text}; one is due every {format_run_time(history.heartbeat.at(expiry.at))}."]
 
 
 def explain_change(history: History, name: str, at: Micros) -> list[str]:

@@ -78,13 +78,13 @@ class UptimeLimit(Property):
         facts = [f"It was {_describe(uptime)}; the limit allows {allowance}."]
         if e.until is None and uptime.ends_down:
             outcome, facts = "stays down", ["The run has no `duration`, so this outage counts as endless."]
-        if others:
-            facts.append(f"The limit is also missed by {join_and(list(map(name_of, others)))}.")
+        remarks = [f"The limit is also missed by {join_and(list(map(name_of, others)))}."] if others else []
         if lost := limit.lost_data():
-            facts.append(f"In addition, {lost}.")
+            remarks.append(f"In addition, {lost}.")
         name = "the leader" if subject == LEADER else name_of(subject)
         headline = f"expected {name} to have an uptime of {e.expected}, but it {outcome}"
-        return Explanation(headline, tuple(facts), tuple(describe_longest(history, subject, uptime, e.until is None)))
+        causes = describe_longest(history, subject, uptime, e.until is None)
+        return Explanation(headline, tuple(facts), tuple(causes), remarks=tuple(remarks))
 
 
 class _Limit:

@@ -14,6 +14,7 @@ from typing import Any
 from swarmsim.analysis.checks import dispatch_events
 from swarmsim.analysis.checks.verdict import FAIL, Verdict
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.tasks import with_readable_name
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.grouping import group_by
 from swarmsim.api.states import NodeState, TaskState, UpdateState
@@ -147,7 +148,7 @@ class NoteCollector:
     def add_note(self, recorded: Recorded, fact: object, key: str = "", any_root: bool = False) -> None:
         """Record a note. With `any_root`, it can share a line with notes that have other causes."""
         root = ANY_ROOT if any_root else self.history.roots[recorded.seq]
-        self.notes.append(Note(recorded.at, recorded.seq, kinds.with_readable_name(fact, self.history), root, key))
+        self.notes.append(Note(recorded.at, recorded.seq, with_readable_name(fact, self.history), root, key))
 
     def _add_event(self, recorded: Recorded) -> None:
         """Record an event that needs no further context as its own note."""
@@ -318,7 +319,7 @@ class NoteCollector:
         event: ev.TaskChanged = recorded.event
         service = self.history.services.by_name[event.service]
         if event.now is TaskState.COMPLETE and event.was is not event.now and service.is_job:
-            self.add_note(recorded, kinds.TaskCompleted(kinds.with_readable_name(event, self.history)), event.service)
+            self.add_note(recorded, kinds.TaskCompleted(with_readable_name(event, self.history)), event.service)
         elif event.was is not event.now and TaskState.RUNNING in (event.was, event.now):
             listed = max(service.listed.at(recorded.at - 1), service.listed.at(recorded.at))
             if listed > service.at(recorded.at).desired > 0 and not service.is_updating(recorded.seq):

@@ -2,8 +2,8 @@
 
 A line stands at the time of its first note. Notes of the same kind, root cause and key go on one line if they occur
 within a short time, and no line between them is their cause or their effect. A line never reaches into the next
-*episode*, which begins with a fault, its end, a command or a deadline, and for the states of nodes also with an
-election.
+*episode*, which begins with a fault, its end, a command or a deadline, and for the states of nodes and for
+elections also with a change of the leader.
 
 In an update or a loop, causes and effects alternate. The first occurrence is then shown in full, and a long series of
 repetitions becomes a single line that holds all of their kinds. So no line comes before one of its causes.
@@ -18,6 +18,7 @@ from typing import Any, Generic, TypeVar
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.logs import LogOverwrite
+from swarmsim.analysis.history.tasks import with_readable_name
 from swarmsim.api.grouping import group_by
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and, natural_key
@@ -36,7 +37,6 @@ from .notes import (
     StepNote,
     TaskStarted,
     TaskStopped,
-    with_readable_name,
 )
 
 T = TypeVar("T")
@@ -123,7 +123,14 @@ class NoteGroup(Generic[T]):
 
 def group_notes(notes: list[Note[Any]], trace: Trace) -> list[NoteGroup[Any]]:
     """Return one group for each line, in order of time."""
-    groups = _group_by_window(sorted(notes, key=lambda note: (note.at, note.seq)), trace)
+    starts = {(start.event.task, start.at): start.seq for start in trace.of(ev.ContainerStarted)}
+
+    def order(note: Note[Any]) -> tuple[Micros, int, bool]:
+        """A container that fails from its first instant is recorded as failing before it is recorded as started."""
+        start = starts.get((note.fact.task, note.at), 0) if type(note.fact) is ev.ContainerFailing else 0
+        return note.at, max(note.seq, start), start > note.seq
+
+    groups = _group_by_window(sorted(notes, key=order), trace)
     line_counts = Counter(map(_key_of, groups))
     most = MAX_SIMILAR_LINES if len(groups) <= MAX_LINES else 2
 
@@ -158,14 +165,14 @@ def _group_by_window(notes: list[Note[Any]], trace: Trace) -> list[NoteGroup[Any
     groups: list[NoteGroup[Any]] = []
     holders: dict[int, NoteGroup[Any] | None] = {0: None}
     last_positions: dict[str, int] = {}  # of the last line about each replica or log
-    entry_at = election_at = 0
+    entry_at = leader_change_at = 0
     for note in notes:
         kind = type(note.fact)
         if kind in _BEGIN_AN_EPISODE:
             entry_at = note.at
-        elif kind is ev.BecameLeader:
-            election_at = note.at
-        episode = max(entry_at, election_at) if issubclass(kind, NodeNote) else entry_at
+        elif kind in (ev.BecameLeader, ev.SteppedDown):
+            leader_change_at = note.at
+        episode = max(entry_at, leader_change_at) if issubclass(kind, NodeNote | ev.BecameCandidate) else entry_at
         key = (kind, note.root, note.key)
         group = open_groups.get(key)
         cause = None if kind is MissedDeadline else _holder_of(note.seq, trace, holders)

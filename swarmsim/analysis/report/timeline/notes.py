@@ -8,9 +8,8 @@ fact; all other kinds are defined here. `collect` and `task_notes` create the no
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Generic, NamedTuple, TypeVar
 
-from swarmsim.analysis.history import History
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded, Trace
@@ -34,15 +33,6 @@ class Note(NamedTuple, Generic[T_co]):
     def is_about_its_event(self, trace: Trace) -> bool:
         """Return False if `seq` only places the note in the trace, or points to an earlier reason."""
         return type(self.fact) is not MissedDeadline and trace[self.seq].at == self.at
-
-
-def with_readable_name(fact: Any, history: History) -> Any:
-    """Name the task in slot 0 of a replicated job `job.0`. Docker names it after its node, which can change."""
-    task = history.tasks.by_id.get(getattr(fact, "task", ""))
-    if task is None or task.last.slot or not hasattr(fact, "name"):
-        return fact
-    is_replicated = history.services.by_name[task.last.service].mode == "replicated-job"
-    return fact._replace(name=f"{task.last.service}.0") if is_replicated else fact
 
 
 # ---- timeline entries ------------------------------------------------------------------------------------

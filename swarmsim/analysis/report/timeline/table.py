@@ -34,14 +34,18 @@ def timeline_lines(result: RunResult, missing_data: Sequence[MissingData], room:
     table = _Table(result, groups, with_details)
     shown: Collection[int] = range(len(groups))
     if room is not None:
-        shown = shown_rows(groups, _focus(result), lambda group: len(table.texts(group)), room - _HEAD_HEIGHT)
+        entries = result.scenario.timeline
+        repeated = {entry.index for entry in entries if entry.repeats or entry.step or entry.rate}
+        written = {entry.label for entry in entries if entry.index not in repeated}
+        shown = shown_rows(groups, _focus(result), lambda group: len(table.texts(group)), room - _HEAD_HEIGHT, written)
     rows: list[Line] = []
     for is_shown, positions in groupby(range(len(groups)), lambda i: i in shown):
         part = [groups[i] for i in positions]
         if is_shown:
             rows += [line for group in part for line in table.row(group)]
         else:
-            rows.append(Line(" " * (table.widths[0] + 2) + describe_fold(part)))
+            indent = " " * (table.widths[0] + 2)
+            rows += map(Line, wrap(describe_fold(part), page_width(), indent, f"{indent}  "))
     return [*(_legend(table.grid) if table.grid else []), Line(""), Line(f"{table.heading}what happened"), *rows]
 
 

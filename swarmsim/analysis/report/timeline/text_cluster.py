@@ -13,6 +13,7 @@ from swarmsim.analysis.history.logs import LOST, CommittedEntry, LogOverwrite
 from swarmsim.analysis.history.members import gone_members
 from swarmsim.analysis.history.nodes import RaftRole
 from swarmsim.analysis.history.replication import PROMPT_IN_SWARM
+from swarmsim.analysis.history.silences import NoVote, Silences
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Micros
 from swarmsim.text import format_exact, format_range, format_seconds, join_and, natural_key
@@ -171,8 +172,9 @@ def format_candidate(group: NoteGroup[ev.BecameCandidate], history: History) -> 
 def _vote_refusals(group: NoteGroup[ev.BecameCandidate], history: History) -> list[str]:
     """Describe where the logs end that are newer than the candidate's, for the first election in the group."""
     refusals = (r.event for r in history.trace.of(ev.VoteRefused) if r.event.candidate == group.first.node)
-    reasons = group_pairs((refusal.why, refusal.node) for refusal in refusals if refusal.term == group.first.term)
-    ends = {why: nodes for why, nodes in reasons.items() if not why.startswith("voted")}
+    missing = history.derived(Silences).missing_votes(history.trace[group.seq])
+    newer = [name for name, (why, _) in missing.items() if why in (NoVote.OLDER_LOG, NoVote.REFUSED)]
+    ends = group_pairs((e.why, e.node) for e in refusals if e.term == group.first.term and e.node in newer)
     texts = [
         f"{_join_sorted(nodes)} {for_count(len(nodes), 'refuses', 'refuse')}: {why}" for why, nodes in ends.items()
     ]

@@ -28,6 +28,11 @@ _NO_VOTE_TEXTS = {
         "{voters} refuse, as {candidate}'s log is older",
     ),
     NoVote.VOTED: ("{voters} refuses, as it voted for {choice}", "{voters} refuse, as they voted for {choice}"),
+    NoVote.HAS_LEADER: (
+        "{voters} refuses, as it already follows the leader of that term",
+        "{voters} refuse, as they already follow the leader of that term",
+    ),
+    NoVote.REFUSED: ("{voters} refuses", "{voters} refuse"),
     NoVote.TOO_LATE: ("the vote of {voters} does not arrive in time", "the votes of {voters} do not arrive in time"),
     NoVote.BACKOFF: ("a connection backoff keeps {subject} from {voters}",) * 2,
     NoVote.HEALTH_CHECK: (

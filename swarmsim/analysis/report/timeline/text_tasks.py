@@ -109,6 +109,28 @@ def format_started(group: NoteGroup[TaskStarted], history: History) -> list[str]
     return lines
 
 
+def describe_rest_of_update(group: NoteGroup[Any], history: History) -> str:
+    """Return one text for a line that sums up a rolling update, or "" if anything else happened in it."""
+    parts = (group, *group.between)
+    starts, stops = (
+        [n for part in parts if part.kind is kind for n in part.notes] for kind in (TaskStarted, TaskStopped)
+    )
+    others = (fact for part in parts if part.kind not in (TaskStarted, TaskStopped) for fact in part.facts)
+    if not all(isinstance(fact, AvailabilityChanged) or getattr(fact, "health", "") == "healthy" for fact in others):
+        return ""
+    specs = {start.fact.spec for start in starts}
+    if not stops or len(specs) != 1 or (spec := specs.pop()) is None:
+        return ""
+    if any(history.trace[stop.seq].event.service != spec.service for stop in stops):
+        return ""
+    # The lines before it have half of a replacement: a stop with `stop-first`, and a start with `start-first`.
+    text = f"replace {count_of(min(len(starts), len(stops)), 'more task')}"
+    text += f" of {spec.service}" if len(history.services.by_name) > 1 else ""
+    if spec.update is UpdateState.ROLLBACK_STARTED:
+        return f"{text} with the previous spec"
+    return f"{text}, {'one' if spec.parallelism == 1 else spec.parallelism} at a time" if spec.parallelism else text
+
+
 def _count_updated(started: TaskStarted, at: Micros, history: History) -> int:
     """Count the replicas that have started with the spec, and whose tasks should still run."""
     tasks = (history.tasks.by_id[start.event.task].at(at) for start in started.starts if start.at <= at)

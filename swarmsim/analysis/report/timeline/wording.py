@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from itertools import groupby
 from typing import Any
 
 from swarmsim.analysis.checks.verdict import Broken, Verdict
@@ -24,10 +23,10 @@ from ..sentences import actor
 from . import notes, text_applications, text_cluster, text_raft, text_run, text_services, text_tasks
 from .collect import collect_notes, verdict_notes
 from .gossip_notes import GossipNote, format_gossip, gossip_notes
-from .lines import DEFAULT_WINDOW, Detail, NoteGroup, format_plain, group_notes
+from .lines import DEFAULT_WINDOW, Detail, NoteGroup, format_plain, group_notes, times_suffix
 from .task_notes import availability_notes
 
-#: A row that covers a longer time says when it ends.
+#: A row that covers a longer time gives the time of its last event.
 MAX_UNMARKED_SPAN: Micros = 3_000_000
 #: The kinds of rows that only `--all` and the viewer show.
 _DETAILS = (ev.ConnectionDelayed, notes.ListedCount)
@@ -63,6 +62,8 @@ def _is_plain_setup(group: NoteGroup[Any], history: History) -> bool:
 
 
 def group_actor(group: NoteGroup[Any], history: History) -> str:
+    if text_tasks.describe_rest_of_update(group, history):
+        return "agents"
     if group.kind in _OTHER_ACTORS:
         return _OTHER_ACTORS[group.kind]
     if group.kind in (notes.TaskStarted, notes.TaskStopped):
@@ -72,11 +73,17 @@ def group_actor(group: NoteGroup[Any], history: History) -> str:
 
 def format_group(group: NoteGroup[Any], history: History, with_details: bool = True) -> list[str]:
     """Return the text of a row, followed by any further lines that go below it."""
+    if rest := text_tasks.describe_rest_of_update(group, history):
+        return [rest + _span_suffix(group, history)]
     text, *more = FORMATTERS.get(group.kind, format_plain)(group, history)
     who = group_actor(group, history)
     for subject in (f"{who}: ", f"the {who} of ", f"the {who}s of ", f"the {who} "):  # the actor has its own column
         text = text.removeprefix(subject)
-    lines = [text + _span_suffix(group, history), *more]
+    suffix = _span_suffix(group, history)
+    count = times_suffix(group, history)
+    if suffix and count and text.endswith(count):  # one pair of parentheses takes both
+        text, suffix = text.removesuffix(")"), f", {suffix.removeprefix(' (')}"
+    lines = [text + suffix, *more]
     for other in group.between:
         other_text, *other_lines = format_group(other, history)
         who = group_actor(other, history)
@@ -86,7 +93,7 @@ def format_group(group: NoteGroup[Any], history: History, with_details: bool = T
 
 
 def _span_suffix(group: NoteGroup[Any], history: History) -> str:
-    """Say when a row ends, if that is much later, or if its events change the number of available replicas."""
+    """Give the time of a row's last event if that is much later, and any new number of available replicas."""
     if group.is_part or group.until == group.at:
         return ""
     events = [history.trace[note.seq].event for note in group.all_notes]
@@ -100,10 +107,9 @@ def _span_suffix(group: NoteGroup[Any], history: History) -> str:
                 counts.append(f"{name} {count}" if len(history.services.by_name) > 1 else count)
     if not counts and group.until - group.at <= MAX_UNMARKED_SPAN:
         return ""
-    turns = [name for name, _ in groupby(getattr(event, "name", "") for event in events)]
-    pace = ", one at a time" if group.between and len(turns) == len(set(turns)) > 1 else ""
-    until = f", until {format_seconds(group.until)}" if group.until - group.at > DEFAULT_WINDOW else ""
-    return f"{pace}{until}" + (f" (then {join_commas(counts, 2)})" if counts else "")
+    remarks = [f"the last at {format_seconds(group.until)}"] if group.until - group.at > DEFAULT_WINDOW else []
+    remarks += [f"then {join_commas(counts, 2)}"] if counts else []
+    return f" ({', '.join(remarks)})"
 
 
 FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {

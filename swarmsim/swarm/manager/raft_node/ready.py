@@ -15,10 +15,15 @@ from swarmsim.api.messages import LeadershipChanged, ManagerFailed, RaftEnvelope
 from swarmsim.errors import ApiError
 from swarmsim.machine import DATAGRAM, SECOND, Address, DiskFull, Micros, Outbox
 from swarmsim.swarm.raft.messages import NONE, EntryType, InstallSnapshot, RequestVoteResponse, Snapshot
-from swarmsim.swarm.raft.state import FOLLOWER, LEADER
+from swarmsim.swarm.raft.state import FOLLOWER, LEADER, Refusal
 from swarmsim.trace.events import EntriesAppended, LeaderUnknown, StoreWedged, VoteGranted, VoteRefused
 from .experiments import ExperimentsLayer
 
+_REFUSALS = {
+    Refusal.HAS_LEADER: "it already follows the leader of this term",
+    Refusal.OLD_TERM: "the request is from an earlier term",
+    Refusal.DEPOSED: "it was not a follower when the request arrived",
+}
 #: The minimum time between leadership transfers for a wedged store (raft.go `Run`, `transferLeadershipLimit`).
 MIN_TRANSFER_INTERVAL: Micros = 60 * SECOND
 #: A send fails if it makes no progress for this long (raft.go `SendTimeout`).
@@ -158,14 +163,16 @@ class ReadyLoop(ExperimentsLayer):
 
     def _record_refusal(self, rpc: RequestVoteResponse, candidate: str, out: Outbox) -> None:
         raw = self.raw
+        rule, choice = raw.refusals.pop(rpc.dst, (None, raw.voted_for))  # a lab's own code gives no rule
         if rpc.term != raw.current_term:
-            return  # the term has advanced, so the reason is no longer known
-        if raw.voted_for not in (NONE, rpc.dst):
-            choice = "itself" if raw.voted_for == self.id else self._host_of_candidate(raw.voted_for)
-            reason = f"voted for {choice}"
+            return  # the term has advanced, so the refusal no longer matters
+        if rule in _REFUSALS:
+            why = _REFUSALS[rule]
+        elif choice not in (NONE, rpc.dst):
+            why = f"voted for {'itself' if choice == self.id else self._host_of_candidate(choice)}"
         else:
-            reason = f"its log ends with index {raw.log.last_index} of term {raw.log.last_term()}"
-        out.emit(VoteRefused(self.node, rpc.term, candidate, reason))
+            why = f"its log ends with index {raw.log.last_index} of term {raw.log.last_term()}"
+        out.emit(VoteRefused(self.node, rpc.term, candidate, why, str(rule or "")))
 
     def _send_snapshot(self, dst: Address, rpc: InstallSnapshot, out: Outbox) -> Generator[Any, Any, None]:
         """Send a snapshot and report the outcome to the core, which would otherwise wait forever for a lost one.
