@@ -20,3 +20,5 @@ expect:
   - {service: web, running: 6..8, from: partition, until: scale}
   - {service: web, running: 9, within: 20s, after: scale}
   - {leader_changes: 1..2}
+  - {node: m1, role: leader, at: partition + 9s}
+  - {node: m1, role: follower, reached_within: 25s, after: partition}

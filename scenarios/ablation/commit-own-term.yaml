@@ -13,11 +13,11 @@ cluster:
   raft: {check_quorum: false, fsync: 0s}
 timeline:
   - {at: 900ms, partition: s1, peers: [s3, s4, s5], for: 1s}
-  - {at: 1s, propose: s1}                              # (a) on s1 and s2
+  - {at: 1s, propose: s1, value: a}                    # (a) on s1 and s2
   - {at: 1200ms, crash: s1, how: process, for: 800ms}
   - {at: 1300ms, campaign: s5}                         # (b) elected by s3, s4, s5
   - {at: 1450ms, partition: s5, direction: out, for: 400ms}
-  - {at: 1600ms, propose: s5}                          #     on s5 alone
+  - {at: 1600ms, propose: s5, value: b}                #     on s5 alone
   - {at: 1800ms, crash: s5, how: process, for: 2s}
   - {at: 2100ms, campaign: s1}                         # (c) in term 3, in which s3 and s4 have voted
   - {at: 2400ms, campaign: s1}                         #     in term 4: elected
@@ -27,4 +27,6 @@ timeline:
   - {at: 4300ms, campaign: s5}                         #     in term 5: elected
 expect:
   - {violates: raft safety}
+  - {node: [s1, s2, s3, s4], log: [a], at: 3400ms}
+  - {node: [s2, s3, s4, s5], log: [b], at: end}
   - {convergence: waived}

@@ -13,5 +13,6 @@ cluster:
 timeline:
   - {at: 1s, partition: s3, for: 1s}
 expect:
+  - {node: s3, term: 3.., at: 1.9s}
   - {leader_changes: 1..}
   - {convergence: waived}

@@ -13,7 +13,7 @@ from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.faults.base import Fault, has_effect
 from swarmsim.scenario.language.cluster_schema import CSI, HostConfig
 from swarmsim.scenario.language.network_and_raft import timer_ticks
-from swarmsim.scenario.language.properties import RECOVERY_KEYS
+from swarmsim.scenario.language.properties import LOG_KEYS, RECOVERY_KEYS
 from swarmsim.scenario.language.resolved import EventCondition, Expectation
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.request import Request
@@ -102,18 +102,22 @@ def _has_key(data: object, key: str) -> bool:
 def _reads_gossip_members(scenario: Scenario) -> bool:
     """Return True if an expectation, a trigger or a lesson needs the `PeersListed` events."""
     for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
-        if getattr(e, "property", "") == "gossip" or getattr(e, "event", "") == "PeersListed":
+        if getattr(e, "property", "") == "gossip" or getattr(e, "event", "") in ("PeersListed", "SuspicionListed"):
             return True
     return _has_key(scenario.data.get("x-lesson"), "gossip")
 
 
 def _asks_about(scenario: Scenario) -> tuple[str, ...]:
-    """Return which of `gossip` and `caught_up` an expectation or a trigger uses. The report then shows more of them."""
+    """Return the topics of the expectations and triggers. The run or the report then has more of them."""
     conditions = (*scenario.expect, *(entry.when for entry in scenario.timeline))
     used = {getattr(e, "property", "") or getattr(e, "event", "") for e in conditions}
     if any(kind.__name__ in used for kind in GOSSIP_EVENTS):
         used.add("gossip")
-    return tuple(topic for topic in ("gossip", "caught_up") if topic in used)
+    if not used.isdisjoint(LOG_KEYS):
+        used.add("caught_up")
+    if any(getattr(e, "is_about_raft_role", False) for e in conditions):
+        used.add("term")
+    return tuple(topic for topic in ("gossip", "caught_up", "term") if topic in used)
 
 
 def observes_gossip(scenario: Scenario) -> bool:

@@ -56,7 +56,7 @@ class Triggers:
         if any(isinstance(e.when, Expectation) and e.when.property == "caught_up" for e in scenario.timeline):
             cluster.trace.listeners.append(self._watch_commits)
         awaited = {entry.when.event for entry in scenario.timeline if isinstance(entry.when, EventCondition)}
-        cluster.standstill.skips_elections = awaited.isdisjoint(ELECTION_EVENTS)
+        cluster.standstill.skips_elections &= awaited.isdisjoint(ELECTION_EVENTS)
 
     def on_event(self, recorded: Recorded) -> None:
         self.history.on_event(recorded)

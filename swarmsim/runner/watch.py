@@ -13,7 +13,7 @@ the bound. The quiet time is 1 s without faults. After a fault it is 0.5 s more 
 default 16.5 s, or 33 s if a manager was affected). An entry does not fire if its anchor or its `when` has not occurred
 when the bound is over and the swarm is at rest.
 
-A node's `role`, `gossip` and `caught_up` can still change in a swarm that has converged. A `when` on them, and an
+A node's views, such as `role` and `gossip`, can still change in a swarm that has converged. A `when` on them, and an
 expectation that lasts to the end of the run, therefore get five more minutes after the last disturbance.
 """
 

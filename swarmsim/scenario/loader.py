@@ -297,6 +297,8 @@ class Scenario:
             cross_checks.check_verbs(self.cluster, self.timeline, problems)
             if self.cluster.only:
                 cross_checks.check_raft_only(self.data, self.cluster, self.expect, problems)
+            else:
+                cross_checks.check_log_conditions(self.timeline, self.expect, problems)
         cross_checks.check_crash_point(self.timeline, self.command, problems)
         planned_entries = [entry for entry in self.timeline if not entry.live]
         cross_checks.check_disk_faults(planned_entries, self.known, problems)

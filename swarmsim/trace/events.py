@@ -30,7 +30,7 @@ class SwarmReady(NamedTuple):
     heartbeat_period: Micros = 5_000_000
     election_tick: int = 10
     has_gossip: bool = False  # the run simulates gossip
-    topics: tuple[str, ...] = ()  # `gossip` and `caught_up`, if an expectation or a `when` uses them
+    topics: tuple[str, ...] = ()  # `gossip`, `caught_up` and `term`, if an expectation or a `when` uses them
 
 
 class HostsReady(NamedTuple):
@@ -552,6 +552,7 @@ class EntriesAppended(NamedTuple):
     term: int
     first: int
     terms: tuple[int, ...]
+    values: tuple[tuple[int, str], ...] = ()  # the index and the text of each entry that a `propose` step added
 
 
 class EntriesApplied(NamedTuple):
@@ -561,6 +562,7 @@ class EntriesApplied(NamedTuple):
     term: int
     first: int
     terms: tuple[int, ...]
+    values: tuple[tuple[int, str], ...] = ()  # the index and the text of each entry that a `propose` step added
 
 
 class SnapshotInstalled(NamedTuple):
@@ -580,6 +582,8 @@ class RaftRestarted(NamedTuple):
     commit: int
     last_index: int
     last_term: int = 0  # the term of the entry at `last_index`, or 0 if it was not recorded
+    first_index: int = 0  # a snapshot replaces the entries before this one
+    values: tuple[tuple[int, str], ...] = ()  # the index and the text of each entry that a `propose` step added
 
 
 class LogRepaired(NamedTuple):
@@ -1224,6 +1228,14 @@ class GossipStarted(NamedTuple):
     node: str
 
 
+class SuspicionListed(NamedTuple):
+    """A node's gossip began or ceased to suspect a peer, for whatever reason. Recorded only if a condition needs it."""
+
+    node: str
+    peer: str
+    is_suspected: bool
+
+
 class PeersListed(NamedTuple):
     """A node's gossip began or ceased to count these peers as alive. Recorded only if a condition needs it."""
 
@@ -1267,7 +1279,7 @@ Event = NamedTuple
 #: The events that gossip produces. The digest leaves them out, because some runs do not simulate gossip.
 GOSSIP_EVENTS: frozenset[type] = frozenset(
     (PeerSuspected, PeerDeclaredDead, PeerRecovered, AccusationRefuted, ProbeRescued, EndpointLearned, EndpointDropped)
-) | {GossipStarted, PeersListed, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
+) | {GossipStarted, PeersListed, SuspicionListed, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
 #: The events that a run records only if it needs them. The digest leaves them out.
 UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed}
 
@@ -1284,6 +1296,9 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     ClientSaid: ("action",),
     BecameCandidate: ("asked_by", "check_quorum", "dropped_requests"),
     VoteRefused: ("rule",),
+    EntriesAppended: ("values",),
+    EntriesApplied: ("values",),
+    RaftRestarted: ("first_index", "values"),
     SteppedDown: ("peer", "peer_term"),
     ManagerStopped: ("disk_problem",),
     FaultStarted: (

@@ -210,6 +210,7 @@ class Cluster:
         if not spec.only:
             self.network.guard = AccessGuard(self.network, self.nodes)
         self.standstill = Standstill(self.network, self.nodes)
+        self.standstill.skips_elections = "term" not in spec.topics
         self.network.needs_acks = not spec.only
         self.engines.update({name: node.engine for name, node in self.nodes.items()})
         self.founder = ""  # the host that initialized the swarm

@@ -66,11 +66,16 @@ RECIPES = {
     ("node", "role"): Recipe({"node": "w1", "role": "worker"}, [{"promote": "w1"}]),
     ("node", "gossip"): Recipe({"node": "w1", "gossip": "alive"}, _outages("w1"), managers=1),
     ("node", "caught_up"): Recipe({"node": "m2", "caught_up": True}, _outages("m2"), managers=3),
+    ("node", "term"): Recipe({"node": "m2", "term": "..2"}, _outages("m1"), managers=3),
     ("leader", ""): Recipe({"leader": "m1"}, _outages("m1"), managers=3),
     ("leader", "restored_within"): Recipe({"leader": "any", "restored_within": "5s"}, _outages("m1")),
     ("leader", "uptime"): Recipe({"leader": "any", "uptime": "95%"}, _outages("m1")),
     ("leader_changes", ""): Recipe({"leader_changes": 0}, _outages("m1"), managers=3),
 }
+
+
+#: The properties of a Raft-only cluster, in which these scenarios cannot run.
+RAFT_ONLY = ("log", "committed")
 
 
 def failing_scenario(number: int) -> Data:
@@ -128,6 +133,9 @@ def _add_twist(rng: Random, data: Data, twist: str) -> None:
 
 def short_scenario(subject: str, key: str) -> Data:
     """Return a scenario in which the recipe's first harm breaks the expectation."""
+    if key in RAFT_ONLY:
+        timeline = [{"at": "1s", "propose": "m1"}]
+        return {"cluster": {"managers": 3, "only": "raft"}, "timeline": timeline, "expect": [{"node": "m2", key: []}]}
     recipe = RECIPES[subject, key]
     timeline = [{"at": "10s", **recipe.harms[0]}]
     if key == "lost":

@@ -107,7 +107,9 @@ def node_view(rng: Random) -> Data:
     """Return a condition on a node's role, gossip or Raft log, which may or may not hold."""
     choices: list[Data] = [
         {"node": "w2", "role": rng.choice(["worker", "manager"])},
-        {"node": rng.choice(["w1", "w2", "m1"]), "gossip": rng.choice(["alive", "dead"])},
+        {"node": rng.choice(["w1", "w2", "m1"]), "gossip": rng.choice(["alive", "dead", "suspect"])},
+        {"node": "m1", "role": rng.choice(["leader", "follower", "candidate"])},
+        {"node": "m1", "term": rng.choice(["..2", "3.."])},
         {"node": "m1", "caught_up": rng.choice([True, False])},
     ]
     return rng.choice(choices)

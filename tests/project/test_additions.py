@@ -239,7 +239,8 @@ def test_the_viewer_describes_every_filter(each: Filter) -> None:
 def test_every_property_can_fail_and_be_reported(subject: str, key: str) -> None:
     kind = PROPERTIES[subject][key].kind
     assert kind in JUDGES, f"add `{kind}` to `JUDGES` in swarmsim/analysis/checks/expectations/properties.py"
-    assert (subject, key) in failures.RECIPES, f"add {(subject, key)} to `RECIPES` in tests/laws/failures.py"
+    has_recipe = (subject, key) in failures.RECIPES or key in failures.RAFT_ONLY
+    assert has_recipe, f"add {(subject, key)} to `RECIPES` in tests/laws/failures.py"
 
     result = swarmsim.run(swarmsim.Scenario(**failures.short_scenario(subject, key)), gossip=False)
 

@@ -54,6 +54,11 @@ LEFT_OUT = {
         (f"{place}: node {key}" for place in ("expectation", "when") for key in ("role", "gossip", "caught_up")),
         "test_node_views.py gives them to the witness, in scenarios that also change roles",
     ),
+    **dict.fromkeys(
+        (f"{place}: node {key}" for place in ("expectation", "when") for key in ("term", "log", "committed")),
+        "test_raft_views.py compares them with the simulated servers",
+    ),
+    "expectation: node seen_by": "test_raft_views.py compares it with the simulated nodes",
     **dict.fromkeys(("verb: recover", "verb: heal"), "test_repairs.py generates them"),
     "expectation: service starts_without_data": "tests/laws/test_harm.py finds such starts in the trace",
     "expectation: violates": "it inverts the verdict of a check, and reads no replica",

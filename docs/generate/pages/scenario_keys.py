@@ -45,7 +45,7 @@ These apply in both `expect` and `when`.
 
 - A manager's `reachability` is also `unreachable` while delay or loss makes the leader's round trip to it longer than
   2 s. A scenario that reads `reachability` is slower to simulate, because the run must watch for every change.
-- A node's `role`, `gossip` and `caught_up` can change after the swarm is [at rest](../checks.md#when-a-run-ends). A run
+- A node's views, such as `gossip`, can change after the swarm is [at rest](../checks.md#when-a-run-ends). A run
   without `duration` therefore gives a `when` or an open-ended expectation on them five more minutes.
 - No condition on `image`, `labels` or `availability` holds for a service or node that does not exist.
 - The `image` `nginx` equals `docker.io/library/nginx:latest`, and a pinned digest counts only if you give one.

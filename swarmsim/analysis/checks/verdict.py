@@ -199,6 +199,7 @@ class BoundExpectation:
     per: str = ""  # a label, or `node`; the condition must hold for each of its values
     entry: str = ""  # the label of the entry that `after` names, if any
     is_moment: bool = False  # for `at`: only the state at `after` counts, and `within` is zero
+    seen_by: tuple[str, ...] | None = None  # if set, only the beliefs of these nodes count for `gossip`
 
 
 class Batch(NamedTuple):

@@ -19,6 +19,7 @@ Read `step_function` first, then `History` below. Most of its attributes are com
     reachability    which hosts can reach each other on each port, and which can reach the quorum
     manager_status  whether `docker node ls` shows a manager as reachable
     node_views      each node's effective role, its state in gossip, and whether its Raft log is caught up
+    proposed_values the values in each Raft log, and those that the server knows to be committed
     beliefs         how many nodes believed that a node was alive, suspected it, or believed that it was dead
     entries         the start, end and target nodes of each fault and step
     replicas        the one record of whether each replica is available and reachable, with its `reasons` and `routes`
@@ -64,6 +65,7 @@ from .downtime import MIN_UPTIME, Downtime, ServiceOutage, read_downtime
 from .entries import EntryHistory, TimelineAction
 from .node_views import NodeViews
 from .nodes import NodeHistories
+from .proposed_values import ProposedValues
 from .reachability import Reachability
 from .reasons import View
 from .replicas import Loss, Replicas
@@ -88,6 +90,8 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 #: The start and end of timeline entries. A chain of causes is not followed beyond these events.
 _ENTRY_EVENTS = (events.FaultStarted, events.FaultEnded, events.StepSent, events.ComponentCommand)
+
+Views = TypeVar("Views", NodeViews, ProposedValues)
 
 
 class History:
@@ -158,7 +162,7 @@ class History:
             self.heartbeat.put(recorded.at, recorded.event.heartbeat_period)
 
     def asks_about(self, topic: str) -> bool:
-        """Return whether an expectation or a `when` of the run uses `gossip` or `caught_up`."""
+        """Return whether an expectation or a `when` of the run is about the topic (see `SwarmReady`)."""
         return self.ready is not None and topic in self.ready.topics
 
     @cached_property
@@ -205,7 +209,13 @@ class History:
 
     @cached_property
     def node_views(self) -> NodeViews:
-        views = NodeViews(self)
+        return self._following(NodeViews(self))
+
+    @cached_property
+    def proposed_values(self) -> ProposedValues:
+        return self._following(ProposedValues())
+
+    def _following(self, views: Views) -> Views:
         for recorded in self.trace.of(*views.handlers):
             views.handlers[type(recorded.event)](recorded)
         for kind, handler in views.handlers.items():  # follow a live run

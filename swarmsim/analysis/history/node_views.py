@@ -1,4 +1,4 @@
-"""Computes a node's `role`, `gossip` and `caught_up` over time, also during a run.
+"""Computes a node's `role`, `term`, `gossip` and `caught_up` over time, also during a run.
 
 Each value is a word of the scenario language, or else words that say why none of them applies. A node is *in the swarm*
 while the managers store it, and it has neither left nor lost its swarm state. A frozen node is not *running*.
@@ -7,8 +7,9 @@ while the managers store it, and it has neither left nor lost its swarm state. A
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Collection
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.api.states import NodeRole, NodeState
 from swarmsim.api.values import Micros
@@ -16,7 +17,7 @@ from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .leaderless import stalls_by_node
 from .nodes import Handler, NodeHistory, RaftRole
-from .step_function import StepFunction, period_at
+from .step_function import FOREVER, StepFunction, joint_spans, period_at
 
 if TYPE_CHECKING:
     from . import History
@@ -24,8 +25,25 @@ if TYPE_CHECKING:
 #: The time that a manager has to apply a committed entry.
 MAX_LAG: Micros = 1_000_000
 OUTSIDE, CAUGHT_UP, NOT_RUNNING, BEHIND = "not in the swarm", "caught up", "not running as a Raft member", "behind"
-ALIVE, DEAD, UNHEARD = "alive", "dead", "unknown"
+ALIVE, SUSPECT, DEAD, UNHEARD = "alive", "suspect", "dead", "unknown"
 _freezes = partial(stalls_by_node, with_disks=False)
+
+
+class Term(int):
+    """A Raft term. Unlike a count, it has no worst value."""
+
+    def __str__(self) -> str:
+        return f"in term {int(self)}"
+
+
+class Question(NamedTuple):
+    """What a condition asks about a node in gossip."""
+
+    seen_by: Collection[str] | None = None  # the observers, if not all count
+    is_about_suspicion: bool = False  # otherwise, a suspected node is alive
+
+
+_ANY_QUESTION = Question()
 
 
 class NodeViews:
@@ -40,6 +58,7 @@ class NodeViews:
         self._gossip_start: dict[str, StepFunction[int | None]] = defaultdict(lambda: StepFunction(None))
         #: By peer and then by observer: the last `PeersListed` that named the peer.
         self._listings: dict[str, dict[str, StepFunction[Recorded | None]]] = defaultdict(dict)
+        self._suspicions: dict[str, dict[str, StepFunction[Recorded | None]]] = defaultdict(dict)  # likewise
         self._preformed: set[str] = set()  # the nodes that know each other at 0 s
         self.handlers: dict[type, Handler] = {
             events.SwarmReady: self._on_swarm_ready,
@@ -49,6 +68,7 @@ class NodeViews:
             events.HostCrashed: lambda r: self._gossip_start[r.event.node].put(r.at, None),
             events.GossipStarted: lambda r: self._gossip_start[r.event.node].put(r.at, r.seq),
             events.PeersListed: self._on_peers_listed,
+            events.SuspicionListed: self._on_suspicion_listed,
             events.RaftRestarted: self._on_raft_restarted,
             events.SnapshotInstalled: lambda r: self._apply(r, r.event.index),
             events.EntriesApplied: lambda r: self._apply(r, r.event.first + len(r.event.terms) - 1),
@@ -69,6 +89,10 @@ class NodeViews:
     def _on_peers_listed(self, recorded: Recorded) -> None:
         for peer in recorded.event.peers:
             self._listings[peer].setdefault(recorded.event.node, StepFunction(None)).put(recorded.at, recorded)
+
+    def _on_suspicion_listed(self, recorded: Recorded) -> None:
+        by_observer = self._suspicions[recorded.event.peer]
+        by_observer.setdefault(recorded.event.node, StepFunction(None)).put(recorded.at, recorded)
 
     def _on_raft_restarted(self, recorded: Recorded) -> None:
         self._own_role[recorded.event.node].put(recorded.at, NodeRole.MANAGER)  # a founder has no `RoleTaken`
@@ -112,39 +136,59 @@ class NodeViews:
                 steps.put(at, "between roles")
         return steps
 
-    def beliefs(self, name: str, at: Micros) -> dict[str, str]:
-        """Return what each other running node of the swarm believes. A suspected node still counts as alive."""
+    def raft_role(self, node: NodeHistory) -> StepFunction[str]:
+        steps = StepFunction(str(node.role.at(-1)) or NOT_RUNNING)
+        for at, _, role in node.role.spans(0, FOREVER):
+            steps.put(at, str(role) or NOT_RUNNING)
+        return steps
+
+    def term(self, node: NodeHistory) -> StepFunction[Term | str]:
+        steps: StepFunction[Term | str] = StepFunction(Term(node.term.at(0)) if node.role.at(-1) else NOT_RUNNING)
+        for at, _, (role, term) in joint_spans(0, FOREVER, node.role, node.term):
+            steps.put(at, Term(term) if role else NOT_RUNNING)
+        return steps
+
+    def beliefs(self, name: str, at: Micros, question: Question = _ANY_QUESTION) -> dict[str, str]:
+        """Return what each other running node of the swarm believes."""
         beliefs = {}
         for observer, node in self._history.nodes.by_name.items():
+            if question.seen_by is not None and observer not in question.seen_by:
+                continue
             start = self._gossip_start[observer].at(at)
             if observer == name or start is None or not self._is_in_swarm(node, at) or self._is_frozen(node, at):
                 continue
             listings = self._listings[name].get(observer)
             last = listings.at(at) if listings else None
-            if last is not None and last.seq > start:
+            suspicions = self._suspicions[name].get(observer) if question.is_about_suspicion else None
+            if suspicions and (doubt := suspicions.at(at)) and doubt.seq > start and doubt.event.is_suspected:
+                beliefs[observer] = SUSPECT
+            elif last is not None and last.seq > start:
                 beliefs[observer] = ALIVE if last.event.is_alive else DEAD
             else:
                 beliefs[observer] = ALIVE if start == 0 and name in self._preformed else UNHEARD
         return beliefs
 
-    def gossip_at(self, node: NodeHistory, at: Micros) -> str:
+    def gossip_at(self, node: NodeHistory, at: Micros, question: Question = _ANY_QUESTION) -> str:
         """Return the common belief. A restarted node never hears of a dead one, so it agrees that that one is dead."""
         if not self._is_in_swarm(node, at):
             return OUTSIDE
-        beliefs = set(self.beliefs(node.name, at).values())
+        beliefs = set(self.beliefs(node.name, at, question).values())
+        if SUSPECT in beliefs:
+            return SUSPECT
         if not beliefs or (beliefs == {UNHEARD} and node.on.at(at)):
-            return "not known to any other running node"
+            return f"not known to any {'other running node' if question.seen_by is None else 'running observer'}"
         if ALIVE not in beliefs:
             return DEAD
         return ALIVE if beliefs == {ALIVE} else "alive for only some nodes"
 
-    def gossip(self, node: NodeHistory) -> StepFunction[str]:
+    def gossip(self, node: NodeHistory, question: Question = _ANY_QUESTION) -> StepFunction[str]:
         inputs: list[StepFunction[Any]] = [node.on, *self._listings[node.name].values()]
+        inputs += self._suspicions[node.name].values()
         for name, other in self._history.nodes.by_name.items():
             inputs += [other.state, self._own_role[name], self._gossip_start[name]]
         steps = StepFunction(OUTSIDE)
         for at in self._times(*inputs):
-            steps.put(at, self.gossip_at(node, at))
+            steps.put(at, self.gossip_at(node, at, question))
         return steps
 
     def due_index(self, at: Micros) -> int:

@@ -143,6 +143,7 @@ class NodeHistories:
             events.HostStarted: self._on_host_started,
             events.BecameLeader: self._role_handler(RaftRole.LEADER),
             events.BecameCandidate: self._role_handler(RaftRole.CANDIDATE),
+            events.BecamePreCandidate: self._role_handler(RaftRole.FOLLOWER),
             events.BecameFollower: self._on_became_follower,
             events.SteppedDown: self._role_handler(RaftRole.FOLLOWER),
             events.VoteGranted: self._on_vote_granted,
@@ -244,7 +245,8 @@ class NodeHistories:
         self._set_role(node, RaftRole.FOLLOWER, recorded.at)
 
     def _on_vote_granted(self, recorded: Recorded) -> None:
-        self.get(recorded.event.node, recorded.at).term.put(recorded.at, recorded.event.term)
+        term = self.get(recorded.event.node, recorded.at).term
+        term.put(recorded.at, max(term.now, recorded.event.term))  # it may have risen while the vote was being saved
 
     def _on_raft_restarted(self, recorded: Recorded) -> None:
         """Restore a server's term and membership. At 0 s the roles of the pre-formed cluster are already set."""

@@ -137,12 +137,14 @@ def _describe_findings(findings: Sequence[Finding], explanation: Explanation) ->
 
 
 def _advise_waiver(result: RunResult, verdict: Verdict) -> Iterator[str]:
-    """Name the waiver if only *convergence* failed, and only for services whose last state the scenario expects."""
+    """Name the waiver if only *convergence* failed, and only for a last state that the scenario expects."""
     at_end = (e for e in result.scenario.expect if not (e.after or e.from_ or e.until or e.restored_within))
     expected = {e.target for e in at_end if e.subject == "service"}
     if verdict.name == Convergence.name and all(other.passed for other in result.verdicts if other is not verdict):
         if verdict.violations and all(problem.service in expected for problem in verdict.violations):
             yield "If that is the state that you expect, add `{convergence: waived}`; its key `services` limits it."
+        elif not result.history.nodes.leader.now and any(e.target == "none" for e in result.scenario.expect):
+            yield "If you expect the run to end without a leader, add `{convergence: waived}`."
 
 
 def failure_lines(failures: list[Failure], everything: bool = False, width: int = WIDTH) -> list[str]:

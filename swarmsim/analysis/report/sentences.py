@@ -106,6 +106,7 @@ SENTENCES: dict[type, str] = {
         "gossip: {node} gets no ack from {peer}, but [an indirect probe through {helper}][a ping over {fallback}] does"
     ),
     ev.PeersListed: "gossip: {node} updates its member list for {peers}",
+    ev.SuspicionListed: "gossip: {node} begins or ceases to suspect {peer}",
     ev.GossipStarted: "gossip: {node} starts, and has no routes to other nodes",
     ev.AddressesLearned: "gossip: {node} learns the overlay addresses of {peer}",
     ev.AddressesDropped: "gossip: {node} drops the overlay addresses of {peer}",

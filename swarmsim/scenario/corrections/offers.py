@@ -18,6 +18,7 @@ from ..compose.reader import KeyPath
 from ..faults.base import Fault
 from ..language.cluster_schema import ClusterConfig
 from ..language.problems import MAX_PROBLEMS, ProblemCollector, allowed_keys, value_at
+from ..language.properties import PROPERTIES
 from ..language.selectors import KnownNames
 from ..language.vocabulary import FUTURE_KEYS, VERBS
 from .keywords import SECTIONS, expectation_keywords, section_keywords, setting_keywords, verb_keywords
@@ -63,8 +64,9 @@ class _Offers:
     def _rewrite_parts(self) -> None:
         timeline: list[Keys] = []
         nodes = {*self.known.names, "leader"}
+        labels = {f"{key}={value}" for own in self.known.labels.values() for key, value in own.items()}
         for part, keys in self.parts.items():
-            values, rewrite = [keys], Rewrite(timeline, nodes)
+            values, rewrite = [keys], Rewrite(timeline, nodes, labels)
             if part in self.problems and part[0] == "expect":
                 values = rewrite.expectations(keys)
             elif part in self.problems:
@@ -165,6 +167,9 @@ class _Offers:
         key, value, command = str(path[-1]), owner.get(path[-1]), _where_to_read(part, owner)
         keywords = self._keywords_at(path, owner)
         if keywords and _UNKNOWN.match(problem.text):
+            is_condition = path[0] == "expect" or "when" in path[:-1]
+            if is_condition and subject_of(owner) in ("service", "node"):
+                command = f"Its conditions are {', '.join(PROPERTIES[subject_of(owner)])}. {command}"
             text, offer = with_candidates(problem.text, key, value, keywords, command)
             return replace(problem, text=text, offer=offer)
         if key in FUTURE_KEYS:

@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, get_args
 
 from swarmsim.text import misspelled_names
 from ..faults.base import LinkFault
+from ..files.writer import as_flow
 from ..language.cluster_schema import ClusterConfig
 from ..language.hints import RENAMES_FOR_ONE_NODE, renamed_word
 from ..language.problems import allowed_keys
@@ -28,6 +29,7 @@ _QUORUM = "a leader is not quite a quorum: one that has lost its quorum still le
 _GUESSES: dict[str, tuple[Keys, str]] = {
     "heal: true": ({"heal": "all"}, "`heal: all` also ends crashes"),
     "crash: random": ({"crash": "one of nodes"}, "`one of workers` spares the managers"),
+    "registry: down": ({"registry": "nodes", "is": "unreachable"}, ""),
     "refused: true": ({"refused": "Error response from daemon"}, "`refused` takes a part of the error"),
     "leader: true": ({"leader": "any"}, ""),
     "leader: exists": ({"leader": "any"}, ""),
@@ -47,6 +49,7 @@ class Rewrite:
 
     timeline: list[Keys]  # the entries before this part, already rewritten
     nodes: Collection[str] = ()  # the selectors that stand for exactly one node
+    labels: Collection[str] = ()  # those that some node has, such as `zone=a`
     reasons: list[str] = field(default_factory=list)  # if there is none, the loader's message stays
     differences: list[str] = field(default_factory=list)  # if there is one, the result is only an example
     verbs: dict[str, str] = field(default_factory=dict)  # the user's word -> the verb that has replaced it
@@ -65,9 +68,20 @@ class Rewrite:
             keys = _replaced(keys, "time", {"at": keys["time"]})
         if verb != "heal" and keys[verb] == "all" and VERBS[verb].selector_fields[verb] == "nodes":
             keys = keys | {verb: "nodes"}
+        if (label := re.sub(r"[ :]+", "=", str(keys[verb]))) in self.labels:
+            keys = keys | {verb: label}
+        if verb == "create" and "image" in keys:
+            return self._without_definition(keys)
         if verb == "update":  # its other keys are Compose keys
             return self.service(keys)
         return self._with_known_keys(keys, entry_keys(verb))
+
+    def _without_definition(self, keys: Keys) -> Keys:
+        """Rewrite `create: web, image: …`. Only the keys that cannot contain a secret are shown."""
+        service = self.service({key: keys[key] for key in ("image", "replicas", "mode") if key in keys})
+        definition = as_flow({keys["create"]: service})
+        self.reasons.append(f"`create` only names a service; to define it, write services: {definition}")
+        return {key: value for key, value in keys.items() if key in entry_keys("create")}
 
     def _with_verb(self, keys: Keys) -> Keys:
         if "pause" in keys and "for" in keys:
@@ -99,6 +113,9 @@ class Rewrite:
                 settings = {required[0]: settings}
         elif kind == "nodes" and required and re.fullmatch(r"[\d.]+(ms|s|%)", str(value)):
             name, settings = "nodes", {required[0]: value}
+            self.differences.append("`nodes` means all of them")
+        elif required == ["is"] and value in get_args(fields["is_"].annotation):
+            name, settings = "nodes", {"is": value}
             self.differences.append("`nodes` means all of them")
         else:
             return keys

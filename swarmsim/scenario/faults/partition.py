@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import TYPE_CHECKING, ClassVar, Literal
 
-from pydantic import Field
+from pydantic import Field, field_validator
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.disturbs import Disturbs
@@ -63,9 +63,14 @@ class Partition(LinkFault):
     independent_of_gossip: ClassVar[bool] = True
 
     partition: RawSelector = Field(description="The nodes that are cut off, or a list of groups.")
-    port: Literal[2377, 7946, "7946/tcp", "7946/udp", 4789, "esp"] | None = Field(
+    port: Literal[2377, 7946, "7946/tcp", "7946/udp", 4789, "4789/udp", "esp"] | None = Field(
         None, description="Drop only the packets to this port."
     )
+
+    @field_validator("port")
+    @classmethod
+    def _without_needless_protocol(cls, port: object) -> object:
+        return 4789 if port == "4789/udp" else port
 
     @property
     def has_groups(self) -> bool:

@@ -8,7 +8,7 @@ from typing import Any
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
-from .properties import PROPERTIES, RECOVERY_KEYS, PropertyKind
+from .properties import LOG_KEYS, PROPERTIES, RAFT_ROLES, RECOVERY_KEYS, PropertyKind
 from .time_refs import TimeRef
 
 
@@ -38,6 +38,16 @@ class Expectation:
     per: str = ""  # a label, or `node`; the condition must hold for each of its values
     #: True for `at`, which is stored as a deadline of 0s `after` that time. `at: end` is stored as no time at all.
     is_moment: bool = False
+    seen_by: Any = None  # a selector; only the beliefs of these nodes count for `gossip`
+
+    @builtins.property
+    def is_about_raft_role(self) -> bool:
+        return self.property == "role" and self.value in RAFT_ROLES
+
+    @builtins.property
+    def is_about_raft(self) -> bool:
+        """True if it is about a node as a Raft server, and so needs no swarm."""
+        return self.is_about_raft_role or self.property in ("caught_up", "term", *LOG_KEYS)
 
     @builtins.property
     def kind(self) -> PropertyKind | None:

@@ -129,13 +129,16 @@ _NODE_PROPERTIES = {
     "role": PropertyRow(
         PropertyKind.NODE_VIEW,
         "The role that has taken effect, not the one that was asked for. A promoted node is a manager once it takes "
-        "part in Raft. Neither value holds for a node outside the swarm, or in the middle of a demotion.",
+        "part in Raft. Neither value holds for a node outside the swarm, or in the middle of a demotion. "
+        "`leader`, `follower` and `candidate` are what a running Raft server itself believes, so two can be `leader` "
+        "at once. A pre-candidate is a follower.",
         value_type="role",
     ),
     "gossip": PropertyRow(
         PropertyKind.NODE_VIEW,
         "What all other running nodes believe. Neither value holds while they disagree, if there is no such node, or "
-        "for a node outside the swarm. A node that has just started does not yet believe that any other is alive.",
+        "for a node outside the swarm. A node that has just started does not yet believe that any other is alive. "
+        "`suspect` needs only one node that suspects it, and a suspected node is still `alive`.",
         value_type="belief",
     ),
     "caught_up": PropertyRow(
@@ -143,6 +146,20 @@ _NODE_PROPERTIES = {
         "Whether a manager is running, and has applied every entry that was committed at least a second ago. Neither "
         "value holds for a worker. It also works with `only: raft`.",
         value_type="boolean",
+    ),
+    "term": PropertyRow(
+        PropertyKind.NODE_VIEW, "The server's own Raft term. No term holds for a worker, or a server that is off."
+    ),
+    "log": PropertyRow(
+        PropertyKind.NODE_VIEW,
+        "With `only: raft`, the exact list of proposed values on the server's disk, in order, including those in its "
+        "snapshot. Raft's own entries do not count. A `propose` without a `value` adds `entry`.",
+        value_type="values",
+    ),
+    "committed": PropertyRow(
+        PropertyKind.NODE_VIEW,
+        "The part of its `log` that the server knows to be committed. A server that is off keeps its last list.",
+        value_type="values",
     ),
 }
 _LEADER_PROPERTIES = {
@@ -175,7 +192,10 @@ SUBJECTLESS_KEYS = (*RECOVERY_KEYS, "uptime")
 #: The properties of a node that only managers have.
 MANAGER_KEYS = ("reachability", "caught_up")
 #: The properties that depend on what the nodes themselves know.
-NODE_VIEW_KEYS = ("role", "gossip", "caught_up")
+NODE_VIEW_KEYS = ("role", "gossip", "caught_up", "term", "log", "committed")
+#: The properties that list proposed values, and the values of `role` that are about Raft.
+LOG_KEYS = ("log", "committed")
+RAFT_ROLES = ("leader", "follower", "candidate")
 
 #: The properties of a service that `nodes` and `per` can count by place, and the value of `per` that is no label.
 PLACED_KEYS = ("running", "serving")

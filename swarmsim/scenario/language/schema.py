@@ -245,10 +245,18 @@ class AllServices(PeriodKeys):
 
 class _NodeKeys(TimingKeys):
     node: NodesField = Field(description="One or several nodes. Each is judged separately and must pass.")
+    seen_by: NodesField = Field(None, description="For `gossip`: only the beliefs of these nodes count.")
 
 
 class _LeaderKeys(TimingKeys):
     leader: NodesField = Field(description="The nodes of which one must be the leader, or `any`, or `none`.")
+
+
+def _require_list(value: Any) -> Any:
+    if not isinstance(value, list | tuple):
+        hint = "write the proposed values, such as [x=1, x=2]; to compare with the other servers, use `caught_up`"
+        raise ValueError(f"{describe_value(value)} is not a list; {hint}")
+    return value
 
 
 #: The type of a property's field, by `PropertyRow.value_type`.
@@ -259,8 +267,9 @@ _VALUE_FIELDS = {
     "update state": UpdateStateField | None,
     "node state": Literal["ready", "down", "unknown", "disconnected"] | None,
     "status": Literal["reachable", "unreachable"] | None,
-    "role": Literal["manager", "worker"] | None,
-    "belief": Literal["alive", "dead"] | None,
+    "role": Literal["manager", "worker", "leader", "follower", "candidate"] | None,
+    "belief": Literal["alive", "suspect", "dead"] | None,
+    "values": Annotated[list[Text], BeforeValidator(_require_list)] | None,
     "boolean": StrictBool | None,
     "nodes": NodesField,
     "image": Annotated[StrictStr, AfterValidator(normalize_reference)] | None,

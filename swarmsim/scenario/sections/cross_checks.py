@@ -10,6 +10,7 @@ from swarmsim.api.specs import ServiceSpec
 from ..language import selectors
 from ..language.cluster_schema import CSI, ClusterConfig, HostConfig
 from ..language.problems import ProblemCollector
+from ..language.properties import LOG_KEYS
 from ..language.resolved import Expectation, TimelineEntry
 from ..language.schema import COMPOSE_KEYS, CommandConfig
 from ..language.selectors import KnownNames
@@ -48,10 +49,18 @@ def check_raft_only(
         if data.get(key):
             problems.add((key,), f"`only: raft` runs no services; remove `{key}`")
     for item in expect:
-        if item.subject in ("service", "node") and item.property != "caught_up":
-            hint = "use leader, leader_changes or caught_up"
+        if item.subject in ("service", "node") and not item.is_about_raft:
+            hint = "use leader, leader_changes, or a node's Raft role, term, log, committed or caught_up"
             text = f"`{item.subject}` needs a swarm, which `only: raft` does not have; {hint}"
             problems.add(("expect", item.index), text)
+
+
+def check_log_conditions(timeline: list[TimelineEntry], expect: list[Expectation], problems: ProblemCollector) -> None:
+    """Reject `log` and `committed` in a swarm, whose entries are changes of the store and not proposed values."""
+    conditions = [*((("expect", e.index), e) for e in expect), *(((*e.path, "when"), e.when) for e in timeline)]
+    for path, condition in conditions:
+        if isinstance(condition, Expectation) and (key := condition.property) in LOG_KEYS:
+            problems.add((*path, key), f"`{key}` needs `only: raft`; in a swarm, write caught_up: true")
 
 
 def check_crash_point(timeline: list[TimelineEntry], command: CommandConfig | None, problems: ProblemCollector) -> None:

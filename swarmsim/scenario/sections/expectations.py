@@ -168,6 +168,7 @@ def _parse_expectation(
     _check_timing(model, subject, prop, path, problems)
     target = _expected_target(model, subject, known, path, problems) if known and not covers_all else None
     nodes = _parse_places(model, prop, known, path, problems)
+    seen_by = _parse_observers(model, prop, known, path, problems)
     if known and check_anchors:
         _check_time_refs(model, known.entries, path, problems)
     if len(problems.collected) > problems_before:
@@ -204,6 +205,7 @@ def _parse_expectation(
         nodes=nodes,
         per=getattr(model, "per", None) or "",
         is_moment=moment is not None,
+        seen_by=seen_by,
     )
 
 
@@ -325,6 +327,15 @@ def _parse_places(model: Any, prop: str, known: KnownNames | None, path: KeyPath
     return nodes
 
 
+def _parse_observers(model: Any, prop: str, known: KnownNames | None, path: KeyPath, problems: ProblemCollector) -> Any:
+    """Return the selector of `seen_by`, if there is one."""
+    if "seen_by" not in model.model_fields_set or known is None:
+        return None
+    if prop and prop != "gossip":
+        problems.add((*path, "seen_by"), f"`seen_by` applies only to `gossip`, not to `{prop}`")
+    return problems.check_key((*path, "seen_by"), selectors.parse_expected_nodes, model.seen_by, known)
+
+
 def _check_timing(model: Any, subject: str, prop: str, path: KeyPath, problems: ProblemCollector) -> None:
     """Record a problem if the timing keys do not fit each other or the property."""
     present = {key for key in TimingKeys.model_fields if getattr(model, key, None) is not None} - {"nothing_happens"}
@@ -409,6 +420,11 @@ def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath,
         return problems.check_key(path, known.service, value, bool(model.image or model.labels))
     if subject == "leader" and value in ("any", "none"):
         return value
+    if subject == "leader" and isinstance(value, list | tuple):
+        if word := next((word for word in ("any", "none") if word in value and word not in known.names), None):
+            hint = "to rule out a server, write {node: NAME, role: follower}"
+            problems.add(path, f"`leader`: `{word}` must stand alone, not in a list; {hint}")
+            return None
     if subject in ("node", "leader"):
         return problems.check_key(path, selectors.parse_expected_nodes, value, known)
     if subject == "violates" and value not in CHECK_NAMES:
@@ -432,10 +448,9 @@ def _format_expectation(model: Any, subject: str, prop: str) -> str:
         parts.append(f"only for {_format_target(model.services)}")
     if prop == "tasks":
         parts.append(str(model.state))
-    if getattr(model, "nodes", None):
-        parts.append(f"on {_format_target(model.nodes)}")
-    if getattr(model, "per", None):
-        parts.append(f"per {model.per}")
+    for key, word in (("nodes", "on"), ("seen_by", "seen by"), ("per", "per")):
+        if value := getattr(model, key, None):
+            parts.append(f"{word} {_format_target(value)}")
     if getattr(model, "error", None):
         parts.append(f"with `{model.error}`")
     if getattr(model, "within", None):

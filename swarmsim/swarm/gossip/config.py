@@ -37,4 +37,4 @@ class GossipConfig:
     repair_time: Micros = 150 * SECOND  # swarmsim only: how long syncs have random partners after a member appears
     relay_cap: int = 500  # bulk-synced events beyond this many are not relayed
     rumour_bucket: Micros = 10 * MILLISECOND  # swarmsim only: planned deliveries are rounded to this grid
-    records_members: bool = False  # swarmsim only: emit `PeersListed`
+    records_members: bool = False  # swarmsim only: emit `PeersListed` and `SuspicionListed`

@@ -8,7 +8,14 @@ which its origin sends to all nodes directly (`spread`). `Incarnation.born` is t
 from __future__ import annotations
 
 from swarmsim.machine import Outbox
-from swarmsim.trace.events import AccusationRefuted, Event, PeerDeclaredDead, PeerRecovered, PeersListed
+from swarmsim.trace.events import (
+    AccusationRefuted,
+    Event,
+    PeerDeclaredDead,
+    PeerRecovered,
+    PeersListed,
+    SuspicionListed,
+)
 from . import network_db
 from .messages import Alive, Dead, Incarnation, Suspect
 from .state import ALIVE, DEAD, LEFT, SUSPECT, GossipMember, GossipState, refresh_uncertain
@@ -80,6 +87,8 @@ def suspect_node(state: GossipState, statement: Suspect, out: Outbox, relay: boo
         state.set_member(member._replace(state=SUSPECT, incarnation=statement.incarnation, changed_at=out.now))
         state.members_changed = True
         out.set_timer(("suspect", statement.node), suspicion.timeout)
+        if state.config.records_members:
+            record_aside(SuspicionListed(state.node, statement.node, True), out)
     if relay:
         state.queue.insert(statement.node, statement)
     return True
@@ -155,3 +164,5 @@ def refute(state: GossipState, accused: Incarnation, out: Outbox) -> None:
 def _end_suspicion(state: GossipState, name: str, out: Outbox) -> None:
     if state.suspicions.pop(name, None) is not None:
         out.cancel_timer(("suspect", name))
+        if state.config.records_members:
+            record_aside(SuspicionListed(state.node, name, False), out)

@@ -63,7 +63,7 @@ class Standstill:
         self.network = network
         self.env = network.env
         self.nodes = nodes
-        #: False if something waits for the events of an election. Only the agents' attempts are skipped then.
+        #: False if a condition needs the events of elections. Only the agents' attempts are skipped then.
         self.skips_elections = True
         self._changed_at: Micros = 0
         self._is_check_scheduled = False

@@ -8,7 +8,7 @@
     later_entries                     the effects that an expectation with `after` ignores
     hidden_effects                    the check that those later entries hide no failure
     placement                         the judge of `running` and `serving` with `nodes` or `per`
-    node_views                        the judge of a node's `role`, `gossip` and `caught_up`
+    node_views                        the judge of what a node itself knows, such as `role`, `log` and `gossip`
     caveats, cause_texts              what a PASS leaves out, and the sentences for the causes of a FAIL
     restored_texts                    the sentences of a PASS or an UNKNOWN of `restored`
     level_texts, recovery_texts,

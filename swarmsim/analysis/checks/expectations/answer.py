@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from typing import NamedTuple
 
 from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.node_views import SUSPECT, Question
 from swarmsim.analysis.history.nodes import NodeHistory
 from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.api.values import Micros
@@ -63,6 +64,10 @@ def service_in(e: BoundExpectation, history: History) -> ServiceHistory:
 def nodes_in(e: BoundExpectation, history: History) -> dict[str, NodeHistory]:
     """Return the expectation's nodes. A node that is not in the trace has no containers and no state."""
     return {name: history.nodes.by_name.get(name) or NodeHistory(name) for name in e.names}
+
+
+def question_of(e: BoundExpectation) -> Question:
+    return Question(e.seen_by, e.expected == SUSPECT)
 
 
 def outage_view(e: BoundExpectation) -> View:

@@ -94,6 +94,7 @@ class ScenarioBinding:
         anchor = batch or source.after
         names = self._resolve_names(source, batch, missing)
         nodes = None if source.nodes is None else self._resolve_nodes(source.nodes, batch, missing)
+        seen_by = None if source.seen_by is None else self._resolve_nodes(source.seen_by, batch, missing)
         after = self._resolve_time(anchor, missing)
         duration = self.scenario.anchors.duration
         if source.is_moment and after is not None and duration is not None and after > duration:
@@ -130,6 +131,7 @@ class ScenarioBinding:
             restored_within=source.restored_within,
             nodes=nodes,
             per=source.per,
+            seen_by=seen_by,
             is_moment=source.is_moment,
             entry=self._label(anchor.entry) if anchor is not None and anchor.entry else "",
             not_measured=self._why_unknown(names[0]) if source.subject == "service" and names else "",

@@ -9,18 +9,19 @@ from typing import Any, NamedTuple
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import outage_periods
 from swarmsim.analysis.history.manager_status import why_unreachable
-from swarmsim.analysis.history.node_views import BEHIND, OUTSIDE, UNHEARD
+from swarmsim.analysis.history.node_views import BEHIND, OUTSIDE, SUSPECT, UNHEARD
 from swarmsim.analysis.history.settings import explain_late_failure
 from swarmsim.analysis.history.step_function import FOREVER, Period
 from swarmsim.api.grouping import group_by
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration
+from swarmsim.scenario.language.properties import LOG_KEYS, RAFT_ROLES
 from swarmsim.text import capitalize_first, count_of, format_length, format_seconds, join_and
 from ..convergence.bound import SECOND
-from ..verdict import BoundExpectation, Explanation
-from .answer import Answer, counts_of, describe_timing, describe_wanted, outage_view, service_in
+from ..verdict import BoundExpectation, Explanation, format_counts
+from .answer import Answer, counts_of, describe_timing, describe_wanted, outage_view, question_of, service_in
 from .cause_texts import MAX_TARGETS, describe_duplicates_at
-from .measure_texts import describe_level
+from .measure_texts import describe_level, describe_observers
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans, worst_value
 from .state_texts import (
     explain_change,
@@ -68,7 +69,8 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
         facts[:0] = explain_update(history, e.names[0], failure.at)
     if e.within is not None and (held := _temporary_success(q, spans, failure, answer.failed_at)):
         outcome = f"that held only from {format_seconds(held.since)} to {format_seconds(span.since)}; then {outcome}"
-        if q.includes is None and span.until is None:  # containers that run only briefly are a real problem
+        # Containers that run only briefly are a real problem, but some states always pass.
+        if (q.includes is None and span.until is None) or e.expected in (SUSPECT, "candidate"):
             remarks.append("If it need not last, use `reached_within`.")
 
     causes = texts.causes(span.since, failure.at)
@@ -234,13 +236,20 @@ def reachability_wording(e: BoundExpectation, q: Quantity, history: History) -> 
 
 
 def node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:
-    def describe(value: str) -> str:
-        return f"it was a {value}" if value in ("manager", "worker") else f"it was {value}"
+    def state(value: Any) -> str:
+        return f"a {value}" if value in ("manager", "worker", *RAFT_ROLES) else q.format_value(value)
+
+    def describe(value: Any) -> str:
+        return f"it {'had' if e.property in LOG_KEYS else 'was'} {state(value)}"
 
     def causes(_: Micros, at: Micros) -> list[str]:
         views, sentences = history.node_views, explain_onset(q, q.node, history, at)
+        if e.property in ("term", *LOG_KEYS) or e.expected in RAFT_ROLES or e.expected == SUSPECT:
+            since = max(start for start, _, _ in q.steps.spans(0, at + 1))
+            verb = "had" if e.property in LOG_KEYS else "been"
+            sentences.insert(0, f"{q.node} had {verb} {state(q.steps.at(at))} since {format_seconds(since)}.")
         if e.property == "gossip" and q.steps.at(at) != OUTSIDE:
-            beliefs, clauses = views.beliefs(q.node, at), []
+            beliefs, clauses = views.beliefs(q.node, at, question_of(e)), []
             for belief, names in group_by(beliefs, beliefs.__getitem__).items():
                 text = f"had not heard of {q.node}" if belief == UNHEARD else f"believed that {q.node} was {belief}"
                 clauses.append(f"{join_and(names, MAX_TARGETS)} {text}")
@@ -254,10 +263,17 @@ def node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wor
 
     condition = {
         "role": f"to be a {e.expected}",
-        "gossip": f"to be {e.expected} in gossip",
+        "gossip": f"to be {e.expected} in gossip{describe_observers(e)}",
+        "term": f"to have a term of {format_counts(e.expected)}" if e.property == "term" else "",
+        "log": f"to have the log {_list_of(e)}",
+        "committed": f"to have committed {_list_of(e)}",
         "caught_up": "to be caught up" if e.expected else "not to be caught up",
     }[e.property]
     return Wording(f"{q.node} {condition}", describe, causes)
+
+
+def _list_of(e: BoundExpectation) -> str:
+    return f"[{', '.join(e.expected)}]" if e.property in LOG_KEYS else ""
 
 
 def leader_wording(e: BoundExpectation, q: Quantity, history: History) -> Wording:

@@ -18,7 +18,9 @@ _STATES = {
     "labels": "{name} had the labels {value}",
     "availability": "{name} had the availability {value}",
     "role": "{name} was a {value}",
-    "gossip": "{name} was {value} in gossip",
+    "gossip": "{name} was {value} in gossip{observers}",
+    "log": "{name} had the log {value}",
+    "committed": "{name} had committed {value}",
 }
 
 
@@ -36,7 +38,7 @@ def describe_level(e: BoundExpectation, quantities: list[Quantity], met_at: Micr
     if not values:  # a later entry ended the condition at `after` itself
         return ""
     state = _describe_state(e, quantities[0], values)
-    is_range = type(values[0]) is int and len(set(counts_of(e))) > 1
+    is_range = (type(values[0]) is int or e.property == "term") and len(set(counts_of(e))) > 1
     allowed = f"expected {format_counts(counts_of(e))}" if is_range else ""
     if e.within is None or e.is_moment:
         period = "" if e.until is None else " in the checked period,"
@@ -71,4 +73,11 @@ def _describe_state(e: BoundExpectation, q: Quantity, values: list[Any]) -> str:
         return f"{name} had {describe_wanted(e, (min(values), max(values)))}{error}"
     if e.property == "update" and values[0] is None:
         return f"{name} had no update"
-    return _STATES.get(e.property, "{name} was {value}").format(name=name, value=q.format_value(values[0]))
+    value = q.format_value(values[0])
+    if e.property == "term" and min(values) < max(values):
+        value = f"in terms {int(min(values))} to {int(max(values))}"
+    return _STATES.get(e.property, "{name} was {value}").format(name=name, value=value, observers=describe_observers(e))
+
+
+def describe_observers(e: BoundExpectation) -> str:
+    return "" if e.seen_by is None else f" as seen by {join_and(e.seen_by)}"

@@ -1,40 +1,50 @@
-"""Judges a node's `role`, `gossip` and `caught_up`, whose values `history.node_views` defines."""
+"""Judges what a node itself knows. `history.node_views` and `history.proposed_values` define the values."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
+from typing import Any
 
-from swarmsim.analysis.history import History
-from swarmsim.analysis.history.node_views import ALIVE, BEHIND, CAUGHT_UP, DEAD, NOT_RUNNING
+from swarmsim.analysis.history import History, StepFunction
+from swarmsim.analysis.history.node_views import ALIVE, BEHIND, CAUGHT_UP, DEAD, NOT_RUNNING, Term
+from swarmsim.analysis.history.nodes import NodeHistory
+from swarmsim.analysis.history.proposed_values import Values
 from swarmsim.api.values import Micros
+from swarmsim.scenario.language.properties import LOG_KEYS, RAFT_ROLES
 from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import HostCrashed
 from ..related import Disturbance, to_reachability
-from ..verdict import BoundExpectation
-from .answer import nodes_in
+from ..verdict import BoundExpectation, in_counts
+from .answer import nodes_in, question_of
 from .levels import LevelProperty
 from .quantity import Quantity, Wording
 
+MAX_VALUES = 8
 _ROLE_VERBS = ("promote", "demote", "join", "leave", "remove_node", "api")
 
 
 class NodeView(LevelProperty):
     def quantities(self, e: BoundExpectation, history: History) -> list[Quantity]:
-        views = history.node_views
-        read, relation = {
-            "role": (views.role, _to_role),
-            "gossip": (views.gossip, _to_gossip),
-            "caught_up": (views.progress, to_reachability),
-        }[e.property]
-        nodes = nodes_in(e, history).items()
-        return [Quantity(read(node), partial(_is_met, e), str, partial(relation, name), name) for name, node in nodes]
+        format_value = _format_values if e.property in LOG_KEYS else str
+        quantities = []
+        for name, node in nodes_in(e, history).items():
+            steps, relation = _read(e, history, node)
+            quantities.append(Quantity(steps, partial(_is_met, e), format_value, partial(relation, name), name))
+        return quantities
 
     def holds_now(self, e: BoundExpectation, history: History) -> bool:
         """Read only the present of the values that change often, because a trigger asks after every event."""
-        if e.property == "role":
-            return super().holds_now(e, history)
-        read = history.node_views.gossip_at if e.property == "gossip" else history.node_views.progress_at
-        return all(_is_met(e, read(node, history.end)) for node in nodes_in(e, history).values())
+        views, nodes = history.node_views, nodes_in(e, history).values()
+        if e.property == "gossip":
+            return all(_is_met(e, views.gossip_at(node, history.end, question_of(e))) for node in nodes)
+        if e.property == "caught_up":
+            return all(_is_met(e, views.progress_at(node, history.end)) for node in nodes)
+        if e.property == "term":
+            return all(node.role.now and _is_met(e, Term(node.term.now)) for node in nodes)
+        if e.expected in RAFT_ROLES:
+            return all(node.role.now == e.expected for node in nodes)
+        return super().holds_now(e, history)
 
     def wording(self, e: BoundExpectation, q: Quantity, history: History) -> Wording:
         from .level_texts import node_view_wording
@@ -42,10 +52,39 @@ class NodeView(LevelProperty):
         return node_view_wording(e, q, history)
 
 
-def _is_met(e: BoundExpectation, value: str) -> bool:
+def _read(e: BoundExpectation, history: History, node: NodeHistory) -> tuple[StepFunction[Any], Callable[..., bool]]:
+    """Return the node's value over time, and the test of whether an entry is related to it."""
+    views = history.node_views
+    if e.property in LOG_KEYS:
+        return getattr(history.proposed_values, e.property)[node.name], _to_raft
+    if e.property == "term":
+        return views.term(node), _to_raft
+    if e.property == "gossip":
+        return views.gossip(node, question_of(e)), _to_gossip
+    if e.property == "caught_up":
+        return views.progress(node), to_reachability
+    return (views.raft_role(node), _to_raft) if e.expected in RAFT_ROLES else (views.role(node), _to_role)
+
+
+def _format_values(values: Values) -> str:
+    texts = list(values.values())
+    if len(texts) > MAX_VALUES:
+        texts[MAX_VALUES // 2 : -MAX_VALUES // 2] = [f"… {len(texts) - MAX_VALUES} more …"]
+    return f"[{', '.join(texts)}]"
+
+
+def _is_met(e: BoundExpectation, value: Any) -> bool:
     if e.property == "caught_up":
         return value == CAUGHT_UP if e.expected else value in (BEHIND, NOT_RUNNING)
-    return bool(value == e.expected)
+    if e.property == "term":
+        return isinstance(value, Term) and in_counts(value, e.expected)
+    return bool((list(value.values()) if e.property in LOG_KEYS else value) == e.expected)
+
+
+def _to_raft(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
+    """An entry is related if it disturbs a server, or is a step of Raft such as `propose` or `campaign`."""
+    servers = {node.name for node in history.nodes.managers()} | {name}
+    return disturbance.disturbs.affects_nodes and not servers.isdisjoint(_involved(disturbance))
 
 
 def _involved(disturbance: Disturbance) -> set[str]:

@@ -23,7 +23,7 @@ from .notes import Note
 
 #: More targets than this share their rows. A node's deaths after the first `MAX_DEATHS` share theirs too.
 MAX_TARGETS, MAX_DEATHS = 3, 2
-SUSPECTED, SAVED, DEAD, REFUTED, REFUTED_DEATH, ALIVE, FAULT = range(7)
+SUSPECTED, SAVED, DEAD, REFUTED, REFUTED_DEATH, ALIVE, KNOWN, FAULT = range(8)
 
 
 class Step(NamedTuple):
@@ -50,9 +50,25 @@ def gossip_notes(history: History) -> list[Note[Any]]:
         position = bisect_right(tallies, recorded.seq, key=lambda tally: tally.recorded.seq)
         kind = REFUTED_DEATH if position and tallies[position - 1].dead else REFUTED
         steps.append(Step(recorded, recorded.event.node, kind, describe(recorded.event)))
+    steps += _joins(history) if history.asks_about("gossip") else ()
     steps += [Step(r, "", FAULT, "") for r in trace.of(ev.FaultStarted, ev.FaultEnded)]
     rows = _group(sorted(steps, key=lambda step: step.recorded.seq))
     return [Note(row[0].recorded.at, row[0].recorded.seq, GossipNote(row), key=str(i)) for i, row in enumerate(rows)]
+
+
+def _joins(history: History) -> Iterator[Step]:
+    """Yield the moment at which all others know a node that was not in the swarm at the start."""
+    views, known = history.node_views, {name for name, node in history.nodes.by_name.items() if node.state.at(-1)}
+    started = {r.event.node: r.at for r in reversed(list(history.trace.of(ev.GossipStarted)))}
+    for recorded in history.trace.of(ev.PeersListed):
+        for peer in (peer for peer in recorded.event.peers if peer not in known and peer in started):
+            beliefs = views.beliefs(peer, recorded.at)
+            if set(beliefs.values()) == {"alive"}:
+                known.add(peer)
+                delay = format_seconds(recorded.at - started[peer])
+                yield Step(
+                    recorded, peer, KNOWN, f"every other running node knows {peer}, {delay} after its gossip began"
+                )
 
 
 def _group(steps: list[Step]) -> list[list[Step]]:
@@ -116,5 +132,5 @@ def format_gossip(group: NoteGroup[GossipNote], history: History) -> list[str]:
         return [first.text]
     peers = list(dict.fromkeys(step.peer for step in later))
     whom = "" if peers == [first.peer] else f" for {join_and(peers, 3)}"
-    until = format_seconds(later[-1].recorded.at)
-    return [first.text, f"likewise {count_of(len(later), 'more time')}{whom}, until {until}"]
+    last = format_seconds(later[-1].recorded.at)
+    return [first.text, f"likewise {count_of(len(later), 'more time')}{whom} (the last at {last})"]

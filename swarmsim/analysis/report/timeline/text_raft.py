@@ -132,6 +132,14 @@ def format_leader_backoff(group: NoteGroup[LeaderBackoff], history: History) -> 
     return [f"{text} for {for_count(len(facts), 'another', 'up to')} {wait}: connection backoff"]
 
 
+def format_vain_pre_vote(group: NoteGroup[ev.BecamePreCandidate], history: History) -> list[str]:
+    nodes = {fact.node for fact in group.facts}
+    text = for_count(
+        len(nodes), "asks for pre-votes but gets no majority, so its", "ask for pre-votes in vain, so their"
+    )
+    return [f"{_names(nodes)} {text} term stays {group.first.term}"]
+
+
 def vote_reasons(candidacies: Sequence[Recorded], history: History) -> list[str]:
     """Return why votes were missing. Each kind of reason is given once, with its term unless it holds for all."""
     is_alone = len({candidacy.event.node for candidacy in candidacies}) == 1
@@ -180,6 +188,7 @@ def _search_text(failure: Recorded, expiry: Recorded, history: History) -> str:
 
 
 FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
+    ev.BecamePreCandidate: format_vain_pre_vote,
     WriteStalled: format_stalled,
     CommittedLate: format_late_commit,
     CatchUp: format_catch_up,

@@ -36,7 +36,7 @@ _OTHER_ACTORS: dict[type, str] = {
     Broken: "VIOLATION",
     GossipNote: "gossip",
     notes.AvailabilityChanged: "service",
-    **dict.fromkeys((notes.CommandCommitted, CommittedEntry, LogOverwrite), "Raft"),
+    **dict.fromkeys((notes.CommandCommitted, CommittedEntry, LogOverwrite, ev.BecamePreCandidate), "Raft"),
 }
 
 

@@ -5,6 +5,7 @@ Follows SwarmKit's raft.go `processCommitted`, `processEntry` and `doSnapshot`. 
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any
 
 from swarmsim.api.messages import (
@@ -26,6 +27,15 @@ from .role_events import RoleEventsLayer
 from .storage import Keys
 
 
+def proposed_values(entries: Iterable[Entry]) -> tuple[tuple[int, str], ...]:
+    """Return the index and the text of each entry that an experiment proposed."""
+    values = []
+    for entry in entries:
+        if type(entry.data) is str:
+            values.append((entry.index, entry.data))
+    return tuple(values)
+
+
 class ApplyingLayer(RoleEventsLayer):
     def _install(self, snapshot: Snapshot, out: Outbox) -> None:
         changes = self._restore_snapshot(snapshot)
@@ -43,7 +53,7 @@ class ApplyingLayer(RoleEventsLayer):
     def _apply(self, entries: Any, out: Outbox) -> None:
         terms = tuple([entry.term for entry in entries])
         cause = out.cause
-        out.emit(EntriesApplied(self.node, self.raw.current_term, entries[0].index, terms))
+        out.emit(EntriesApplied(self.node, self.raw.current_term, entries[0].index, terms, proposed_values(entries)))
         for entry in entries:
             out.cause = cause
             if type(entry.data) is Proposal:

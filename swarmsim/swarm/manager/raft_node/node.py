@@ -31,6 +31,7 @@ from swarmsim.swarm.raft.membership import ConfChange
 from swarmsim.swarm.raft.messages import NONE, Propose, RaftError, RequestVote
 from swarmsim.swarm.store.actions import Proposal
 from swarmsim.trace.events import LogRepaired, RaftRestarted, SnapshotBroken
+from .applying import proposed_values
 from .experiments import EXPERIMENT_REQUESTS
 from .formation import initial_snapshot
 from .ready import ReadyLoop
@@ -68,7 +69,9 @@ class RaftNode(ReadyLoop):
         log = self.raw.log
         # A snapshot is always committed, even if a crash prevented the commit index from being written after it.
         commit = max(hard_state.commit_index, recovered.snapshot.index if recovered.snapshot is not None else 0)
-        out.emit(RaftRestarted(self.node, hard_state.current_term, voted_host, commit, log.last_index, log.last_term()))
+        event = RaftRestarted(self.node, hard_state.current_term, voted_host, commit, log.last_index, log.last_term())
+        values = proposed_values(log.slice(log.first_index, log.last_index + 1))
+        out.emit(event._replace(first_index=log.first_index, values=values))
         # Start the ticker at a random phase.
         out.set_timer("tick", 1 + int(out.rng.random() * self.tick))
         if self.formed is not None:
