@@ -359,6 +359,8 @@ AFTER_HEAD: dict[str, tuple[str, int, str]] = {
         6,
         "two entries are called `a`",
     ),
+    "a list after create, with an image": ("timeline:\n  - {at: 1s, create: [a], image: x}\n", 5, "`image`"),
+    "a mapping after create, with an image": ("timeline:\n  - {at: 1s, create: {a: b}, image: x}\n", 5, "`image`"),
     "a service created twice": (
         "timeline:\n  - {at: 1s, create: web}\n  - {at: 2s, create: web}\n",
         6,

@@ -70,7 +70,7 @@ class Rewrite:
             keys = keys | {verb: "nodes"}
         if (label := re.sub(r"[ :]+", "=", str(keys[verb]))) in self.labels:
             keys = keys | {verb: label}
-        if verb == "create" and "image" in keys:
+        if verb == "create" and "image" in keys and isinstance(keys[verb], str):
             return self._without_definition(keys)
         if verb == "update":  # its other keys are Compose keys
             return self.service(keys)
