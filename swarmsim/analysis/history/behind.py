@@ -34,7 +34,7 @@ def entries_behind(history: History, name: str, parts: Iterable[tuple[Period, St
 def in_order(entries: Iterable[TimelineAction | None]) -> list[TimelineAction]:
     """List each entry once. The parts of a fault that has ended for only some of its nodes are different entries."""
     by_key = {(entry.seq, entry.nodes): entry for entry in entries if entry is not None}
-    wholes = {seq for seq, _ in by_key if any(e.seq == seq and e.is_split for e in by_key.values())}
+    wholes = {entry.seq for entry in by_key.values() if entry.is_split}
     return [entry for (seq, _), entry in sorted(by_key.items()) if entry.is_split or seq not in wholes]
 
 

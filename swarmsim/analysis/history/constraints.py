@@ -34,7 +34,7 @@ def explain_for_service(history: History, name: str, at: Micros) -> str:
     versions = (history.tasks.by_id[task.id].at(at) for task in history.replicas.of(name).tasks if task.stored)
     pending = {e.spec_version: e.task for e in versions if e and should_run(e) and e.now is TaskState.PENDING}
     texts = [explain_for_task(history, task, at) for task in pending.values()]
-    spec = next(write.event for write in reversed(service.events) if write.at <= at)
+    spec = service.spec_at_time(at)
     if spec.mode == "global" and not history.replicas.of(name).counts[View.AVAILABLE].at(at):
         texts.append(_explain(history, spec.constraints, at))
     return next(filter(None, texts), "")

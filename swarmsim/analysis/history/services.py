@@ -117,6 +117,11 @@ class ServiceHistory:
         i = bisect_right(self.events, seq, key=lambda recorded: recorded.seq)
         return self.events[i - 1].event if i else None
 
+    def spec_at_time(self, time: Micros) -> events.ServiceChanged:
+        """Return the stored version of the service at `time`, by which it must have been created."""
+        spec: events.ServiceChanged = next(write.event for write in reversed(self.events) if write.at <= time)
+        return spec
+
     def is_updating(self, seq: int) -> bool:
         """Return whether an update or rollback was in progress as of the event `seq`."""
         spec = self.spec_at(seq)

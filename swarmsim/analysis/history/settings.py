@@ -42,7 +42,7 @@ def explain_late_failure(history: History, name: str, at: Micros) -> list[str]:
     service = history.services.by_name.get(name)
     if service is None or service.update.at(at) is not UpdateState.COMPLETED:
         return []
-    spec = next(write.event for write in reversed(service.events) if write.at <= at)
+    spec = service.spec_at_time(at)
     tasks = (history.tasks.by_id[task] for task in service.tasks)
     writes = sorted(write for task in tasks if task.last.template == spec.template for write in task.events)
     failed = next((write for write in writes if write.event.now is TaskState.FAILED and write.at <= at), None)

@@ -59,7 +59,7 @@ def docker_view(services: Sequence[str], at: Micros, history: History) -> list[s
         service = history.as_desired.services.by_name[name]
         if service.stored.at(at) and history.leader_answers.at(at):
             listed, stale = service.listed.at(at), service.listed.at(at) - service.running.at(at)
-            spec = next(write.event for write in reversed(service.events) if write.at <= at)
+            spec = service.spec_at_time(at)
             desired = spec.replicas if spec.mode == "replicated-job" else service.at(at).desired
             texts.append(f"{name} {listed} of {desired}" + (f" ({stale} stale)" if stale > 0 else ""))
     return [Detail(f"docker service ls: {join_commas(texts, 3)}")] if texts else []
