@@ -36,9 +36,9 @@ from swarmsim.analysis import plots
 from swarmsim.trace.events import EndpointLearned, HeartbeatExpired, PeerDeclaredDead, PeerSuspected
 
 
-def swarm_of(nodes, replicas=1):
+def swarm_of(nodes):
     swarm = swarmsim.Cluster(managers=1, workers=nodes - 1, seed=1)
-    swarm.create("web", image="nginx:1.27", replicas=replicas, ports=["8080:80"])
+    swarm.create("web", image="nginx:1.27", ports=["8080:80"])
     swarm.run_for("10s")
     return swarm
 
@@ -49,6 +49,8 @@ for ax, nodes in zip(figure.subplots(1, 3, sharex=True), (5, 20, 80), strict=Tru
     learned = [recorded.at / 1e6 for recorded in swarm.trace.of(EndpointLearned)]
     print(f"{nodes:2} nodes: {len(learned)} know after {learned[-1] - learned[0]:.2f} s")
     plots.gossip(swarm, ax=ax)
+    title = next(text for text in ax.texts if text.get_text().startswith("Gossip"))
+    title.set_text(f"{nodes} nodes")
 figure
 
 # %% [markdown]
@@ -80,15 +82,30 @@ def report(swarm, since):
         print(f"{text:29} {f'after {times[0]:.1f} s' if times else 'never'}")
 
 
+web = {"image": "nginx:1.27", "ports": ["8080:80"], "deploy": {"replicas": 6}}
+six_nodes = swarmsim.Scenario(cluster={"managers": 1, "workers": 5}, services={"web": web})
+
+
 def try_fault(fault, **settings):
-    swarm = swarm_of(6, replicas=6)
+    swarm = swarmsim.Cluster(scenario=six_nodes, seed=1)
+    swarm.run_for("10s")
     start = swarm.now
     swarm.do(fault, "w1", **settings)
     swarm.run_for("1m")
     report(swarm, start)
+    return swarm
 
 
-try_fault("crash")
+crashed = try_fault("crash")
+
+# %% [markdown]
+# To draw this, we repeat the same run with an expectation for each detector. An expectation about `gossip` adds a
+# panel that counts the nodes that believe w1 to be alive, a suspect, or dead.
+
+# %%
+expect = [{"node": "w1", "gossip": "dead", "at": "crash + 10s"}, {"node": "w1", "state": "down", "at": "crash + 20s"}]
+result = swarmsim.run(crashed.export().but(expect=expect), seed=1)
+result.plot()
 
 # %% [markdown]
 # Gossip is faster, and from then on no node forwards requests to w1. But its task is replaced only when the dispatcher
@@ -99,7 +116,7 @@ try_fault("crash")
 # **Predict:** w1 and w2 cannot reach each other, but both are healthy. Does w2 suspect w1?
 
 # %%
-try_fault("partition", peers="w2")
+swarm = try_fault("partition", peers="w2")
 
 # %% [markdown]
 # The indirect probes take a detour through other nodes and get a reply.

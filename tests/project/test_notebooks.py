@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import re
 import tempfile
+import tomllib
 from itertools import chain
 from pathlib import Path
+from typing import Any
 
 import jupytext
 import nbformat
 import pytest
+from matplotlib.axes import Axes
 from nbclient import NotebookClient
 from nbformat import NotebookNode
 from nbformat.v4 import new_code_cell
@@ -96,3 +99,77 @@ def test_the_exercise_prints_the_committed_output_and_only_its_solution_is_usefu
     assert outputs[:-1] == printed(committed(EXERCISE)), f"{EXERCISE.stem}.ipynb {STALE}"
     answers = re.findall(r"^(?:useful|correct): (\w+)$", "\n".join(chain(*outputs)), re.MULTILINE)
     assert answers == ["yes", "NO", "NO", "yes", "yes", "yes"]
+
+
+def test_the_notebooks_extra_installs_what_a_data_frame_needs() -> None:
+    project = tomllib.loads((FOLDER.parent / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    extras = project["optional-dependencies"]
+
+    assert set(extras["pandas"]) <= set(extras["notebooks"])
+
+
+def variables_after(name: str, marker: str) -> dict[str, Any]:
+    """Run a notebook's code in this process, up to the first cell that contains `marker`, and return its variables."""
+    variables: dict[str, Any] = {}
+    for kind, text in cells(jupytext.read(FOLDER / f"{name}.py")):
+        if kind == "code":
+            exec(text, variables)
+            if marker in text:
+                return variables
+    raise AssertionError(f"no cell of {name} contains {marker}")
+
+
+def drawn_rows(axes: Axes) -> list[str]:
+    """Return each row of a step of Figure 8 as text, such as `s1 leader [1] 2`. Brackets stand for a thick border."""
+    thick = {tuple(round(x) for x in box.get_center()) for box in axes.patches if box.get_linewidth() > 1}
+    rows: dict[float, list[str]] = {}
+    for text in sorted(axes.texts, key=lambda text: text.get_position()):
+        words = text.get_text().replace("\n", " ")
+        rows.setdefault(text.get_position()[1], []).append(f"[{words}]" if text.get_position() in thick else words)
+    return [" ".join(row) for row in rows.values()]
+
+
+def test_figure_8_shows_the_logs_and_the_leader_of_each_step(capsys: pytest.CaptureFixture[str]) -> None:
+    figure = variables_after("raft-rules", "elected:")["figure"]
+
+    assert {axes.get_title()[:3]: drawn_rows(axes) for axes in figure.axes} == {
+        "(a)": ["s1 leader [1] 2", "s2 [1] 2", "s3 [1]", "s4 [1]", "s5 [1]"],
+        "(b)": ["s1 off [1] 2", "s2 [1] 2", "s3 [1]", "s4 [1]", "s5 leader [1] 3"],
+        "(c)": ["s1 leader [1] [2]", "s2 [1] 2", "s3 [1] 2", "s4 [1] 2", "s5 off [1] 3"],
+        "(d)": ["s1 off [1] [2]", "s2 [1] [3]", "s3 [1] [3]", "s4 [1] [3]", "s5 leader [1] [3]"],
+        "(e)": ["s1 leader [1] [2] [4]", "s2 [1] [2] [4]", "s3 [1] [2] [4]", "s4 [1] [2] [4]", "s5 off [1] 3"],
+    }
+    assert capsys.readouterr().out.endswith("(e) elected: s5 in term 3, s1 in term 4\n    violated: nothing\n")
+
+
+def test_figure_8_asks_for_a_prediction_before_it_shows_the_outcome() -> None:
+    notebook = cells(committed(FOLDER / "raft-rules.py"))
+
+    kind, text = next((kind, text) for kind, text in notebook if "Figure 8" in text and "commit-own-term" in text)
+
+    assert kind == "markdown"
+    assert text.index("## Figure 8") < text.index("**Predict:**")
+    assert "overwr" not in text
+
+
+def test_each_panel_about_spreading_names_the_size_of_its_cluster() -> None:
+    figure = variables_after("gossip", "plots.gossip(")["figure"]
+
+    for axes, nodes in zip(figure.axes, (5, 20, 80), strict=True):
+        assert f"{nodes} nodes" in [text.get_text() for text in axes.texts]
+        assert max(axes.lines[0].get_ydata()) == nodes
+
+
+def test_the_figure_of_failure_detection_shows_the_run_that_was_printed(capsys: pytest.CaptureFixture[str]) -> None:
+    variables = variables_after("gossip", "result.plot()")
+    result, printed_before = variables["result"], capsys.readouterr().out
+
+    variables["report"](result, since=10)
+
+    report = capsys.readouterr().out
+    assert printed_before.endswith(report)
+    suspected, dead, down = map(float, re.findall(r"after ([\d.]+) s", report))
+    assert suspected < dead < down
+    assert result.passed
+    texts = {text.get_text() for axes in result.plot().axes for text in axes.texts}
+    assert {"alive", "dead", "DOWN"} <= texts

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from importlib.util import find_spec
 from typing import Annotated
 
 import typer
@@ -41,5 +42,6 @@ def examples(
     echo("try these next:")
     echo(f"  swarmsim run {path('scenarios/worker-crash.yaml')}")
     echo(f"  python {path('examples/autoscaler.py')}")
-    echo(f"  jupyter lab {path('notebooks')}    # needs: {install_command('notebooks')}")
+    needs = "" if find_spec("jupyterlab") else f"    # needs: {install_command('notebooks')}"
+    echo(f"  jupyter lab {path('notebooks')}{needs}")
     return 0

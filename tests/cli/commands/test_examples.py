@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import runpy
+import sys
 from pathlib import Path
 
 import pytest
@@ -107,3 +108,20 @@ def test_the_report_on_the_voting_app_is_short_and_says_what_pass_means(capsys: 
     assert len(lines) <= 60
     assert sum(line.startswith("warning[") for line in lines) == 3
     assert lines[-2].startswith("A PASS means")
+
+
+@pytest.mark.parametrize("installed", [True, False])
+def test_the_hint_to_install_jupyterlab_appears_only_if_it_is_missing(
+    installed: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    if installed:
+        (tmp_path / "jupyterlab.py").touch()
+        monkeypatch.syspath_prepend(tmp_path)
+    else:
+        monkeypatch.setitem(sys.modules, "jupyterlab", None)
+
+    assert app.main(["examples", "demo"]) == 0
+
+    line = capsys.readouterr().out.splitlines()[-1]
+    assert line.startswith("  jupyter lab demo")
+    assert ("# needs: " in line) is not installed
