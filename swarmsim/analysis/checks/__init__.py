@@ -24,6 +24,7 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     applications                  a check for runs in which a container fails, runs out of memory or crashes
     related                       which timeline entries concern a service, a node or the leader
     explanations, heading         a verdict that did not pass in whole sentences, and the text above the figure
+    rows, story                   each verdict as a row on a time axis, and the panels that the figure needs
     verdict, violation, outcome   the results, as plain data
     warnings, harm                input that had no effect, and harm that the file does not ask about
     reservations                  what the summary of a PASS must mention

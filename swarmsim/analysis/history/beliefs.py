@@ -33,12 +33,13 @@ class Tally(NamedTuple):
 
 
 def read_beliefs(history: History) -> dict[str, list[Tally]]:
-    """Return the tallies of each peer that was suspected, lost or saved by an indirect probe, from the start on."""
+    """Return the tallies of each peer that joined, or was suspected, lost or saved by an indirect probe."""
     trace, counter = history.trace, _Counter(history)
     for recorded in trace.of(ev.PeerSuspected, ev.PeerDeclaredDead, ev.ProbeRescued):
         counter.tallies.setdefault(recorded.event.peer, [])
     for listed in trace.of(ev.PeersListed):
         counter.tallies.update({peer: [] for peer in listed.event.peers if not listed.event.is_alive})
+    counter.tallies.update({peer: [] for peer in counter.newcomers})
     for recorded in trace.of(ev.SwarmReady, ev.PeersListed, *_BELIEFS, *_NODE_EVENTS):
         for peer in counter.apply(recorded):
             counter.count(recorded, peer)
@@ -48,6 +49,10 @@ def read_beliefs(history: History) -> dict[str, list[Tally]]:
 class _Counter:
     def __init__(self, history: History) -> None:
         self.tallies: dict[str, list[Tally]] = {}
+        listed = (peer for recorded in history.trace.of(ev.PeersListed) for peer in recorded.event.peers)
+        founders = {name for name, node in history.nodes.by_name.items() if node.state.at(-1)}
+        #: The nodes that joined during the run, if the trace shows when each of the others heard of them.
+        self.newcomers = dict.fromkeys(peer for peer in listed if peer not in founders)
         self._freezes = stalls_by_node(history, with_disks=False)
         self._running: set[str] = set()
         #: By peer and belief: the running nodes that hold it. All the others believe that the peer is alive.
@@ -62,9 +67,12 @@ class _Counter:
             return self._believe(e.node, list(e.peers), "alive" if e.is_alive else "dead")
         if type(e) is ev.SwarmReady:
             self._running.update(e.managers, e.workers)
+            for peer in self.newcomers:
+                self._holders[peer]["none"].update(self._running)
         elif type(e) is ev.GossipStarted:
             self._running.add(e.node)
-            self._holders[e.node]["none"].clear()
+            if e.node not in self.newcomers:
+                self._holders[e.node]["none"].clear()
             self._believe(e.node, list(self.tallies), "alive")
             self._believe(e.node, [peer for peer in self.tallies if peer not in self._running], "none")
         elif type(e) in (ev.HostCrashed, ev.NodeLeft):

@@ -7,8 +7,11 @@ timeouts. If the trace is ambiguous, no timeout is reported.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from itertools import zip_longest
 from typing import Any, NamedTuple
 
+from swarmsim.api.grouping import group_by
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded, Trace
@@ -79,3 +82,15 @@ def _timeout(candidacy: Recorded, cause: Recorded, before: Any) -> Timeout:
     crashed = type(e) is ev.HostCrashed and e.node == leader
     dropped = type(e) is ev.MessageDropped and (e.src, e.dst) == (leader, node)
     return Timeout(node, leader, candidacy.at - cause.at if crashed or dropped else 0)
+
+
+def failed_pre_votes(trace: Trace) -> Iterator[Recorded]:
+    """Yield each start of a pre-vote that did not lead to an election."""
+    if not any(trace.of(ev.BecamePreCandidate)):
+        return
+    changes = trace.of(ev.BecamePreCandidate, ev.BecameCandidate, ev.BecameFollower, ev.RaftRestarted)
+    for own in group_by(changes, lambda recorded: recorded.event.node).values():
+        for recorded, following in zip_longest(own, own[1:]):
+            has_won = following is not None and type(following.event) is ev.BecameCandidate
+            if type(recorded.event) is ev.BecamePreCandidate and not has_won:
+                yield recorded

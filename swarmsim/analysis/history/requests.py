@@ -107,6 +107,11 @@ class RequestLosses(NamedTuple):
     sent: int
 
 
+def lost_periods(clients: Sequence[ClientRequests], service: str) -> list[Period]:
+    """Return the periods in which any client lost requests to the service."""
+    return merge_periods(period for client in clients if client.event.service == service for period in client.lost)
+
+
 def losses_by_service(clients: Sequence[ClientRequests]) -> dict[str, RequestLosses]:
     """Count the requests to each service that did not serve all of them."""
     totals: dict[str, RequestLosses] = {}

@@ -12,7 +12,7 @@ from . import style
 from .entries import entry_windows, shade_faults
 from .names import short_names
 from .steps import Slab, downsample, to_polygons
-from .style import GREEN, VERMILLION, YELLOW, LegendKey
+from .style import GREEN, SMALL, VERMILLION, YELLOW, LegendKey
 from .time_axis import draw_time_axis, plot_end
 
 MAX_ROWS, ROW_HEIGHT = 6, 0.5
@@ -25,12 +25,13 @@ KEYS = (
 
 
 def belief_rows(history: History) -> dict[str, list[Tally]]:
-    """Return the tallies of the targets of faults, and then of the other accused nodes, most accused first."""
+    """Return the tallies of the targets of faults, and then of the accused and the new nodes, most accused first."""
     tallies = history.derived(read_beliefs)
     targets = {name for recorded in history.trace.of(FaultStarted) for name in recorded.event.nodes}
     worst = {peer: max((tally.dead, tally.suspected) for tally in tallies[peer]) for peer in tallies}
     ranked = sorted(tallies, key=lambda peer: (peer in targets, worst[peer]), reverse=True)
-    return {peer: tallies[peer] for peer in ranked if peer in targets or any(worst[peer])}
+    shown = [peer for peer in ranked if peer in targets or any(worst[peer]) or not tallies[peer][0].alive]
+    return {peer: tallies[peer] for peer in shown or ranked}
 
 
 def beliefs_height(history: History) -> float:
@@ -48,7 +49,8 @@ def beliefs(history: History, axes: Axes, end: float, labels: bool = True) -> No
         style.draw_header(axes, "Gossip")
         return
     peak = max(1, *(tally.alive + tally.suspected + tally.dead for tallies in rows.values() for tally in tallies))
-    style.set_up_rows(axes, [names.get(peer, peer) for peer in rows], style.text_width(str(peak), 6) + 0.06)
+    style.set_up_rows(axes, [names.get(peer, peer) for peer in rows], style.text_width(str(peak), SMALL) + 0.06)
+    used = set()
     for i, tallies in enumerate(rows.values()):
         times = [min(tally.recorded.at, until) for tally in tallies]
         stacks = [(tally.dead, tally.suspected, tally.alive) for tally in tallies]
@@ -56,9 +58,12 @@ def beliefs(history: History, axes: Axes, end: float, labels: bool = True) -> No
         bottom, scale = i + 0.92, 0.76 / peak
         for k, key in enumerate(KEYS):
             slabs = (Slab(a, b, bottom - scale * sum(n[:k]), bottom - scale * sum(n[: k + 1])) for a, b, n in spans)
-            shapes = PolyCollection(to_polygons(slabs), zorder=1.2, **style.patch_props(key, 0.3))
-            axes.add_collection(shapes, autolim=False)
+            if shapes := to_polygons(slabs):
+                axes.add_collection(PolyCollection(shapes, zorder=1.2, **style.patch_props(key, 0.3)), autolim=False)
+                used.add(key)
         for count in (0, peak):
-            style.draw_scale_label(axes, bottom - scale * count, str(count), 6)
+            style.draw_scale_label(axes, bottom - scale * count, str(count), SMALL)
     shown = f" ({len(rows)} of {len(all_rows)} shown)" if len(all_rows) > len(rows) else ""
-    style.draw_header(axes, f"Gossip: how many nodes believed what{shown}", KEYS[::-1])
+    style.draw_header(
+        axes, f"Gossip: how many nodes believed what{shown}", [key for key in reversed(KEYS) if key in used]
+    )

@@ -28,14 +28,13 @@ ROW_HEIGHT = 0.19  # inches
 LABEL_SIZE = SMALL + 0.5
 BAR_COLOR = "#F6D5BD"  # a pale vermillion
 FAULT_KEY = LegendKey("fault", BAR_COLOR, VERMILLION)
+BARS = {"fault": FAULT_KEY, "client": LegendKey("client", "white", BLUE)}
 MARKERS = {
     "fault": LegendKey("instant fault", VERMILLION, marker="X"),
     "step": LegendKey("operator command", BLUE, marker="v"),
     "component": LegendKey("component's command", BLUE, marker="^"),
     "steady": LegendKey("steady", "white", marker="D"),
     "missed": LegendKey("skipped", YELLOW, marker="X"),
-    "deadline": LegendKey("deadline", INK, marker="v"),
-    "violation": LegendKey("violation", VERMILLION, marker="s"),
 }
 
 
@@ -46,7 +45,7 @@ class EntryWindow(NamedTuple):
     #: None for an instantaneous entry.
     until: Micros | None
     #: "fault", "step" (an operator's command), "component" (a component's command), "steady" (the swarm first
-    #: converged), "missed" (skipped), "deadline" or "violation".
+    #: converged), "missed" (skipped) or "client" (of a `request` entry).
     kind: str
     label: str
     nodes: tuple[str, ...] = ()
@@ -67,12 +66,17 @@ def entry_windows(history: History, end: Micros) -> list[EntryWindow]:
     names = short_names(history)
     windows = [_window(action, end, names) for action in history.entries.actions]
     for recorded in history.trace.of(SteadyReached, EntryNotFired):
-        if type(recorded.event) is SteadyReached:
-            windows.append(EntryWindow(recorded.at, None, "steady", "steady"))
-        else:
+        if type(recorded.event) is EntryNotFired:
             windows.append(EntryWindow(recorded.at, None, "missed", f"{recorded.event.entry} skipped"))
+        elif recorded.at:
+            windows.append(EntryWindow(recorded.at, None, "steady", "steady"))
     for recorded in history.trace.of(ComponentCommand):
         windows.append(EntryWindow(recorded.at, None, "component", describe_command(recorded.event)))
+    for client in history.clients:
+        e = client.event
+        source = f"from {e.source}" if e.source else f"to {list_nodes(e.nodes, names)}"
+        label = f"request {e.service}: {e.count * 1e6 / e.per:.3g}/s {source}"
+        windows.append(EntryWindow(client.since, min(client.until, end), "client", label))
     return sorted((w for w in windows if w.start <= end), key=lambda w: w.start)
 
 
@@ -102,6 +106,7 @@ def _window(action: TimelineAction, end: Micros, names: Mapping[str, str]) -> En
 
 def shade_faults(axes: Axes, windows: Sequence[EntryWindow]) -> None:
     """Draw faults as pale bands with dashed edges, darker where they overlap, and instant entries as dotted lines."""
+    windows = [w for w in windows if w.kind != "client"]
     last_end = max((w.until or 0 for w in windows), default=0)
     for start, until, depth in _count_active_faults(windows).spans(0, last_end):
         if depth:
@@ -185,7 +190,7 @@ def _position_label(window: EntryWindow, end: Micros, width: float) -> tuple[str
 
 
 def _weight(window: EntryWindow) -> str:
-    return "bold" if window.kind in ("missed", "deadline", "violation") else "normal"
+    return "bold" if window.kind == "missed" else "normal"
 
 
 def strip_height(windows: Sequence[EntryWindow], end: Micros, width: float) -> float:
@@ -212,7 +217,7 @@ def entries(
     until = plot_end(history, end)
     windows = entry_windows(history, until)
     axes = axes or ax
-    width = 8.35 if axes is None else style.width_of(axes)
+    width = style.WIDTH - style.LEFT - style.RIGHT if axes is None else style.width_of(axes)
     axes = style.panel_axes(axes, max(ROW_HEIGHT, strip_height(windows, until, width)))
     draw_strip(axes, windows, until)
     draw_time_axis(axes, history, until, labels)
@@ -223,7 +228,7 @@ def entries(
 
 def _legend_keys(windows: Sequence[EntryWindow]) -> list[LegendKey]:
     instant_kinds = {w.kind for w in windows if w.until is None}
-    lasting = [FAULT_KEY] if any(w.until is not None for w in windows) else []
+    lasting = [key for kind, key in BARS.items() if any(w.until is not None and w.kind == kind for w in windows)]
     return lasting + [key for kind, key in MARKERS.items() if kind in instant_kinds]
 
 
@@ -248,7 +253,7 @@ def _draw_entry(axes: Axes, label: PlacedLabel, secs_per_inch: float) -> None:
     start = window.start / 1e6
     if window.until is not None:
         bar = (start, max(window.until / 1e6 - start, 0.02 * secs_per_inch))
-        axes.broken_barh([bar], (label.row + 0.08, 0.84), facecolor=BAR_COLOR, edgecolor=VERMILLION, linewidth=0.7)
+        axes.broken_barh([bar], (label.row + 0.08, 0.84), **style.patch_props(BARS[window.kind], 0.7))
     else:
         axes.plot([start], [middle], linestyle="", clip_on=False, zorder=3, **style.marker_props(MARKERS[window.kind]))
     x = label.x * secs_per_inch

@@ -12,8 +12,10 @@ from typing import NamedTuple
 
 from matplotlib.axes import Axes
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Micros
 from ..history import History, TraceSource, read
+from ..history.elections import failed_pre_votes
 from ..history.nodes import NodeHistory, RaftRole
 from ..history.step_function import joint_spans
 from . import style
@@ -43,6 +45,7 @@ KEYS = (
     LegendKey("follower", SKY, height=0.35),
 )
 OFF_KEY = LegendKey("off", OFF, OFF)
+PRE_VOTE_KEY = LegendKey("failed pre-vote", ORANGE, marker="o")
 LINK_FAULT_KEY = LegendKey("network fault", VERMILLION, line="--")
 
 
@@ -114,15 +117,20 @@ def lanes(
         style.set_up_rows(axes, [names.get(node.name, node.name) for node in managers])
     style.draw_row_lines(axes, len(managers))
     bars = {node.name: role_periods(node, until) for node in managers}
+    pre_votes = group_pairs((r.event.node, r.at) for r in failed_pre_votes(history.trace) if r.at <= until)
     for row, (name, lane) in enumerate(bars.items()):
         _draw_lane(axes, row, lane, until)
         draw_link_faults(axes, row, name, windows)
+        if times := thin_out(pre_votes.get(name, ()), until, round(style.width_of(axes) * 12)):
+            props = style.marker_props(PRE_VOTE_KEY) | {"zorder": 3, "label": PRE_VOTE_KEY.label}
+            axes.plot([at / 1e6 for at in times], [row + 0.5] * len(times), linestyle="", **props)
     roles = {bar.role for lane in bars.values() for bar in lane}
     has_link_fault = any(w.disturbs_links and name in w.nodes for name in bars for w in windows)
     keys = [key for key in KEYS if key.label in roles]
     keys += [OFF_KEY] if None in roles else []
     keys += [LINK_FAULT_KEY] if has_link_fault else []
-    style.draw_header(axes, "Managers: Raft role and term", keys)
+    keys += [PRE_VOTE_KEY] if pre_votes else []
+    style.draw_header(axes, f"{'Servers' if history.is_raft_only else 'Managers'}: Raft role and term", keys)
     return axes
 
 
@@ -164,7 +172,10 @@ def _draw_terms(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> No
         if period.role is None:
             continue
         room = period.until - period.start - 0.08 * us_per_inch
-        fitting = (text for text in _label_choices(period) if style.text_width(text, SMALL) * us_per_inch <= room)
+        weight = "bold" if period.role is RaftRole.LEADER else "normal"
+        fitting = (
+            text for text in _label_choices(period) if style.text_width(text, SMALL, weight) * us_per_inch <= room
+        )
         text = next(fitting, None)
         start = period.start + 0.04 * us_per_inch
         if text is None or start < free_from:
@@ -180,10 +191,10 @@ def _label_choices(period: RolePeriod) -> list[str]:
     has_one_term = period.first_term == period.last_term
     number = str(period.first_term) if has_one_term else f"{period.first_term} to {period.last_term}"
     if period.role is RaftRole.LEADER:
-        return [f"leader, term {number}", number]
+        return [f"leader, term {number}", f"term {number}", number]
     if period.role is RaftRole.CANDIDATE:
         return [f"candidate, {'term' if has_one_term else 'terms'} {number}", number]
-    return [number]
+    return [f"term {number}", number]
 
 
 def _draw_term(axes: Axes, x: float, row: int, text: str, role: RaftRole) -> None:
@@ -196,4 +207,4 @@ def _draw_term(axes: Axes, x: float, row: int, text: str, role: RaftRole) -> Non
         box = {"facecolor": "white", "edgecolor": "none", "pad": 0.3}
         axes.text(x, row + 0.52, text, size=min(SMALL, style.row_height(axes) * 60), va="center", zorder=4, bbox=box)
     else:
-        axes.text(x, row + 0.38, text, size=SMALL - 0.5, va="bottom", zorder=4)
+        axes.text(x, row + 0.38, text, size=SMALL, va="bottom", zorder=4)

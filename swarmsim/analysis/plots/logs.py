@@ -38,7 +38,7 @@ LEVEL_HEIGHT, MAX_HEIGHT = 0.15, 4.2
 MIN_LEVEL_HEIGHT, TEXT_HEIGHT = 0.03, 0.105
 #: The fraction of a row that stays free above and below its log.
 PADDING = 0.06
-SCALE_SIZE = 6.0  # points
+SCALE_SIZE = 6.5  # points
 #: The colors of terms 2, 3, 4 and so on, starting with those that do not stand for a role in the panel above.
 TERM_COLORS = (GREEN, PURPLE, YELLOW, SKY, BLUE, ORANGE)
 #: The fraction of white that is mixed into a term's color. Even applied entries get some, to keep labels readable.
@@ -51,10 +51,11 @@ MARKERS = {
 }
 KEYS = {
     "unknown": LegendKey("term unknown", PALE),
-    "not yet": LegendKey("not applied", "white", hatch=UNAPPLIED_HATCH),
-    "applied": LegendKey("applied", "white"),
+    "not yet": LegendKey("not applied", PALE, hatch=UNAPPLIED_HATCH),
+    "applied": LegendKey("applied", "#8C8C8C"),
     "snapshot": LegendKey("snapshot", "white", hatch=SNAPSHOT_HATCH),
 }
+MAX_VALUES = 4  # in one label
 TITLE = "Logs: index and term"
 Box = list[tuple[float, float]]
 TimeSpan = tuple[Micros, Micros]
@@ -218,7 +219,7 @@ def logs(
         labeled = False
         for bar in _bars_to_label(row_bars, _level_height(axes, layout), round(_us_per_inch(axes))):
             marker_times = {marker.at for marker in markers if bar.span.first <= marker.first <= bar.span.last}
-            labeled |= _draw_label(axes, row, layout, bar, off[name], marker_times)
+            labeled |= _draw_label(axes, row, layout, bar, off[name], marker_times, _values(history, name, bar.span))
         if not history.is_raft_only:
             labeled |= _label_thin_tail(axes, row, layout, row_bars)
         if not labeled:
@@ -318,9 +319,11 @@ def _draw_scale(axes: Axes, row: int, layout: LogLayout) -> None:
     labels = dict(enumerate(_level_labels(layout)))
     if _level_height(axes, layout) < TEXT_HEIGHT * 0.9:
         low, high = str(layout.lowest), str(layout.ends[-1])
-        labels = {0: low, len(labels) - 1: high} if style.row_height(axes) > 2.2 * TEXT_HEIGHT else {}
+        labels = {0: low, len(labels) - 1: high} if style.row_height(axes) > 2.4 * TEXT_HEIGHT else {}
+    margin = TEXT_HEIGHT / 2 / style.row_height(axes)  # keeps the labels inside their row
     for level, text in labels.items():
-        style.draw_scale_label(axes, _level_y(layout, row, level + 0.5), text, SCALE_SIZE)
+        y = min(max(_level_y(layout, row, level + 0.5), row + margin), row + 1 - margin)
+        style.draw_scale_label(axes, y, text, SCALE_SIZE)
 
 
 # ---- labels on bars ---------------------------------------------------------------------------------------
@@ -356,8 +359,22 @@ def _stack_bars(a: LogBar, b: LogBar, min_duration: Micros) -> LogBar | None:
     return LogBar(a.low, b.high, EntrySpan(lower.first, upper.last, lower.term, start, until, applied))
 
 
+def _values(history: History, name: str, span: EntrySpan) -> str:
+    """Return the values that were proposed for the entries of a span, or "" if it has none or too many to show."""
+    if span.snapshot or span.last - span.first >= MAX_VALUES:
+        return ""
+    values = history.proposed_values.log[name].at(max(span.start, span.until - 1))
+    return ", ".join(style.truncate(values[i], 1.0, SMALL) for i in range(span.first, span.last + 1) if i in values)
+
+
 def _draw_label(
-    axes: Axes, row: int, layout: LogLayout, bar: LogBar, off: Sequence[TimeSpan], markers_at: Collection[Micros]
+    axes: Axes,
+    row: int,
+    layout: LogLayout,
+    bar: LogBar,
+    off: Sequence[TimeSpan],
+    markers_at: Collection[Micros],
+    values: str,
 ) -> bool:
     """Label the unapplied and the applied part of a bar, and return whether any label fit.
 
@@ -365,7 +382,10 @@ def _draw_label(
     """
     middle = _level_y(layout, row, (bar.low + bar.high + 1) / 2)
     bare_term = [str(bar.span.term)] if bar.span.term else []
-    for texts in (_label_choices(bar.span), bare_term):
+    choices = _label_choices(bar.span)
+    if values:
+        choices = [*(f"{values} ({text})" for text in choices), values]
+    for texts in (choices, bare_term):
         labeled = False
         for solid, start, until in bar.span.parts:
             spot = _find_spot(axes, texts, (start, until), off, markers_at)

@@ -7,38 +7,54 @@ there are many services, only those that were under-replicated or changed get a 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
 
+from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length
 from ..checks.expectations.outage_summary import OutageSummary
-from ..history import History, ServiceOutage, StepFunction, TraceSource, read
-from ..history.downtime import Downtime, read_downtime
+from ..history import History, ServiceOutage, StepFunction, TraceSource, View, read
+from ..history.downtime import read_downtime
+from ..history.requests import losses_by_service, lost_periods
 from ..history.services import ServiceHistory
-from ..history.step_function import joint_spans
+from ..history.step_function import joint_spans, merge_periods, running_total
 from . import style
 from .entries import entry_windows, shade_faults
-from .steps import Slab, downsample, line_width, min_visible_time, to_polygons
+from .steps import RESOLUTION, Slab, downsample, line_width, min_visible_time, to_polygons
 from .style import BLACK, GREEN, INK, ORANGE, PURPLE, SMALL, SOFT, VERMILLION, LegendKey, Props
 from .time_axis import draw_time_axis, plot_end
 
 MAX_STRIPS = 6
 MAX_LABELS = 8  # a service with more outages gets one summary label
+MAX_VERSIONS = 6
+UPDATE_LABELS = {
+    UpdateState.PAUSED: "update paused",
+    UpdateState.COMPLETED: "update completed",
+    UpdateState.ROLLBACK_STARTED: "rollback started",
+    UpdateState.ROLLBACK_PAUSED: "rollback paused",
+    UpdateState.ROLLBACK_COMPLETED: "rolled back",
+}
 SERVING_FILL = "#BFE5D8"  # pale green, for serving tasks
 UNREACHABLE_FILL = "#F7DFAA"  # pale orange, for tasks that serve on a node that is cut off
-TOP_MARGIN = 0.16  # the fraction of a strip that stays free above the highest count
-LABEL_SIZE, SCALE_SIZE = SMALL + 0.5, SMALL - 0.5
+TOP_MARGIN = 0.2  # the fraction of a strip that stays free above the highest count
+LABEL_SIZE, SCALE_SIZE = SMALL + 0.5, SMALL
 DOTTED, DASHED = (0, (1, 0.7)), (0, (3, 2))
 
 SERVING_KEY = LegendKey("serving", SERVING_FILL, GREEN)
 DESIRED_KEY = LegendKey("desired", BLACK, line=DASHED)
 STORE_KEY = LegendKey("RUNNING in the store", PURPLE, line=DOTTED)
 OUTAGE_KEY = LegendKey("under-replicated", "white", VERMILLION, hatch="//////")
-UNREACHABLE_KEY = LegendKey("unreachable", UNREACHABLE_FILL, ORANGE)
+UNREACHABLE_KEY = LegendKey("unreachable", UNREACHABLE_FILL, ORANGE, hatch="+++")
+PARTLY_KEY = LegendKey("partly unreachable", "#FCF1D6", ORANGE, hatch="\\\\\\")
+LOST_KEY = LegendKey("requests lost", "#A32800", "none", height=0.5)
+NO_DATA_KEY = LegendKey("start without data", VERMILLION, marker="*")
+#: The fills of the versions after the first, which repeat.
+VERSION_FILLS = (("#CFE3F5", "#7FB0DB", "||"), ("#F0D9E6", PURPLE, "--"))
 
 
 class TaskCounts(NamedTuple):
@@ -46,6 +62,15 @@ class TaskCounts(NamedTuple):
     desired: int
     listed: int  # tasks whose state in the store is RUNNING
     unreachable: int = 0
+
+
+class Label(NamedTuple):
+    """A text in a service's strip."""
+
+    at: float  # the time at its middle
+    text: str
+    #: Its preferred height in the strip, from 0 at the top to 1.
+    height: float = 0.72
 
 
 Outages = Mapping[str, Sequence[ServiceOutage]]  # by service
@@ -103,32 +128,41 @@ def replicas(
     """Plot each service's serving tasks, desired tasks, and tasks that are RUNNING in the store."""
     history = read(trace)
     until = plot_end(history, end)
-    services = list(history.services.by_name.values())
-    axes = style.panel_axes(axes or ax, replicas_height(len(services)))
+    axes = style.panel_axes(axes or ax, replicas_height(len(history.services.by_name)))
+    return draw_services(history, axes, until / 1e6, labels, list(history.services.by_name), until)
+
+
+def draw_services(
+    history: History, axes: Axes, end: float, labels: bool, names: Sequence[str], measured_until: Micros
+) -> Axes:
+    """Draw the named services up to `end`. An outage that goes on after a break of the axis gets its whole length."""
+    until, services = plot_end(history, end), [history.services.by_name[name] for name in names]
     draw_time_axis(axes, history, until, labels)
     shade_faults(axes, entry_windows(history, until))
-    downtimes = history.downtime if until == history.end else read_downtime(history, until)
+    downtimes = history.downtime if measured_until == history.end else read_downtime(history, measured_until)
     outages = {name: downtime.outages for name, downtime in downtimes.items()}
     shown = choose_services(services, outages)
     if not shown:
         style.draw_placeholder(axes, "no services in this run")
         style.draw_header(axes, "Services")
         return axes
-    scale_width = max(style.text_width(str(_scale_max(s)), SCALE_SIZE) for s in shown) + 0.04
+    scale_width = max(style.text_width(str(max(_scale_max(s), *s.listed.values)), SCALE_SIZE) for s in shown) + 0.04
     style.set_up_rows(axes, [s.name for s in shown], scale_width)
     style.draw_row_lines(axes, len(shown))
     spans = [count_spans(service, history.without_route(service.name), until) for service in shown]
-    for row, service in enumerate(shown):
-        _draw_strip(axes, row, service, spans[row], outages[service.name], until)
-        _draw_labels(axes, row, service, _outage_labels(history, service.name, outages[service.name]), until)
-        if history.is_longer_unreachable(service.name):
-            _label_unreachable(axes, row, history.unreachable[service.name], until)
-    _draw_others(axes, describe_others(services, shown, outages), len(shown))
     keys = [SERVING_KEY, DESIRED_KEY]
+    for row, service in enumerate(shown):
+        y = _draw_strip(axes, row, service, spans[row], outages[service.name], until)
+        texts = _outage_labels(history, service.name, outages[service.name])
+        keys += _draw_partly_unreachable(axes, history, service.name, y, until)
+        texts += _draw_harm(axes, row, history, service.name, until, keys)
+        texts += _draw_versions(axes, history, service.name, y, until)
+        _draw_labels(axes, row, texts + _state_labels(service, until), until)
+    _draw_others(axes, describe_others(services, shown, outages), len(shown))
     keys += [STORE_KEY] if any(_store_differs(service, until) for service in shown) else []
     keys += [OUTAGE_KEY] if any(outages[service.name] for service in shown) else []
     keys += [UNREACHABLE_KEY] if any(counts.unreachable for strip in spans for _, _, counts in strip) else []
-    style.draw_header(axes, "Services: serving and desired tasks", keys)
+    style.draw_header(axes, "Services: tasks", list(dict.fromkeys(keys)))
     return axes
 
 
@@ -150,7 +184,7 @@ def _draw_others(axes: Axes, text: str, count: int) -> None:
 
 def _draw_strip(
     axes: Axes, row: int, service: ServiceHistory, spans: list[CountSpan], outages: Sequence[ServiceOutage], end: Micros
-) -> None:
+) -> CountToY:
     # The top of the scale: the largest of all counts, where the unreachable tasks are stacked on the serving ones.
     peak = max(1, *(max(*counts, counts.serving + counts.unreachable) for _, _, counts in spans))
 
@@ -160,22 +194,29 @@ def _draw_strip(
     spans = downsample(spans, end)
     _fill(axes, [Slab(a, b, y(0), y(counts.serving)) for a, b, counts in spans], SERVING_FILL, "none")
     unreachable = [Slab(a, b, y(n.serving), y(n.serving + n.unreachable)) for a, b, n in spans if n.unreachable]
-    _fill(axes, unreachable, UNREACHABLE_FILL, "none")
-    _fill(axes, list(_missing_slabs(spans, outages, y)), "none", VERMILLION, "//////")
+    _fill(axes, unreachable, UNREACHABLE_FILL, ORANGE, UNREACHABLE_KEY.hatch, zorder=1.4)
+    _fill(axes, list(_missing_slabs(spans, outages, y)), "none", VERMILLION, "//////", zorder=1.6)
     if _store_differs(service, end):
         _draw_line(axes, [(a, b, y(counts.listed)) for a, b, counts in spans], PURPLE, DOTTED, 2.4)
     _draw_line(axes, [(a, b, y(counts.serving)) for a, b, counts in spans], GREEN, "-", 1.6)
     if not service.is_job:
         _draw_line(axes, [(a, b, y(counts.desired)) for a, b, counts in spans], BLACK, DASHED, 0.9)
-    for number in (0, _scale_max(service)):
-        style.draw_scale_label(axes, y(number), str(number), SCALE_SIZE)
+    lasting = [counts for a, b, counts in spans if b - a > min_visible_time(end)]
+    lowest = [outage.lowest for outage in outages]
+    reached = [number for counts in reversed(lasting) for number in (counts.serving, counts.desired, counts.listed)]
+    labeled: list[int] = []
+    for number in dict.fromkeys([0, min(peak, _scale_max(service)), *lowest, *reached]):
+        if all(abs(y(number) - y(other)) * style.row_height(axes) > 0.11 for other in labeled):
+            labeled.append(number)
+            style.draw_scale_label(axes, y(number), str(number), SCALE_SIZE)
+    return y
 
 
-def _fill(axes: Axes, slabs: list[Slab], face: str, edge: str, hatch: str = "") -> None:
+def _fill(axes: Axes, slabs: list[Slab], face: str, edge: str, hatch: str = "", zorder: float = 1.2) -> None:
     shapes = to_polygons(slabs)
     if shapes:
         props: Props = {"facecolor": face, "edgecolor": edge, "hatch": hatch or None, "linewidth": 0.0}
-        axes.add_collection(PolyCollection(shapes, zorder=1.6 if face == "none" else 1.2, **props), autolim=False)
+        axes.add_collection(PolyCollection(shapes, zorder=zorder, **props), autolim=False)
 
 
 def _missing_slabs(spans: Sequence[CountSpan], outages: Sequence[ServiceOutage], y: CountToY) -> Iterator[Slab]:
@@ -197,45 +238,93 @@ def _scale_max(service: ServiceHistory) -> int:
     return max(service.desired.values) or max(service.running.values)
 
 
-def _draw_labels(axes: Axes, row: int, service: ServiceHistory, labels: list[tuple[float, str]], end: Micros) -> None:
-    """Label the outages that have room, longest first. For a job, also show how many tasks have completed."""
-    inches_per_us = style.width_of(axes) / end
-    taken: list[tuple[float, float]] = []
-    for middle, label in labels:
+def _draw_partly_unreachable(axes: Axes, history: History, name: str, y: CountToY, end: Micros) -> list[LegendKey]:
+    """Shade the serving tasks that only some nodes can reach, and return the key if there are any."""
+    counts = history.replicas.of(name).counts
+    steps = counts[View.SERVING], counts[View.AVAILABLE], counts[View.REACHABLE], history.without_route(name)
+    slabs = []
+    for a, b, (serving, available, reachable, without_route) in downsample(list(joint_spans(0, end, *steps)), end):
+        if (partly := min(serving, available - reachable - without_route)) > 0 and b - a > min_visible_time(end):
+            slabs.append(Slab(a, b, y(serving - partly), y(serving)))
+    _fill(axes, slabs, PARTLY_KEY.color, PARTLY_KEY.edge, PARTLY_KEY.hatch, zorder=1.4)
+    return [PARTLY_KEY] if slabs else []
+
+
+def _draw_harm(axes: Axes, row: int, history: History, name: str, end: Micros, keys: list[LegendKey]) -> list[Label]:
+    """Mark the lost requests and the starts without data, add their keys, and return the labels of all harm."""
+    labels = []
+    if lost := [period for period in lost_periods(history.clients, name) if period.since <= end]:
+        bars = [(since / 1e6, (until - since) / 1e6) for since, until in merge_periods(lost, end // RESOLUTION)]
+        axes.broken_barh(bars, (row + 0.86, 0.08), color=LOST_KEY.color, linewidth=0.8, zorder=2.5, label="lost")
+        longest, (count, sent) = max(lost, key=lambda period: period.length), losses_by_service(history.clients)[name]
+        labels.append(Label((longest.since + min(end, longest.until)) / 2, f"{count:,} of {sent:,} requests lost"))
+        keys.append(LOST_KEY)
+    if starts := [at for at in history.application.starts_without_data.get(name, ()) if at <= end]:
+        props = style.marker_props(NO_DATA_KEY) | {"markersize": 10, "zorder": 5, "label": NO_DATA_KEY.label}
+        axes.plot([at / 1e6 for at in starts], [row + 0.3] * len(starts), linestyle="", **props)
+        labels.append(Label(starts[0], "started without its data", 0.5))
+        keys.append(NO_DATA_KEY)
+    if history.is_longer_unreachable(name):
+        since, until = max(history.unreachable[name].down_periods, key=lambda period: period.length)
+        if since < end:
+            labels.append(Label((since + min(until, end)) / 2, f"unreachable for {format_length(until - since)}", 0.4))
+    return labels
+
+
+def _draw_versions(axes: Axes, history: History, name: str, y: CountToY, end: Micros) -> list[Label]:
+    """Divide the serving tasks by version, with the first at the bottom, and return a label for each version."""
+    changes: dict[str, Counter[Micros]] = {}  # by template
+    for change in history.replicas.of(name).serving_changes:
+        changes.setdefault(history.tasks.by_id[change.task].last.template, Counter())[change.at] += change.change
+    if not 1 < len(changes) <= MAX_VERSIONS:
+        return []
+    images = [history.replicas.versions[name, template].image for template in changes]
+    spans = downsample(list(joint_spans(0, end, *map(running_total, changes.values()))), end)
+    labels = []
+    for i, image in enumerate(images):
+        slabs = [Slab(a, b, y(sum(counts[:i])), y(sum(counts[: i + 1]))) for a, b, counts in spans if counts[i]]
+        if i:
+            _fill(axes, slabs, *VERSION_FILLS[(i - 1) % len(VERSION_FILLS)], zorder=1.3)
+        if slabs:
+            a, b, low, high = max(slabs, key=lambda slab: (slab.until - slab.start) * (slab.low - slab.high))
+            text = image if images.count(image) == 1 else f"version {i + 1}"
+            labels.append(Label((a + b) / 2, style.truncate_start(text, 1.6, LABEL_SIZE), (low + high) / 2 % 1))
+    return labels
+
+
+def _state_labels(service: ServiceHistory, end: Micros) -> list[Label]:
+    """Return a label for each state of an update except its start, latest first, or the completions of a job."""
+    if service.is_job:
+        total = f" of {service.event.completions}" if service.event is not None and service.event.completions else ""
+        return [Label(end, f"job: {service.completed.at(end)}{total} completed", 0.5)]
+    states = [(at, state) for at, _, state in service.update.spans(0, end + 1) if state in UPDATE_LABELS]
+    return [Label(at, UPDATE_LABELS[state], 0.09) for at, state in reversed(states[-MAX_LABELS:]) if state]
+
+
+def _draw_labels(axes: Axes, row: int, labels: list[Label], end: Micros) -> None:
+    """Draw the labels in order. One that would cover another moves up or down, or is left out."""
+    width, line = style.width_of(axes), 0.15 / style.row_height(axes)
+    taken: list[tuple[float, float, float]] = []
+    for at, label, preferred in labels:
         text = style.truncate(label, 4.0, LABEL_SIZE)
         needed = style.text_width(text, LABEL_SIZE) + 0.1
-        centered = middle * inches_per_us - needed / 2
-        left = min(max(centered, 0.03), max(style.width_of(axes) - needed, 0.03))  # keep the label inside the panel
-        if any(left < b and a < left + needed for a, b in taken):
-            continue
-        taken.append((left, left + needed))
-        _draw_text(axes, (left + 0.05) / inches_per_us / 1e6, row + 0.78, text, "left")
-    if service.is_job:
-        done = service.completed.at(end)
-        total = f" of {service.event.completions}" if service.event is not None and service.event.completions else ""
-        x = (style.width_of(axes) - 0.08) / inches_per_us / 1e6
-        _draw_text(axes, x, row + 0.5, f"job: {done}{total} completed", "right")
+        left = min(max(at * width / end - needed / 2, 0.03), max(width - needed, 0.03))  # keep it inside the panel
+        for height in (max(preferred, line / 2), preferred - 1.01 * line, preferred + 1.01 * line):
+            covers = any(left < b and a < left + needed and abs(height - other) < line for a, b, other in taken)
+            if line / 2 <= height <= 1 - line / 2 and not covers:
+                taken.append((left, left + needed, height))
+                box = {"facecolor": "white", "edgecolor": "none", "pad": 1.0}  # so that no line crosses the text
+                x = (left + 0.05) * end / width / 1e6
+                axes.text(x, row + height, text, size=LABEL_SIZE, va="center", color=INK, bbox=box, zorder=4)
+                break
 
 
-def _label_unreachable(axes: Axes, row: int, seen: Downtime, end: Micros) -> None:
-    period = max(seen.down_periods, key=lambda period: period.length)
-    if period.since < end:
-        text, is_late = f"unreachable for {format_length(period.length)}", period.until > end / 2
-        at = min(period.until, end) - end / 100 if is_late else period.since + end / 100
-        _draw_text(axes, at / 1e6, row + 0.42, text, "right" if is_late else "left")
-
-
-def _outage_labels(history: History, name: str, outages: Sequence[ServiceOutage]) -> list[tuple[float, str]]:
-    """Return (middle time, text) for each outage, longest first, or one summary if there are too many."""
+def _outage_labels(history: History, name: str, outages: Sequence[ServiceOutage]) -> list[Label]:
+    """Return a label for each outage, longest first, or one summary if there are too many."""
     if len(outages) > MAX_LABELS:
         longest = format_length(max(outage.length for outage in outages))
         worst = min(outages, key=lambda outage: outage.lowest)
         text = f"under-replicated {len(outages)} times: longest {longest}, lowest {worst.lowest} of {worst.desired}"
-        return [((outages[0].since + outages[-1].until) / 2, text)]
+        return [Label((outages[0].since + outages[-1].until) / 2, text)]
     ranked = sorted(outages, key=lambda o: -o.length)
-    return [((o.since + o.until) / 2, OutageSummary.of(history, name, o).label(" of ")) for o in ranked]
-
-
-def _draw_text(axes: Axes, x: float, y: float, text: str, align: str) -> None:
-    box = {"facecolor": "white", "edgecolor": "none", "pad": 1.0}  # opaque, so that no line crosses the text
-    axes.text(x, y, text, size=LABEL_SIZE, ha=align, va="center", color=INK, bbox=box, zorder=4)
+    return [Label((o.since + o.until) / 2, OutageSummary.of(history, name, o).label(" of ")) for o in ranked]

@@ -43,7 +43,9 @@ SMALL, NORMAL, LARGE = 7.0, 8.5, 12.0  # font sizes in points
 MEASURING_SIZE = 100.0  # text is measured at this size, and the result is scaled
 
 #: The width and margins of a figure, in inches. All panels have the same margins, so their time axes line up.
-WIDTH, LEFT, RIGHT = 9.6, 1.2, 0.2
+WIDTH, LEFT, RIGHT = 8.0, 1.0, 0.2
+#: The figure fills half of a screen that is 1,920 dots wide. Its smallest font is then 11 dots high.
+DPI = 120
 
 STYLE: Props = {
     "font.family": [FONT],
@@ -107,6 +109,15 @@ class Picture(Figure):
         return f"<{self.alt_text or 'a figure'}>"
 
 
+class Panel(Axes):
+    """The axes of a panel that has a figure of its own, which a notebook displays."""
+
+    def _repr_png_(self) -> bytes:
+        figure = _figure_of(self)
+        assert isinstance(figure, Picture), "a panel outside a picture"
+        return figure._repr_png_()
+
+
 def _metadata(kind: str, title: str) -> dict[str, Any]:
     """Return the file metadata for a format, without the dates and versions that would vary between runs."""
     if kind == "svg":
@@ -123,11 +134,11 @@ def panel_axes(axes: Axes | None, height: float) -> Axes:
     if axes is not None:
         axes.spines[["top", "right"]].set_visible(False)  # a user's axes were created without `STYLE`
         return axes
-    above, below = 0.35, 0.45
+    above, below = 0.5, 0.45
     total = above + height + below
-    figure = Picture(figsize=(WIDTH, total), dpi=100)
+    figure = Picture(figsize=(WIDTH, total), dpi=DPI)
     box = (LEFT / WIDTH, below / total, 1 - (LEFT + RIGHT) / WIDTH, height / total)
-    return figure.add_axes(box)
+    return figure.add_axes(box, axes_class=Panel)
 
 
 # ---- fitting text -----------------------------------------------------------------------------------------

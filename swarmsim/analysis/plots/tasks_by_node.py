@@ -132,7 +132,7 @@ def merge_rows(sources: Sequence[NodeRow]) -> NodeRow:
     return row
 
 
-def build_rows(history: History) -> list[NodeRow]:
+def build_rows(history: History, end: Micros | None = None) -> list[NodeRow]:
     """Return the rows of the panel, from top to bottom."""
     tasks = history.tasks_by_node
     node_rows = [NodeRow(name, tasks.get(name), node) for name, node in history.nodes.by_name.items()]
@@ -148,7 +148,7 @@ def build_rows(history: History) -> list[NodeRow]:
     else:
         shown, others = choose_rows(node_rows)
     unassigned = NodeRow(NO_NODE, tasks.get(NO_NODE))
-    has_unassigned = unassigned.tasks.failed or unassigned.peak(plot_end(history))
+    has_unassigned = unassigned.tasks.failed or unassigned.peak(end or plot_end(history))
     return [*([unassigned] if has_unassigned else []), *shown, *([merge_rows(others)] if others else [])]
 
 
@@ -172,7 +172,7 @@ def tasks_by_node(
     """Plot each node's tasks by state over time, and the changes in its status."""
     history = read(trace)
     until = plot_end(history, end)
-    node_rows = build_rows(history)
+    node_rows = build_rows(history, until)
     axes = style.panel_axes(axes or ax, tasks_height(len(node_rows)))
     windows, names = entry_windows(history, until), short_names(history)
     draw_time_axis(axes, history, until, labels)
@@ -204,7 +204,7 @@ def full_row_count(node_rows: Sequence[NodeRow], end: Micros) -> int:
 
 def _title(peak: int) -> str:
     if not peak:
-        return "Nodes: no tasks"
+        return "Nodes: status"
     return f"Nodes: tasks by state (full height: {count_of(peak, 'task')})"
 
 
@@ -263,6 +263,8 @@ def _draw_labels(axes: Axes, i: int, labels: Sequence[StatusLabel], end: Micros)
     for label in sorted(lasting, key=lambda label: (label.rank, label.at)):
         needed = style.text_width(label.word, size) + 0.08
         left = min(label.at * inches_per_us, style.width_of(axes) - needed)
+        if label is lasting[-1] and taken:  # without the last label, the one before it would seem to last
+            left = min(max(left, *(b for _, b in taken)), style.width_of(axes) - needed)
         if label.at > end or any(left < b and a < left + needed for a, b in taken):
             continue
         taken.append((left, left + needed))

@@ -38,6 +38,7 @@ def draw_time_axis(axes: Axes, history: History, end: Micros, labels: bool = Tru
     axes.tick_params(axis="x", length=3)
     axes.grid(axis="x", color=PALE, linewidth=0.6)
     since = "the hosts started" if type(history.ready) is HostsReady else "the swarm was ready"
+    since = "the start" if history.is_raft_only else since
     axes.set_xlabel(f"{axis_unit(seconds)} since {since}", labelpad=2)
 
 

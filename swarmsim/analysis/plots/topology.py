@@ -24,7 +24,7 @@ from .style import INK, OFF, SMALL, SOFT, VERMILLION, LegendKey, Props
 
 #: In inches: the height of the panel, the radius of the circle of hosts, and half the width of a symbol.
 HEIGHT, RADIUS, SYMBOL_RADIUS = 2.05, 0.55, 0.075
-MIN_GRAPH_WIDTH = 2.4  # in inches, so the figure of a run has room for three graphs
+MIN_GRAPH_WIDTH = 2.2  # in inches, so the figure of a run has room for three graphs
 MAX_SYMBOLS = 12
 
 # None of these looks like a Raft role, which the same figure shows.
@@ -117,8 +117,9 @@ def _draw_graph(axes: Axes, history: History, choice: GraphChoice, middle: float
     for symbol in symbols:
         name = symbol.hosts[0]
         _draw_symbol(axes, symbol, places[name], angles[name], _label(symbol, names, width / 2 - RADIUS - 0.2))
-    used_by = "Raft" if history.is_raft_only and port == CONTROL else PORTS[port]
-    caption = f"at {format_seconds(at)}, {'ESP' if port == 'esp' else f'port {port}'}: {used_by}"
+    caption = f"at {format_seconds(at)}"
+    if not history.is_raft_only:
+        caption += f", {'ESP' if port == 'esp' else f'port {port}'}: {PORTS[port]}"
     axes.text(middle, HEIGHT - 0.2, style.truncate(caption, width - 0.1, SMALL + 0.5), size=SMALL + 0.5, ha="center")
     if hidden:
         axes.text(middle, HEIGHT - 0.06, f"{hidden} more hosts are not shown", size=SMALL, ha="center", color=SOFT)

@@ -18,6 +18,7 @@ from ..checks import verdicts_of
 from ..checks.outcome import Finding
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
+from ..checks.rows import VerdictRow, verdict_rows
 from ..checks.safety.raft_safety import RaftSafety
 from ..checks.safety.task_transitions import TaskTransitions
 from ..checks.verdict import FAIL, UNKNOWN, Broken, Explanation, State, Verdict
@@ -102,6 +103,7 @@ def trace_lines(result: RunResult) -> Iterator[str]:
         "qualifiers": qualifiers(result),
         **result.judgement.to_json(),
         "again": result.again,
+        "rows": verdict_rows(result),
     }
     if is_long(result.history):
         recorded["application"] = result.history.application
@@ -127,6 +129,7 @@ class SavedResult:
     again: str = ""
     is_truncated: bool = False
     warnings: tuple[str, ...] = ()
+    rows: tuple[VerdictRow, ...] = ()
 
 
 def saved_result(trace: Trace) -> SavedResult:
@@ -186,6 +189,7 @@ def _read_result(trace: SavedTrace) -> SavedResult | None:
             stack=str(data["stack"]),
             question=str(data["question"]),
             again=str(data["again"]),
+            rows=TypeAdapter(tuple[VerdictRow, ...]).validate_python(data.get("rows", ())),
         )
     except (KeyError, TypeError, ValueError, OverflowError):
         return None

@@ -29,6 +29,7 @@ from ..checks.explanations import explain_all
 from ..checks.outcome import Finding
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
+from ..checks.rows import VerdictRow, verdict_rows
 from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict
 from ..history import History
 from ..history.long_runs import is_long
@@ -45,6 +46,7 @@ from .markup import with_code, with_units
 from .pace import initial_pace
 from .recording import Recording
 from .uptime import answer_html, uptime_html
+from .verdict_rows import rows_html
 
 #: The JavaScript modules of every page. Each module comes after those that it imports.
 SHARED_MODULES = (
@@ -118,6 +120,7 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
         data_loss=describe_worst_data_loss(result.history, missing_data),
         tested={name: describe_cause(result, name, cause) for name, cause in result.tested_causes.items()},
         commands=commands,
+        rows=verdict_rows(result),
     )
 
 
@@ -181,6 +184,7 @@ def page_of_trace(trace: Trace, name: str) -> Page:
         data_loss=saved.data_loss or describe_worst_data_loss(history, ()),
         commands=commands,
         warnings=saved.warnings,
+        rows=saved.rows,
     )
 
 
@@ -197,6 +201,7 @@ def render_report(
     findings: Sequence[Finding] = (),
     data_loss: str = "",
     tested: Mapping[str, Sequence[Statement]] | None = None,
+    rows: Sequence[VerdictRow] = (),
 ) -> Page:
     names = sorted((node["name"] for node in data["nodes"][:MAX_COLUMNS]), key=natural_key)
     headings = ["seconds", *short_names(names), "event"]
@@ -205,6 +210,7 @@ def render_report(
     result = [
         f'<h2>Result</h2><p class="facts">{escape(" · ".join(summary))}</p>',
         *(f'<p class="remark">{with_code(text)}</p>' for text in remarks),
+        rows_html(history, rows),
         f'<ul class="verdicts" aria-label="Verdicts">{verdict_items}</ul>',
         *(f"<p>{label}: <code>{escape(command)}</code></p>" for label, command in commands.items()),
     ]

@@ -36,8 +36,6 @@ def figure_drawer(in_parallel: bool, task: str = "") -> Iterator[Callable[[RunRe
         import pickle
 
         from swarmsim.analysis.checks.heading import make_heading
-        from swarmsim.analysis.history.long_runs import is_long
-        from swarmsim.trace.application import Application
 
         name = task
         if task:
@@ -46,7 +44,7 @@ def figure_drawer(in_parallel: bool, task: str = "") -> Iterator[Callable[[RunRe
             name = full_name(result.history, result.scenario.stack.name, task)
         arguments = (make_heading(result), result.ended_at / 1e6, file_format, name)
         if process is not None and len(result.trace) <= MAX_EVENTS:
-            application = result.history.application if is_long(result.history) else Application()
+            application = result.history.application
             picture, _ = process.communicate(pickle.dumps((result.trace.events, application, *arguments)))
             if process.returncode == 0:
                 return picture

@@ -15,8 +15,8 @@ from swarmsim.analysis.checks.verdict import State, Verdict
 from swarmsim.analysis.history import History
 from swarmsim.analysis.plots import Heading, run_figure, save_run_figure
 from swarmsim.analysis.plots.run_figure import STATE_COLORS
+from .drawn import cut_off, marks, overlaps, texts
 from .story import us, worker_crash
-from .test_every_run import cut_off, overlaps, texts
 
 
 def result(*states: str, question: str = "are the replicas restored?") -> Any:
@@ -49,29 +49,24 @@ def test_heading_has_the_question_name_seed_verdict_and_digest() -> None:
     assert heading.reasons == ()
 
 
-def test_without_a_question_the_name_is_the_title() -> None:
-    assert make_heading(result("PASS", question="")).question == "worker-crash"
+def test_without_a_question_the_name_is_the_title_and_is_not_repeated() -> None:
+    heading = make_heading(result("PASS", question=""))
+
+    assert heading.question == "worker-crash"
+    assert "worker-crash" not in heading.facts
 
 
-def test_heading_lists_verdicts_that_did_not_pass_with_their_messages() -> None:
+def test_only_the_checks_that_did_not_pass_have_a_row() -> None:
     heading = make_heading(result("PASS", "FAIL", "UNKNOWN"))
 
     assert heading.state == "FAIL"
-    assert heading.reasons == ("FAIL: check 1: so.", "UNKNOWN: `check 2` could not be decided: so.")
+    assert [row[:3] for row in heading.rows] == [("FAIL", "check 1", "so"), ("UNKNOWN", "check 2", "so")]
 
 
-def test_heading_lists_the_first_failed_verdicts_and_counts_the_rest() -> None:
-    figure = save_run_figure(result(*["FAIL"] * 9))
+def test_of_many_rows_the_failed_come_before_the_unknown_ones() -> None:
+    rows = make_heading(result("UNKNOWN", *["FAIL"] * 8)).rows
 
-    lines = [t.get_text() for t in figure.texts]
-
-    assert lines[-5:] == [*(f"FAIL: check {i}: so." for i in range(4)), "and 5 more that did not pass"]
-
-
-def test_failed_verdicts_come_before_unknown_ones() -> None:
-    reasons = make_heading(result("UNKNOWN", "FAIL")).reasons
-
-    assert [reason.split(":")[0] for reason in reasons] == ["FAIL", "UNKNOWN"]
+    assert [row.state for row in rows] == [*["FAIL"] * 8, "UNKNOWN"]
 
 
 def test_long_reasons_are_wrapped_and_never_shortened() -> None:
@@ -94,10 +89,9 @@ def test_a_missed_deadline_is_labeled_and_marked_in_every_panel() -> None:
 
     figure = save_run_figure(swarmsim.run(scenario))
 
-    _faults, deadlines, *panels = figure.axes
-    assert any(t.get_text().startswith("FAIL: web was not restored within 20 s; ") for t in figure.texts)
-    assert [t.get_text() for t in deadlines.texts] == ["deadline 30.0 s, missed: web restored within 20s", "Deadlines"]
-    assert [axes.lines[-1].get_xdata() for axes in panels] == [[30, 30]] * 3
+    _faults, _rows, *others = figure.axes
+    assert marks(figure, "deadline", 1e3) == marks(figure, "failed", 1e3) == pytest.approx([30])
+    assert [axes.lines[-1].get_xdata() for axes in others] == [[30, 30]] * 2
 
 
 @pytest.mark.parametrize("deadlines", [(0, 60), (0.1, 0.2, 59.8, 59.9), (27.7, 27.7, 28, 29)])
@@ -106,7 +100,7 @@ def test_deadline_labels_neither_overlap_nor_leave_the_figure(deadlines: tuple[f
 
     boxes = texts(figure)
 
-    labels = [text for text, _ in boxes if text.startswith("deadline")]
+    labels = [text for text, _ in boxes if text.startswith("deadline ")]
     assert labels == [f"deadline {at:.1f} s" for at in sorted(set(deadlines))]
     assert not overlaps(boxes)
     assert not cut_off(boxes, figure)
@@ -128,11 +122,11 @@ def test_an_expected_violation_is_marked_and_its_pass_is_not_green() -> None:
 
     figure = save_run_figure(run)
 
-    _faults, marks, managers, *_ = figure.axes
+    _faults, rows, managers, *_ = figure.axes
     assert run.passed
     assert not is_green(figure)
-    assert first.text in figure.alt_text
-    assert any("election safety" in text.get_text() for text in marks.texts)
+    assert "raft safety" in figure.alt_text
+    assert any("election safety" in text.get_text() for text in rows.texts)
     assert [first.at / 1e6] * 2 in [list(line.get_xdata()) for line in managers.lines]
     assert not overlaps(texts(figure))
 

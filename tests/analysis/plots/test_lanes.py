@@ -75,7 +75,7 @@ def test_new_term_of_a_follower_starts_a_new_labeled_period() -> None:
         RolePeriod(0, us(30), RaftRole.FOLLOWER, 2, 2),
         RolePeriod(us(30), us(60), RaftRole.FOLLOWER, 7, 7),
     ]
-    assert "7" in labels(story.trace)
+    assert "term 7" in labels(story.trace)
 
 
 def test_leader_label_has_the_role_and_the_term() -> None:

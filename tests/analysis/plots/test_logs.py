@@ -10,6 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from matplotlib.collections import PolyCollection
+from matplotlib.colors import to_rgb
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.logs import CLASH, LOST, EntrySpan, LogAnomaly, LogHistories
@@ -348,7 +349,9 @@ def test_figure_8_shows_the_conflicting_entries_and_their_markers() -> None:
     """The same index has term 2 on some servers and term 3 on others, and both entries are applied."""
     texts = panel_texts(figure_8())
 
-    assert texts.count("index 6, term 2") == 5  # m1 and m2 before and after it is applied, m3 once
+    assert (
+        texts.count("index 6, term 2") + texts.count("6: term 2") == 5
+    )  # m1 and m2 before and after it is applied, m3 once
     assert texts.count("index 6, term 3") >= 4
     assert {MARKERS[CLASH].label, MARKERS[LOST].label} <= set(texts)
 
@@ -400,7 +403,8 @@ def test_legend_has_a_swatch_for_each_term_and_no_state_has_a_color() -> None:
     story.writes(10, "m1", 6, 2, 3, 8)
 
     assert {"term 2, 8", "term 3"} <= set(panel_texts(story.end(END)))
-    assert {KEYS[kind].color for kind in ("not yet", "applied", "snapshot")} == {"white"}
+    assert all(len(set(to_rgb(key.color))) == 1 for key in KEYS.values())
+    assert KEYS["applied"].color != "white"  # which means that there is no entry
 
 
 def test_each_level_has_its_indices_at_the_left_edge() -> None:

@@ -9,7 +9,7 @@ from matplotlib.patches import FancyArrowPatch
 import swarmsim
 from swarmsim.analysis import plots
 from swarmsim.runner.result import Result
-from .test_every_run import cut_off, overlaps, texts
+from .drawn import cut_off, overlaps, texts
 
 
 def run(workers: int, *timeline: dict[str, Any]) -> Result:

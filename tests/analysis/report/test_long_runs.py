@@ -19,7 +19,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.text import format_seconds, format_timestamp
 from swarmsim.tools.suite.results import FileReport
 from swarmsim.tools.suite.runs import run_one
-from tests.analysis.plots.test_every_run import cut_off, overlaps, texts
+from tests.analysis.plots.drawn import cut_off, overlaps, texts
 
 #: The first crash degrades web. Each of the other five hits the node that has both replicas.
 YEAR = {

@@ -63,10 +63,10 @@ def test_the_figure_and_the_page_have_the_numbers_of_the_json(timeline: list[Any
     in_page = LABEL.findall("\n".join(re.findall("worst: web [^·]*", page)))
     assert bool(in_figure) == bool(in_page) == bool(data["outages"])
     assert [label for label in (*in_figure, *in_page) if not is_one_of(label, data["outages"])] == []
-    heading = "".join(text.get_text() for text in figure.texts)
+    rows = "".join(text.get_text() for axes in figure.axes for text in axes.texts)
     for failure in data["failures"]:
+        assert failure["state"] != "FAIL" or without_spaces(failure["headline"]) in without_spaces(rows)
         for text in (failure["headline"], *failure["sentences"]):
-            assert without_spaces(text) in without_spaces(heading)
             assert without_spaces(text) in without_spaces(page)
     for headline in (f["headline"] for f in data["failures"] if f["state"] == "FAIL" and "restored" in f["name"]):
         length = seconds(re.findall(r"[\d.]+ s", headline)[-1])

@@ -9,6 +9,7 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.node_views import SUSPECT, Question
 from swarmsim.analysis.history.nodes import NodeHistory
 from swarmsim.analysis.history.services import ServiceHistory
+from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES
 from swarmsim.text import format_run_time, format_seconds
@@ -44,6 +45,15 @@ class Answer(NamedTuple):
         return self._replace(seen=f"{self.seen}, but {text}", caveat=text, caveat_kind=kind)
 
 
+class Gap(NamedTuple):
+    """A period in which an expectation's condition did not hold, or the moment of an event that it counts."""
+
+    since: Micros
+    until: Micros
+    label: str = ""  # the value and the length, such as `2 for 105.0 s`
+    is_failure: bool = True  # from a judge: False if it cannot be the reason for a FAIL
+
+
 class Property(ABC):
     """A property of a service, a node or the leader that an expectation can test."""
 
@@ -54,6 +64,14 @@ class Property(ABC):
     @abstractmethod
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
         """Explain an `answer` of FAIL. Import the modules of texts in this method, since passing runs need none."""
+
+    @abstractmethod
+    def gaps(self, e: BoundExpectation, history: History) -> list[Gap]:
+        """Return the times at which the condition did not hold, for the expectation's row in a figure."""
+
+    def period(self, e: BoundExpectation, end: Micros) -> Period:
+        """Return the period that is judged. It has no length if only one moment counts."""
+        return Period(e.from_, max(e.from_, end if e.until is None else e.until))
 
 
 def service_in(e: BoundExpectation, history: History) -> ServiceHistory:

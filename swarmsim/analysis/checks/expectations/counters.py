@@ -5,14 +5,14 @@ from __future__ import annotations
 from bisect import bisect_left
 
 from swarmsim.analysis.history import History, ServiceOutage
-from swarmsim.analysis.history.requests import ClientRequests
+from swarmsim.analysis.history.requests import ClientRequests, lost_periods
 from swarmsim.analysis.history.step_function import FOREVER, Period, merge_periods, period_at
 from swarmsim.analysis.history.traffic import SERVED
 from swarmsim.api.values import Micros
-from swarmsim.text import capitalize_first, format_seconds
+from swarmsim.text import capitalize_first, format_length, format_seconds
 from swarmsim.trace.disturbs import Disturbs
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format_counts, in_counts
-from .answer import Answer, Property, counts_of, describe_timing, describe_wanted, empty_period, service_in
+from .answer import Answer, Gap, Property, counts_of, describe_timing, describe_wanted, empty_period, service_in
 from .cause_texts import describe_ignored_faults
 from .caveats import UNREACHABLE
 
@@ -30,6 +30,9 @@ class EventCount(Property):
         from .counter_texts import explain_count
 
         return explain_count(e, [at for at in self.times(e, history) if e.from_ <= at < (e.until or FOREVER)], history)
+
+    def gaps(self, e: BoundExpectation, history: History) -> list[Gap]:
+        return [Gap(at, at) for at in self.times(e, history)]
 
 
 class StartsWithoutData(EventCount):
@@ -57,6 +60,10 @@ class LeaderChanges(EventCount):
 
 class LostRequests(Property):
     """The number of requests to a service that were not served, summed over all clients."""
+
+    def gaps(self, e: BoundExpectation, history: History) -> list[Gap]:
+        lost = lost_periods(history.clients, e.names[0])
+        return [Gap(*period, f"requests lost for {format_length(period.length)}") for period in lost]
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
         clients = [client for client in history.clients if client.event.service == e.names[0]]

@@ -36,10 +36,10 @@ from swarmsim.api.values import Micros
 from swarmsim.text import format_seconds, join_and
 from .. import related
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation
-from .answer import Answer, Property, empty_period
+from .answer import Answer, Gap, Property, empty_period
 from .hidden_effects import entries_hiding_span
 from .later_entries import LaterEntries
-from .measure_texts import describe_level
+from .measure_texts import describe_gap, describe_level
 from .quantity import ConditionSpan, Quantity, Wording, condition_spans
 
 
@@ -93,6 +93,21 @@ class LevelProperty(Property):
             return explanation.with_fact(f"It also failed for {join_and(others)}.") if others else explanation
         [q] = self.quantities(e, history)
         return explain_level(e, answer, q, self.wording(e, q, history), history)
+
+    def gaps(self, e: BoundExpectation, history: History) -> list[Gap]:
+        gaps = []
+        for q in self.quantities(e, history):
+            for since, until, is_met, _ in condition_spans(q, 0, history.end):
+                period = Period(since, history.end + 1 if until is None else until)
+                if not is_met:
+                    label = describe_gap(q, period)
+                    gaps.append(Gap(*period, f"{q.node}: {label}" if q.node and len(e.names) > 1 else label))
+        return gaps
+
+    def period(self, e: BoundExpectation, end: Micros) -> Period:
+        if e.within is not None and e.after is not None:
+            return Period(e.after, e.after + e.within[1])
+        return Period(end, end) if e.at_end else super().period(e, end)
 
     def _judge_one(self, e: BoundExpectation, q: Quantity, history: History, end: Micros) -> Answer:
         """Choose among the five ways in which an expectation can say when its condition must hold."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_run_time, join_and
 from ..verdict import BoundExpectation, format_counts
@@ -53,6 +54,14 @@ def describe_level(e: BoundExpectation, quantities: list[Quantity], met_at: Micr
     if quantities[0].service and _is_back(e, values[0], met_at, history):
         state = f"{e.names[0]} was back at {count_of(values[0], 'replica')}"
     return f"{state} after {format_length(met_at - (e.after or 0))}{describe_start(e, history)} ({limit})"
+
+
+def describe_gap(q: Quantity, period: Period) -> str:
+    """Return a text such as `2 for 105.0 s`. If the value varied, it has the range of counts, or only the length."""
+    values, length = [value for _, _, value in q.steps.spans(*period)], format_length(period.length)
+    if len(values) == 1:
+        return f"{q.format_value(values[0])} for {length}"
+    return f"{min(values)} to {max(values)} for {length}" if type(values[0]) is int else f"not met for {length}"
 
 
 def _is_back(e: BoundExpectation, count: object, at: Micros, history: History) -> bool:

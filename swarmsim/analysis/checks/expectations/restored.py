@@ -28,11 +28,11 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.step_function import FOREVER, joint_spans
 from swarmsim.analysis.history.uptime import LEADER
 from swarmsim.api.values import Micros
-from swarmsim.text import format_seconds
+from swarmsim.text import format_length, format_seconds
 from swarmsim.trace.events import StoreTurnedBack
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation
 from . import caveats, restored_texts
-from .answer import Answer, Property, empty_period
+from .answer import Answer, Gap, Property, empty_period
 from .hidden_effects import entries_hiding_outages
 from .recoveries import REACHABLE_WITHIN, RecoveryPeriod, deadline_of, is_covered, is_late, recoveries, services_of
 
@@ -50,6 +50,15 @@ class RestoredWithin(Property):
         from .recovery_texts import explain_recovery
 
         return explain_recovery(e, answer, history)
+
+    def gaps(self, e: BoundExpectation, history: History) -> list[Gap]:
+        gaps = []
+        for recovery in recoveries(e, history):
+            name = f"{recovery.service}: " if e.subject == "service" and not e.names else ""
+            label = name + format_length(recovery.length(history.end))
+            has_failed = is_covered(recovery, e) and is_late(recovery, e, history.end)
+            gaps.append(Gap(recovery.since, recovery.until, label, has_failed))
+        return gaps
 
 
 def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:

@@ -35,7 +35,7 @@ from swarmsim.text import count_of, format_rough, format_seconds, join_and
 from swarmsim.trace.application import PathStep, RequestPath
 from ..uptime_summary import describe_guesses, describe_longest, describe_lost_data, describe_with_stores, name_of
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, State
-from .answer import Answer, Property, empty_period
+from .answer import Answer, Gap, Property, empty_period
 from .caveats import NO_DATA, NOT_DESIRED, OTHER_SERVICE_DOWN, UNDECIDED, UNREACHABLE
 
 MAX_CAVEATS = 4
@@ -85,6 +85,11 @@ class UptimeLimit(Property):
         headline = f"expected {name} to have an uptime of {e.expected}, but it {outcome}"
         causes = describe_longest(history, subject, uptime, e.until is None)
         return Explanation(headline, tuple(facts), tuple(causes), remarks=tuple(remarks))
+
+    def gaps(self, e: BoundExpectation, history: History) -> list[Gap]:
+        limit = _Limit(e, history)
+        down = [period for worst in limit.subjects[:1] for period in limit.measure(worst).down_periods]
+        return [Gap(*period, f"down for {format_rough(period.length)}") for period in down]
 
 
 class _Limit:

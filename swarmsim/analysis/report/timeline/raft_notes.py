@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import zip_longest
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.history import History
+from swarmsim.analysis.history.elections import failed_pre_votes
 from swarmsim.analysis.history.members import CONFIGURATION_EVENTS, LatestMembership
 from swarmsim.analysis.history.replication import Replication, Write
-from swarmsim.api.grouping import group_by
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
@@ -55,21 +54,10 @@ def raft_notes(history: History) -> Iterator[Note[Any]]:
     for overwrite in history.logs.overwritten if replication.has_overwrites or history.is_raft_only else ():
         if overwrite.lost or history.is_raft_only:
             yield _note(overwrite.recorded, overwrite, f"{overwrite.first} {overwrite.lost}")
-    yield from _vain_pre_votes(history)
+    for recorded in failed_pre_votes(history.trace):
+        yield _note(recorded, recorded.event, str(recorded.event.term))
     if not history.is_raft_only:
         yield from _group_changes(history)
-
-
-def _vain_pre_votes(history: History) -> Iterator[Note[Any]]:
-    """Yield each start of a pre-vote that did not lead to an election."""
-    if not any(history.trace.of(ev.BecamePreCandidate)):
-        return
-    changes = history.trace.of(ev.BecamePreCandidate, ev.BecameCandidate, ev.BecameFollower, ev.RaftRestarted)
-    for own in group_by(changes, lambda recorded: recorded.event.node).values():
-        for recorded, following in zip_longest(own, own[1:]):
-            has_won = following is not None and type(following.event) is ev.BecameCandidate
-            if type(recorded.event) is ev.BecamePreCandidate and not has_won:
-                yield _note(recorded, recorded.event, str(recorded.event.term))
 
 
 def _group_changes(history: History) -> Iterator[Note[Any]]:
