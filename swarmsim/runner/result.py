@@ -175,12 +175,10 @@ class Result:
         if self.is_in_doubt:  # the doubt comes last, because some rules excuse an UNKNOWN but not a FAIL
             return list(map(self._with_doubt, replace(self, is_in_doubt=False).verdicts))
         scenario = self.scenario
-        if scenario.pins and scenario.components:
-            from swarmsim.analysis.checks.verdict import PINS, UNKNOWN, Verdict
-            from swarmsim.analysis.invariants.pins import why_skipped
+        if self.why_skipped:
+            from swarmsim.analysis.judging.verdicts import pinned_verdicts
 
-            if reason := why_skipped(scenario):
-                return [Verdict(PINS, UNKNOWN, f"skipped, because {reason}", scenario.line(("pins",)))]
+            return pinned_verdicts(self)
         verdicts = self.standard_verdicts
         # Otherwise nothing would change, so save the time of importing the invariants.
         if scenario.by_invariants or scenario.components or self.has_crash_point or self.is_strict or self.excused:
@@ -190,6 +188,15 @@ class Result:
         if self.further_judge is not None and all(verdict.passed for verdict in verdicts):
             verdicts = [*verdicts, *self.further_judge(self)]
         return verdicts
+
+    @cached_property
+    def why_skipped(self) -> str:
+        """The reason why the scenario's own checks are excused: a component changes what it `pins`. Otherwise ""."""
+        if not (self.scenario.pins and self.scenario.components):
+            return ""  # saves importing the invariants
+        from swarmsim.analysis.invariants.pins import why_skipped
+
+        return why_skipped(self.scenario)
 
     def _with_doubt(self, verdict: Verdict) -> Verdict:
         from swarmsim.analysis.checks.verdict import FAIL, UNKNOWN
@@ -230,7 +237,11 @@ class Result:
             if self.verdicts_at_stop:
                 earlier = group_pairs((verdict.name, verdict) for verdict in self.verdicts_at_stop)
                 checked = [earlier[new.name].pop(0) if earlier.get(new.name) else new for new in checked]
-            if self.has_crash_point and not self.early_violations:
+            if self.early_violations:
+                from swarmsim.analysis.judging.verdicts import unless_still_open
+
+                checked = [unless_still_open(verdict, self) for verdict in checked]
+            elif self.has_crash_point:
                 from swarmsim.analysis.judging.same_end import same_end_verdict
 
                 checked.append(same_end_verdict(self))

@@ -26,12 +26,14 @@ from .violation import Violation
 def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Verdict, Explanation]]:
     """Explain the verdicts that did not pass, FAIL before UNKNOWN. One refers to another that has its causes.
 
-    The check *strict* comes last, because it also fails for each of the others that is UNKNOWN.
+    The check *strict* comes last, because it also fails for each of the others that is UNKNOWN. An expectation
+    that was cut short is left out, because the violation that ended the run explains it.
     """
     results: list[tuple[Verdict, Explanation]] = []
     by_service: dict[str, Verdict] = {}  # the first verdict that is about each service
     by_origin: dict[str, tuple[Verdict, Explanation]] = {}  # by their first cause
-    for verdict in sorted((v for v in verdicts if not v.passed), key=lambda v: (v.name == STRICT, v.state is UNKNOWN)):
+    unexplained = (verdict for verdict in verdicts if not verdict.passed and not verdict.is_cut_short)
+    for verdict in sorted(unexplained, key=lambda v: (v.name == STRICT, v.state is UNKNOWN)):
         explanation = _explain(verdict, history, by_service)
         if explanation.causes:
             first, earlier = by_origin.setdefault(explanation.causes[0], (verdict, explanation))

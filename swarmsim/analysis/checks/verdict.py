@@ -123,6 +123,7 @@ class Verdict:
     note: str = field(default="", repr=False)  # a part of `seen` for which `test` shows even a PASS of a controller
     sentence: str = field(default="", repr=False)  # for an expectation that passed: the measure and the limit
     exceeded_at: Micros | None = field(default=None, repr=False)  # for a count of events: when it became too high
+    is_cut_short: bool = field(default=False, repr=False)  # for UNKNOWN: a violation ended the run while it was open
 
     @property
     def text(self) -> str:

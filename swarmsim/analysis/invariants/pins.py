@@ -1,11 +1,21 @@
-"""Decides whether a scenario is skipped, because a component changes a choice that it `pins` (docs/components.md)."""
+"""Decides whether a scenario is skipped, because a component changes a choice that it `pins` (docs/components.md).
+
+Such a scenario still runs. Its own checks are excused, but it fails if it breaks an invariant or a rule of safety.
+"""
 
 from __future__ import annotations
 
 from swarmsim.components.loader import base_of, name_of, user_attributes
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
+from ..checks import Applications, Convergence, TimelineCheck, Verdict
 from .scope import Scope, swarm_components
+
+_EXCUSED_CHECKS = (Convergence.name, TimelineCheck.name, Applications.name)
+
+
+def is_excused_by_pin(verdict: Verdict, scenario: Scenario) -> bool:
+    return verdict.name in _EXCUSED_CHECKS or any(verdict.name == e.text for e in scenario.expect)
 
 
 def why_skipped(scenario: Scenario) -> str:

@@ -48,6 +48,9 @@ class FinishedRun(RunResult, Protocol):
     def end_state(self) -> Any: ...  # see `judging.end_state.EndState`
 
     @property
+    def why_skipped(self) -> str: ...
+
+    @property
     def has_crash_point(self) -> bool: ...
 
     def compared(self) -> Sequence[Violation]: ...  # where the run is worse than unmodified SwarmKit

@@ -89,6 +89,8 @@ def _exemptions(kind: type) -> Iterator[tuple[tuple[str, ...], str]]:
     for takeover in _TAKEOVERS:
         if _overridden(kind, takeover.base).difference(takeover.hooks):
             yield takeover.kinds, takeover.reason
+    if "refusal" in _overridden(kind, RestartSupervisor):
+        yield ("too-many-restarts",), "decides when to restart"
     for name in _waivers(kind):
         yield (name,), "waives it"
     if "task-not-running" in _waivers(kind):

@@ -37,7 +37,8 @@ _OTHER_VERDICTS = {
     "`availability`, `update`, `runs`, `effect` and `spec`. If a label holds a time, write "
     '`waives = ["different-end/labels"]`. See docs/crash-points.md.',
     "pins": "The file was skipped, because a component changes a choice that it pins.\n\nIt is always UNKNOWN, and "
-    "replaces all other verdicts. See docs/components.md#the-regression-suite.",
+    "replaces all other verdicts, unless an invariant or a check of safety fails. "
+    "See docs/components.md#the-regression-suite.",
     "EXPECTATION": "An entry of the scenario's `expect` holds.\n\nEach has a verdict that is named after its text. "
     "See docs/scenarios.md#expectations.",
     "CLASS": "An `Invariant` of your own holds.\n\nThe verdict has the name of your class. It is UNKNOWN if the class "

@@ -19,6 +19,7 @@ from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.violation import Violation
 from ..invariants.end_conditions import NODE_DOWN
 from ..invariants.interference import NODE_LEFT_UNAVAILABLE, is_being_moved, withheld_node
+from ..invariants.pins import is_excused_by_pin
 from ..invariants.result import FinishedRun
 from ..invariants.scope import Scope
 from ..invariants.snapshot import RECOVERY_TIME, TRANSITION_TIME, RunSnapshot
@@ -32,7 +33,10 @@ def explain_each(result: FinishedRun) -> list[Finding]:
     scope = Scope.of(result.scenario)
     expected = _expected_kinds(result)
     findings = []
+    pinned = _pinned_kinds(result)
     for candidate in collect_violations(result):
+        if candidate.violation.kind in pinned:
+            continue
         finding = _classify(candidate)
         if finding.outcome not in candidate.counts_if:
             continue
@@ -111,6 +115,15 @@ def _shortfall_kinds(result: FinishedRun) -> set[str]:
     convergence = convergence_verdict(result)
     kinds = {problem.kind for problem in (*convergence.violations, *convergence.tolerated)}
     return {NODE_DOWN, NODE_LEFT_UNAVAILABLE, *kinds} - {slots.LATE}
+
+
+def _pinned_kinds(result: FinishedRun) -> set[str]:
+    """Return the kinds of violation that only the checks report which a pin excuses."""
+    if not result.why_skipped:
+        return set()
+    excused = [verdict for verdict in result.standard_verdicts if is_excused_by_pin(verdict, result.scenario)]
+    monitored = {problem.kind for problem in result.observer.violations} if result.observer else set()
+    return {problem.kind for verdict in excused for problem in (*verdict.violations, *verdict.tolerated)} - monitored
 
 
 def _expected_kinds(result: FinishedRun) -> set[str]:

@@ -12,7 +12,7 @@ from ..checks.convergence.problems import first_reasons
 from ..checks.expectations.cause_texts import because_of
 from ..checks.expectations.caveats import UNDECIDED, UNREACHABLE
 from ..checks.outcome import EXPECTED, Outcome
-from ..checks.verdict import INVARIANTS, STRICT, Broken
+from ..checks.verdict import INVARIANTS, PINS, STRICT, Broken
 from ..checks.violation import Violation, violation
 from ..checks.warnings import MISSED, NORMAL_IF_GENERATED
 from ..history import History, View
@@ -21,6 +21,7 @@ from ..history.missing import describe_missing
 from ..history.outage_causes import entry_of_loss
 from ..history.replicas import Loss
 from ..history.services import ServiceHistory
+from ..invariants.pins import is_excused_by_pin
 from ..invariants.result import FinishedRun
 from .collect import STOPPED_EARLY
 from .explain import is_excused
@@ -50,6 +51,25 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
         state = FAIL if violations else UNKNOWN
         verdicts.append(Verdict(STRICT, state, first, details=tuple(others), at=result.ended_at, violations=violations))
     return [verdict for verdict in verdicts if not is_excused(verdict, result)]
+
+
+def pinned_verdicts(result: FinishedRun) -> list[Verdict]:
+    """Return the failures that a pin does not excuse, or else the one verdict of a skipped run."""
+    scenario = result.scenario
+    failed = [v for v in final_verdicts(result) if v.state is FAIL and not is_excused_by_pin(v, scenario)]
+    return failed or [Verdict(PINS, UNKNOWN, f"skipped, because {result.why_skipped}", scenario.line(("pins",)))]
+
+
+def unless_still_open(verdict: Verdict, result: FinishedRun) -> Verdict:
+    """Return the verdict of a run that a violation ended early, but UNKNOWN for an expectation that was still open."""
+    e = next((e for e in result.scenario.expect if (e.text, e.line) == (verdict.name, verdict.line)), None)
+    if e is None or verdict.violates:
+        return verdict
+    has_failed = verdict.certain_at is not None and verdict.certain_at < result.ended_at
+    has_passed = verdict.passed and (e.until is not None or e.within is not None)
+    if has_failed or has_passed:
+        return verdict
+    return Verdict(verdict.name, UNKNOWN, "a violation ended the run first", verdict.line, is_cut_short=True)
 
 
 def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[tuple[str, Violation]]:

@@ -54,6 +54,7 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "hidden_from": verdict.hidden_from,
         "note": verdict.note,
         "exceeded_at": verdict.exceeded_at,
+        "is_cut_short": verdict.is_cut_short,
     }
 
 
@@ -83,6 +84,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         hidden_from=None if data.get("hidden_from") is None else int(data["hidden_from"]),
         note=str(data.get("note", "")),
         exceeded_at=None if data.get("exceeded_at") is None else int(data["exceeded_at"]),
+        is_cut_short=bool(data.get("is_cut_short")),
     )
 
 

@@ -215,7 +215,8 @@ def _other_top_keys() -> JsonSchema:
         "pins": _key(
             {"type": "array", "items": {"type": "string"}},
             "The hooks, such as `choose`, and the kinds of violation whose rules the expectations depend on. The file "
-            "is skipped if a component overrides or waives one. See docs/components.md#the-regression-suite.",
+            "is skipped if a component overrides or waives one, unless it breaks an invariant. "
+            "See docs/components.md#the-regression-suite.",
         ),
         "strict": _key(
             {"type": "boolean"},

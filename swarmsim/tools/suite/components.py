@@ -5,16 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from swarmsim.analysis.checks.warnings import Unused, is_idle_component, unused_in_all
+from swarmsim.api.grouping import group_by
 from swarmsim.text import count_of
 from .results import FileReport, SuiteRun
 
 
 def describe_pinned(reports: Sequence[FileReport]) -> list[str]:
-    """Return one line for all files that were skipped because of their `pins`, or no line."""
-    pinned = [report for report in reports if report.is_pinned]
-    if not pinned:
-        return []
-    return [f"skipped {count_of(len(pinned), 'file')}, such as {pinned[0].file}: {pinned[0].runs[0].reasons[0]}"]
+    """Count the files that were skipped because of their `pins`, in one line for those that ran and one for others."""
+    pinned = (report for report in reports if report.is_pinned)
+    lines = []
+    for same in group_by(pinned, lambda report: report.runs[0].ended_at > 0).values():
+        lines.append(f"skipped {count_of(len(same), 'file')}, such as {same[0].file}: {same[0].runs[0].reasons[0]}")
+    return lines
 
 
 class IdleComponents:

@@ -119,7 +119,7 @@ class FileReport:
 
     @property
     def is_pinned(self) -> bool:
-        return self.runs[0].is_pinned
+        return all(run.is_pinned for run in self.runs)
 
     @property
     def _first_of_worst(self) -> SuiteRun:
@@ -168,7 +168,7 @@ class FileReport:
 
     def head(self, groups: list[list[SuiteRun]] | None = None) -> str:
         """Return the text printed next to the state: the seeds and under-replicated times, or the error."""
-        failed_seeds = [run.seed for run in self.runs if run.state != "PASS"]
+        failed_seeds = [run.seed for run in self.runs if run.state != "PASS" and not run.is_pinned]
         if groups and groups != self.failure_groups():
             failed_seeds = sorted(run.seed for runs in groups for run in runs)
         if self.state == "ERROR":

@@ -43,7 +43,7 @@ KINDS_BY_PART = {
         healthy-task-replaced""",
 }
 PART_OF_KIND = {kind: part for part, kinds in KINDS_BY_PART.items() for kind in kinds.split()}
-SUITE_FOLDERS = ("orchestrator", "updater", "scheduler", "allocator", "dispatcher")
+SUITE_FOLDERS = tuple(KINDS_BY_PART)
 
 
 class Rule(NamedTuple):

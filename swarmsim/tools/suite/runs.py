@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks.reservations import HARM_NAMES, find_reservations
 from swarmsim.analysis.checks.uptime_summary import assumptions
-from swarmsim.analysis.history.long_runs import is_long, lowest_uptime
+from swarmsim.analysis.history.long_runs import LONG_RUN, is_long, lowest_uptime
 from swarmsim.components.loader import is_error_of_component
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
@@ -29,6 +29,7 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.scenario.run_spec import RunSpec, describe_assumed_cluster
+from swarmsim.swarm.ablation import needs_exact_heartbeats
 from ..judged_run import judged, run
 from .causes import causes_of
 from .earlier_measures import longest_unmerged, longest_without_starts
@@ -39,6 +40,7 @@ from .rules import Rule, broken_invariant, own_rule
 if TYPE_CHECKING:
     from ..scripts.runs import CommandRunner
 
+NOT_RUN = "it lasts many hours and was not run, because this component needs every heartbeat"
 #: A spec, the seed (None for the file's own seed), and whether to run it twice.
 _Job = tuple[RunSpec, int | None, bool]
 #: Holds the spec that this worker process loaded last, and its scenario.
@@ -67,15 +69,18 @@ def run_one(
     try:
         scenario = load(spec)
         seed = scenario.seed if seed is None else seed
-        if reason := _why_skipped(scenario):
+        if reason := _why_left_out(scenario, seed, has_script=stop is not None):
             record = SuiteRun(spec, seed, "SKIPPED", [reason], is_pinned=True)
         elif stop is not None:
             record = _run_with_script(spec, scenario, seed, strict, stop, twice)
         else:
             result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario), strict=strict)
-            if with_causes:
-                result.find_causes()
-            record = _make_record(spec, result, use_mutants, with_digest)
+            if result.why_skipped and result.state != "FAIL":
+                record = SuiteRun(spec, seed, "SKIPPED", [result.why_skipped], is_pinned=True, ended_at=result.ended_at)
+            else:
+                if with_causes:
+                    result.find_causes()
+                record = _make_record(spec, result, use_mutants, with_digest)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
         record.is_component_error = scenario is not None and is_error_of_component(error, scenario.components)
@@ -85,12 +90,19 @@ def run_one(
     return record
 
 
-def _why_skipped(scenario: Scenario) -> str:
+def _why_left_out(scenario: Scenario, seed: int, has_script: bool) -> str:
+    """Say why a file that is skipped for its `pins` is not even run, or return ""."""
     if not (scenario.pins and scenario.components):
         return ""  # saves importing the invariants
     from swarmsim.analysis.invariants.pins import why_skipped
 
-    return why_skipped(scenario)
+    reason = why_skipped(scenario)
+    if has_script or not reason:
+        return reason
+    is_exact = needs_exact_heartbeats(scenario.components)
+    if is_exact and run(scenario.copy_with(components=()), seed, gossip=False).ended_at >= LONG_RUN:
+        return f"{reason}; {NOT_RUN}"
+    return ""
 
 
 def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool, stop: Path, twice: bool) -> SuiteRun:
