@@ -88,11 +88,12 @@ def _uncollected_lines(config: pytest.Config) -> Iterator[str]:
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    """Fail if a component has made pytest skip every test, because the result is then unknown."""
+    """Fail if a component has made pytest skip every scenario, because the result is then unknown."""
     reporter: Any = session.config.pluginmanager.get_plugin("terminalreporter")
     stats = reporter.stats if reporter else {}
     is_pinned = any("pinned" in dict(getattr(report, "user_properties", ())) for report in stats.get("skipped", ()))
-    if is_pinned and session.exitstatus == pytest.ExitCode.OK and not stats.get("passed"):
+    has_passed = any("outcome" in dict(getattr(report, "user_properties", ())) for report in stats.get("passed", ()))
+    if is_pinned and session.exitstatus == pytest.ExitCode.OK and not has_passed:
         reporter.write_line("\nswarmsim UNKNOWN: every file pins a choice that the component changes")
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
 

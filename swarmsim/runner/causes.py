@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from swarmsim.analysis.checks.cause import Cause, Removal, WrittenEntry
 from swarmsim.analysis.checks.result import RunResult
-from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, State, Verdict
+from swarmsim.analysis.checks.verdict import FAIL, PASS, PINS, UNKNOWN, State, Verdict
 from swarmsim.analysis.history.entries import EntryHistory
 from swarmsim.api.values import Micros
 from swarmsim.errors import ScenarioError
@@ -90,7 +90,7 @@ class Trial(NamedTuple):
         return next((state for state in (FAIL, UNKNOWN) if state in states), PASS)
 
     def not_passed(self, other_than: str) -> tuple[str, ...]:
-        return tuple(dict.fromkeys(v.name for v in self.verdicts if not v.passed and v.name != other_than))
+        return tuple(dict.fromkeys(v.name for v in self.verdicts if not v.passed and v.name not in (other_than, PINS)))
 
     def later_than(self, name: str) -> frozenset[int]:
         """Return the positions of the entries that had not begun when the verdict was certain."""

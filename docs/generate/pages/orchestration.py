@@ -8,7 +8,18 @@ from swarmsim.scenario.files.header import header_comments
 from swarmsim.scenario.files.shipped import SUITE
 from swarmsim.scenario.loader import load
 
-PARTS = ("orchestrator", "updater", "scheduler", "allocator", "dispatcher")
+TITLES = {
+    "api": "The API",
+    "orchestrator": "The orchestrator",
+    "updater": "The updater",
+    "allocator": "The allocator",
+    "scheduler": "The scheduler",
+    "dispatcher": "The dispatcher",
+    "agent": "The agent",
+    "roles": "Roles and certificates",
+    "raft": "Raft",
+    "gossip": "Gossip and the routing mesh",
+}
 
 
 def page() -> Iterator[str]:
@@ -18,8 +29,12 @@ def page() -> Iterator[str]:
         "write for example `swarmsim run orchestration/updater/parallelism`. A rule without pins holds for any correct "
         "logic."
     )
-    for part in PARTS:
-        yield f"## The {part}"
+    yield (
+        "The sources are those of Docker 29.7.2, with the SwarmKit (commit 5418507a), etcd raft 3.6.0 and memberlist "
+        "0.6.0 that it includes."
+    )
+    for part, title in TITLES.items():
+        yield f"## {title}"
         items = []
         for path in sorted((SUITE / part).glob("*.yaml")):
             comments = header_comments(path.read_text(encoding="utf-8"))

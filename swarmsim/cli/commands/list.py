@@ -152,7 +152,7 @@ def _scenarios() -> list[tuple[str, str]]:
     rows = [(path.stem, question_of(str(path))) for path in ordered if not path.is_relative_to(SUITE)]
     for part in sorted(filter(Path.is_dir, SUITE.glob("*"))):
         rules = count_of(len(list(part.glob("*.yaml"))), "rule")
-        rows.append((name_in_suite(part), f"{rules} of the {part.name}, for `swarmsim test`"))
+        rows.append((name_in_suite(part), f"{rules} of the part `{part.name}`, for `swarmsim test`"))
     return [*own_rows, *rows]
 
 

@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
-from itertools import groupby
+from itertools import groupby, takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -33,6 +33,9 @@ if TYPE_CHECKING:
 
 #: The details of these files follow the list of all files, so that the output ends on them.
 _SHOWN_AT_THE_END = ("FAIL", "UNKNOWN")
+#: With more files, each folder gets one line, with a character for each file. Any other state is an `E`.
+_MAX_LISTED = 30
+_CHARACTERS = {"PASS": ".", "FAIL": "F", "UNKNOWN": "?", "SKIPPED": "s"}
 
 
 @with_overrides()
@@ -74,6 +77,9 @@ def test(
     force: Force = False,
     strict: Strict = False,
     quiet: Quiet = False,
+    all_: Annotated[
+        bool, typer.Option("--all", help=f"List every file, even if there are more than {_MAX_LISTED}.")
+    ] = False,
     jobs: Jobs = None,
     dask: Dask = None,
     baseline: Annotated[
@@ -103,6 +109,7 @@ def test(
     from swarmsim.tools.suite.reports import as_json, summary, tally
     from swarmsim.tools.suite.runs import add_causes, add_rules, run_all
 
+    reject_options({"--all": all_ and quiet}, "--quiet")
     script = script_of(ctx)
     overrides = with_script_options(overrides, script, x_sim, allow_daemon, no_copy, controller)
     if script:
@@ -131,7 +138,8 @@ def test(
     reports, idle = [], IdleComponents(overrides.with_component if len(files) > 1 else ())
 
     held: list[FileReport] = []
-    list_file = partial(_list_file, width=width, quiet=quiet, with_cluster=bool(overrides.mtbf))
+    by_folder = len(files) > _MAX_LISTED and not (all_ or quiet)
+    list_file = partial(_list_file, width=width, quiet=quiet, by_folder=by_folder, with_cluster=bool(overrides.mtbf))
 
     def run_seeds(file: str, seeds: list[int]) -> list[SuiteRun]:
         [report] = run_all([file], seeds, False, lambda *_: None, overrides, jobs=1, script=script)
@@ -160,7 +168,9 @@ def test(
             baseline_check.judge(report, partial(run_seeds, file))
             idle.hold_back(report)
             reports.append(report)
-            if held or report.state == "FAIL":  # whether it gets a line depends on the rule that it broke
+            if by_folder:
+                _list_folder_if_done(reports, files)
+            if held or by_folder or report.state == "FAIL":  # whether it gets a line depends on the rule that it broke
                 held.append(report)
             else:
                 list_file(report)
@@ -302,11 +312,20 @@ def _note_inputs(files: list[str], overrides: Overrides, outputs: list[str | Non
             RunSpec.for_one_of_many_files(file, overrides).load()
 
 
-def _list_file(report: FileReport, width: int, quiet: bool, with_cluster: bool) -> None:
+def _list_folder_if_done(reports: list[FileReport], files: list[str]) -> None:
+    """Print the line of the last report's folder, unless the next file is in that folder too."""
+    folder = Path(files[len(reports) - 1]).parent
+    if len(reports) == len(files) or Path(files[len(reports)]).parent != folder:
+        own = list(takewhile(lambda report: Path(report.file).parent == folder, reversed(reports)))
+        echo(f"{folder.as_posix()}/ {''.join(_CHARACTERS.get(report.state, 'E') for report in reversed(own))}")
+
+
+def _list_file(report: FileReport, width: int, quiet: bool, by_folder: bool, with_cluster: bool) -> None:
     """Print the line of a file, unless it is counted as skipped, or listed under the rules that it broke."""
     if report.is_pinned or _has_only_broken_rules(report):
         return
-    if quiet and not report.unused and report.state in ("PASS", "SKIPPED"):
+    is_left_out = (quiet and not report.unused) or (by_folder and not report.warnings)
+    if is_left_out and report.state in ("PASS", "SKIPPED"):
         return
     if with_cluster:  # each file has its own shape, which decides its uptime
         _print_notes(report.runs, deployed=[])

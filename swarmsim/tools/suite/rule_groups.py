@@ -1,13 +1,16 @@
 """Groups the failures of `swarmsim test` by the rule that they broke.
 
 The likeliest culprit comes first. An invariant watches one part's decisions, while a file of the suite can fail because
-of any part, so invariants come before the rules of files. Then the part with more failed files comes first, and then
-the part that the others depend on.
+of any part, so invariants come before the rules of files. Then the part with the larger share of failed files comes
+first, and then the part that the others depend on. The files that a user's component broke form one group, apart from
+those that broke different invariants.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Any, NamedTuple
 
 from swarmsim.api.grouping import group_pairs
@@ -51,16 +54,28 @@ def broken_rules(reports: Sequence[FileReport]) -> list[BrokenRule]:
     """Group the failures by rule and part, with the likeliest culprit first."""
     named = [(rule, failure) for failure in failures_of(reports) if (rule := failure.runs[0].rule)]
     files_by_part = group_pairs((rule.part, failure.report.file) for rule, failure in named)
+    files_in_folder = Counter(Path(report.file).parent.name for report in reports)
+    first_invariant = {rule.component: rule for rule, _ in reversed(named) if rule.is_invariant}
+
+    def key(rule: Rule) -> tuple[str, str]:
+        if rule.component and not rule.is_invariant:
+            rule = first_invariant.get(rule.component, rule._replace(kind=rule.component))
+        return rule.kind, rule.part
+
+    def preference(pair: tuple[Rule, Failure]) -> tuple[bool, bool, int]:
+        rule, failure = pair  # a file of the suite may be named after an invariant
+        return not rule.is_invariant, rule.is_symptom, failure.runs[0].event_count
+
     groups = []
-    for pairs in group_pairs(((rule.kind, rule.part), (rule, failure)) for rule, failure in named).values():
-        # A file of the suite may be named after an invariant.
-        rule, smallest = min(pairs, key=lambda pair: (not pair[0].is_invariant, pair[1].runs[0].event_count))
+    for pairs in group_pairs((key(rule), (rule, failure)) for rule, failure in named).values():
+        rule, smallest = min(pairs, key=preference)
         groups.append(BrokenRule(rule, smallest, list(dict.fromkeys(failure.report.file for _, failure in pairs))))
 
-    def rank(group: BrokenRule) -> tuple[bool, int, int, int]:
-        part = group.rule.part
-        position = list(KINDS_BY_PART).index(part)
-        return not group.rule.is_invariant, -len(set(files_by_part[part])), position, -len(group.files)
+    def rank(group: BrokenRule) -> tuple[bool, float, int, int]:
+        rule = group.rule
+        failed = len(set(files_by_part[rule.part]))
+        share = failed if rule.is_invariant else failed / max(failed, files_in_folder[rule.part])
+        return not rule.is_invariant, -share, list(KINDS_BY_PART).index(rule.part), -len(group.files)
 
     return sorted(groups, key=rank)
 

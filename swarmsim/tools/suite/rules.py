@@ -1,7 +1,8 @@
 """Names the rule that a failed run broke, and the part of the swarm that must keep it.
 
 A run's rule is the first invariant that it broke. Failed expectations and a lack of convergence are only symptoms. If
-no invariant broke, a file of the regression suite names its own rule and folder.
+no invariant broke, a file of the regression suite names its own rule and folder, unless a user's component is to blame,
+or the trouble began with a command that was refused.
 """
 
 from __future__ import annotations
@@ -10,7 +11,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.analysis.checks import RaftSafety
+from swarmsim.analysis.checks.expectations.evaluation import EXPECTATION
 from swarmsim.analysis.checks.outcome import EXPECTED, Outcome
+from swarmsim.analysis.checks.violation import Violation
+from swarmsim.analysis.history.step_function import period_at
+from swarmsim.components.loader import base_of, name_of
 
 if TYPE_CHECKING:
     from swarmsim.runner.result import Result
@@ -24,6 +29,7 @@ KINDS_BY_PART = {
     "dispatcher": """healthy-node-down node-down-too-soon heartbeat-period-ignored dead-node-not-down session-lost
         session-outlives-manager task-not-orphaned task-not-delivered secret-missing config-missing""",
     "agent": "agent-too-slow started-too-soon wrong-task-status running-without-container task-not-stopped",
+    "gossip": "",
     "allocator": """allocated-twice port-not-given wrong-vxlan-id vxlan-id-reused task-lacks-network task-not-allocated
         wrong-ports virtual-ip-leaked address-leaked address-not-recorded port-leaked port-not-recorded
         allocation-changed node-address-leaked subnet-leaked""",
@@ -44,6 +50,9 @@ KINDS_BY_PART = {
 }
 PART_OF_KIND = {kind: part for part, kinds in KINDS_BY_PART.items() for kind in kinds.split()}
 SUITE_FOLDERS = tuple(KINDS_BY_PART)
+#: The part that each kind of component belongs to. The others belong to the orchestrator.
+_PART_OF_BASE = {"Placement": "scheduler", "Updater": "updater", "Dispatcher": "dispatcher", "RawNode": "raft"}
+REFUSED = "step-refused"
 
 
 class Rule(NamedTuple):
@@ -53,6 +62,8 @@ class Rule(NamedTuple):
     part: str
     text: str  # one sentence
     is_invariant: bool = True
+    component: str = ""  # the user's component that is blamed
+    is_symptom: bool = False  # with a `component`: only an expectation failed
 
 
 def broken_invariant(result: Result) -> Rule | None:
@@ -67,7 +78,12 @@ def broken_invariant(result: Result) -> Rule | None:
     first = min(problems, key=lambda problem: problem.at)
     meanings = [group.kinds[first.kind] for group in invariant_groups().values() if first.kind in group.kinds]
     text = meanings[0] if len(meanings) == 1 else first.message
-    return Rule(first.kind, PART_OF_KIND.get(first.kind, "raft"), text)
+    text = _with_decision(first) if first.component else text
+    return Rule(first.kind, PART_OF_KIND.get(first.kind, "raft"), text, component=first.component)
+
+
+def _with_decision(problem: Violation) -> str:
+    return f"with {problem.component}, {problem.message}" + (f"; {problem.decision}" if problem.decision else "")
 
 
 def own_rule(result: Result) -> Rule | None:
@@ -77,6 +93,26 @@ def own_rule(result: Result) -> Rule | None:
     if any(verdict.state == "FAIL" and verdict.name in of_the_user for verdict in result.verdicts):
         return None  # a user's invariant says nothing about the file's rule, and has ended the run
     path = Path(scenario.file).resolve()
-    if path.parent.name in SUITE_FOLDERS and scenario.keeps_standard_checks and scenario.question:
-        return Rule(path.stem, path.parent.name, f"this no longer holds: {scenario.question}", is_invariant=False)
-    return None
+    if not (path.parent.name in SUITE_FOLDERS and scenario.keeps_standard_checks and scenario.question):
+        return None
+    rule = Rule(path.stem, path.parent.name, f"this no longer holds: {scenario.question}", is_invariant=False)
+    if blamed := [problem for problem in result.violations if problem.component]:
+        problem = min(blamed, key=lambda problem: (problem.kind == EXPECTATION, not problem.decision))
+        kind = next(kind for kind in scenario.components if name_of(kind) in problem.component)
+        rule = rule._replace(
+            part=_PART_OF_BASE.get(base_of(kind).__name__, "orchestrator"), component=problem.component
+        )
+        if problem.kind == EXPECTATION:
+            return rule._replace(text=f"with {problem.component}, {rule.text}", is_symptom=True)
+        return rule._replace(text=_with_decision(problem))
+    if refusal := _first_refusal(result):
+        return Rule(REFUSED, "api", refusal.message, is_invariant=False)
+    return rule
+
+
+def _first_refusal(result: Result) -> Violation | None:
+    """Return the refusal of a command, if no expectation had failed before it and a leader was there to decide."""
+    refusal = next((problem for problem in result.violations if problem.kind == REFUSED), None)
+    if refusal is None or any(v.certain_at is not None and v.certain_at < refusal.at for v in result.verdicts):
+        return None
+    return None if period_at(result.history.without_leader, refusal.at - 1) else refusal

@@ -12,8 +12,12 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.report.failures import find_failures
 from swarmsim.scenario.files import shipped
 from swarmsim.scenario.files.header import header_comments
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.tools.suite.rules import KINDS_BY_PART
+from swarmsim.tools.suite.runs import run_one
 from tests.support import nightly
 from tests.support.command import Command
 
@@ -22,6 +26,7 @@ DOCS = Path(__file__).parents[3] / "docs"
 PYTHON_BLOCK = re.compile(r"^```python\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 BIN_PACK = "swarmsim.components:BinPack"
 WEB = {"cluster": {"managers": 1}, "services": {"web": {"image": "web:1"}}}
+EXPECTED_COUNTS = [(1, {}), (0, {}), (2, {"at": "8s"}), (1, {"at": "8s"})]
 COMPONENTS = """
 from swarmsim.components import Dispatcher, Placement, RestartSupervisor, Updater
 
@@ -56,6 +61,22 @@ class AtMostNonePerNode(AtMostSixPerNode):
     def check(self, swarm):
         return "a container runs" if swarm.containers() else None
 
+class FixedDelay(RestartSupervisor):
+    def delay_of(self, task):
+        return "10s"
+
+class AlwaysRestart(RestartSupervisor):
+    def refusal(self, *arguments):
+        return ""
+
+class TwoPeriods(Dispatcher):
+    def grace(self, period):
+        return 2 * period
+
+class OnePerNode(Placement):
+    def choose(self, task, nodes):
+        return next((node for node in nodes if not node.active), None)
+
 class Waiving(RestartSupervisor):
     waives = ["restart-too-soon"]
 
@@ -89,9 +110,10 @@ def test_every_file_passes_without_a_warning(file: Path, seeds: range) -> None:
 
 
 def test_every_file_states_its_rule_and_is_judged_by_all_checks() -> None:
-    assert {file.parent.name for file in FILES} == {"orchestrator", "updater", "scheduler", "allocator", "dispatcher"}
+    assert {file.parent.name for file in FILES} == set(KINDS_BY_PART)
     for file in FILES:
         assert header_comments(file.read_text(encoding="utf-8")).keys() == {"rule", "source"}, file
+        assert re.search(r"\.go, [\w.]+", header_comments(file.read_text(encoding="utf-8"))["source"]), file
         assert swarmsim.load(file).keeps_standard_checks, file
 
 
@@ -118,7 +140,7 @@ def test_a_path_that_exists_wins_over_the_suite(command: Command) -> None:
 
 
 def test_the_list_of_scenarios_has_one_line_for_each_folder(command: Command) -> None:
-    assert command("list scenarios").out.count("orchestration/") == 5
+    assert command("list scenarios").out.count("orchestration/") == len(KINDS_BY_PART)
 
 
 @pytest.mark.parametrize(("checks", "state"), [("all", "FAIL"), ("invariants", "PASS")])
@@ -172,6 +194,95 @@ def test_a_skipped_file_fails_nothing_unless_all_are_skipped(command: Command, f
     assert (ran.code, by_pytest.returncode) == (code, code)
     assert "1 skipped" in ran.out
     assert "1 skipped" in by_pytest.stdout
+
+
+@pytest.mark.parametrize(("delay", "state"), [("5s", "UNKNOWN"), ("1m", "FAIL")])
+def test_a_pin_excuses_the_expectations_but_not_the_invariants(command: Command, delay: str, state: str) -> None:
+    services = {"web": {"image": "web:1", "deploy": {"restart_policy": {"delay": delay}}}}
+    keys = {"timeline": [{"at": "9s", "kill": "web.1"}], "expect": [{"service": "web", "running": 9}]}
+    write("a.yaml", services=services, checks="all", pins=["delay_of"], **keys)
+    write("b.yaml")
+
+    result = swarmsim.run("a.yaml", components=["choices:FixedDelay"])
+    ran = command("test a.yaml b.yaml --with-component choices:FixedDelay")
+
+    assert (result.state, ran.code) == (state, int(state == "FAIL"))
+    assert [problem.kind for problem in result.violations] == ["restart-too-soon"] * (state == "FAIL")
+
+
+def test_a_supervisor_with_its_own_refusal_may_restart_beyond_max_attempts() -> None:
+    web = {"image": "web:1", "deploy": {"restart_policy": {"max_attempts": 1}}}
+    timeline = [{"at": "9s", "kill": "web.1", "every": "20s", "times": 3}]
+    write("a.yaml", services={"web": web}, timeline=timeline, checks="all")
+
+    assert swarmsim.run("a.yaml", components=["choices:AlwaysRestart"]).passed
+
+
+@pytest.mark.parametrize(("duration", "is_run"), [("1m", True), ("1d", False)])
+def test_a_pinned_file_of_many_hours_is_not_run_with_a_dispatcher(duration: str, is_run: bool) -> None:
+    write("a.yaml", pins=["grace"], duration=duration)
+
+    record = run_one(RunSpec("a.yaml").adding(with_component=["choices:TwoPeriods"]), 1)
+
+    assert (record.state, record.ended_at > 0) == ("SKIPPED", is_run)
+
+
+def test_a_passing_test_that_is_no_scenario_does_not_hide_that_all_were_skipped() -> None:
+    write("a.yaml", pins=["choose"])
+    Path("test_other.py").write_text("def test_other():\n    pass\n", encoding="utf-8")
+    arguments = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "--swarmsim-component", BIN_PACK]
+
+    assert subprocess.run([*arguments, "a.yaml", "test_other.py"], capture_output=True, check=False).returncode == 1
+
+
+def test_an_expectation_that_was_open_when_a_violation_ended_the_run_is_unknown_and_not_printed() -> None:
+    expect = [{"service": "web", "running": count, **when} for count, when in EXPECTED_COUNTS]
+    write("a.yaml", checks="all", timeline=[{"at": "9s", "kill": "web.1"}], expect=expect)
+
+    result = swarmsim.run("a.yaml", components=["choices:Hasty"])
+
+    assert [verdict.state for verdict in result.verdicts[:4]] == ["UNKNOWN", "UNKNOWN", "FAIL", "PASS"]
+    printed = {failure.verdict.name for failure in find_failures(result)}
+    assert printed >= {result.verdicts[2].name, "invariants"}
+    assert printed.isdisjoint(verdict.name for verdict in result.verdicts[:2])
+
+
+@pytest.mark.parametrize(("count", "option", "listed"), [(30, "", 30), (31, "", 1), (31, "--all", 31)])
+def test_of_many_files_only_those_with_a_warning_are_listed(
+    command: Command, count: int, option: str, listed: int
+) -> None:
+    Path("many").mkdir()
+    for number in range(1, count):
+        write(f"many/{number}.yaml")
+    write("many/idle.yaml", expect=[{"service": "web", "restored_within": "9s"}])
+
+    lines = command(f"test many {option} --json r.json").out.splitlines()
+
+    assert sum(line.startswith("many/") and ".yaml" in line for line in lines) == listed
+    assert (f"many/ {'.' * count}" in lines) == (listed == 1)
+    assert len(json.loads(Path("r.json").read_text(encoding="utf-8"))["runs"]) == count
+
+
+def broken_rules(command: Command, arguments: str) -> list[tuple[str, int]]:
+    command(f"test {arguments} --quiet --json r.json")
+    rules = json.loads(Path("r.json").read_text(encoding="utf-8"))["broken_rules"]
+    return [(rule["part"], len(rule["files"])) for rule in rules]
+
+
+def test_the_files_that_one_component_broke_are_one_rule_of_its_part(command: Command) -> None:
+    names = ("scheduler/cpu-reservations", "scheduler/constraint-equals", "updater/parallelism")
+    files = " ".join(f"orchestration/{name}" for name in names)
+
+    assert broken_rules(command, f"{files} --with-component choices:OnePerNode") == [("scheduler", 3)]
+
+
+def test_refused_commands_are_one_rule_of_the_api(command: Command) -> None:
+    keys = WEB | {"checks": "all", "timeline": [{"at": "9s", "demote": "m1"}]}
+    for folder in ("scheduler", "updater"):
+        Path("own", folder).mkdir(parents=True)
+        Path("own", folder, "a.yaml").write_text(f"# Rule: It holds.\n{json.dumps(keys)}", encoding="utf-8")
+
+    assert broken_rules(command, "own") == [("api", 2)]
 
 
 def test_a_misspelt_hook_is_an_error() -> None:
