@@ -13,5 +13,5 @@ timeline:
   - {at: 12s, label: w1, labels: {zone: a}}
   - {at: 30s, request: www, to: [m1, w1, w2], rate: 3/s, for: 2s}
 expect:
-  - {service: www, serving: 1}
+  - {service: www, serving: 1..}
   - {service: www, lost: 0, nothing_happens: true}

@@ -5,9 +5,9 @@ cluster: {managers: 1, workers: 1}
 services:
   www: {image: app:1, x-sim: {starts_on: w1}}
 timeline:
-  - {at: steady + 1s, freeze: w1, for: 140s}
+  - {at: steady + 1s, freeze: w1}
+  - {when: {service: www, running: 2}, wait: 2m, recover: w1}
 expect:
-  - {node: w1, state: down, at: freeze + 139s}
-  - {service: www, running: 2, at: freeze + 139s}
-  - {node: w1, state: ready, within: 20s, after: freeze.end}
+  - {node: w1, state: down, reached_within: 361s, after: freeze}
+  - {node: w1, state: ready, within: 20s, after: recover}
   - {service: www, running: 0, nodes: w1}

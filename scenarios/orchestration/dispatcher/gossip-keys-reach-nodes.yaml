@@ -1,6 +1,7 @@
 # Rule:   Each rotation of the gossip keys is sent to the nodes, so one that joins days later can gossip with them.
 # Source: SwarmKit manager/dispatcher/dispatcher.go
 checks: all
+pins: [grace]
 cluster: {managers: 1, workers: 1}
 timeline:
   - {at: 49h, join: w2}

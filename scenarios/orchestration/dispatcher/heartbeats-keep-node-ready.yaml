@@ -1,6 +1,7 @@
 # Rule:   Each heartbeat restarts a node's grace period, so short silences never add up to DOWN.
 # Source: SwarmKit manager/dispatcher/nodes.go
 checks: all
+pins: [grace]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
   www: {image: app:1}

@@ -3,8 +3,8 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 timeline:
-  - {at: 5s, update_swarm: default, dispatcher_heartbeat: 20s}
-  - {at: 60s, crash: w1}
+  - {at: 5s, update_swarm: default, dispatcher_heartbeat: 50s}
+  - {at: 12s, crash: w1}
 expect:
   - {node: w1, state: ready, until: crash + 35s}
   - {node: w1, state: down}

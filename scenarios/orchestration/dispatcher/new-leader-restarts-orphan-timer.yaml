@@ -1,6 +1,7 @@
 # Rule:   A new leader orphans the tasks of a node that is already DOWN, 24 hours after its election.
 # Source: SwarmKit manager/dispatcher/dispatcher.go
 checks: all
+pins: [grace]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 50s}}
 services:
   www: {image: app:1, deploy: {mode: global}}

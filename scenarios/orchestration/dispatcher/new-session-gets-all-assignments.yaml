@@ -2,6 +2,7 @@
 #         keeps the rest.
 # Source: SwarmKit manager/dispatcher/dispatcher.go
 checks: all
+pins: [grace]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 20s}}
 services:
   kept: {image: app:1}

@@ -5,7 +5,8 @@ cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
   db: {image: db:1, deploy: {resources: {reservations: {memory: 6G}}}}    # the node has room for only one task
 timeline:
-  - {at: 20s, partition: w1, for: 90s}
+  - {at: 20s, partition: w1}
+  - {when: {node: w1, state: down}, wait: 70s, heal: w1}
 expect:
   - {service: db, started: 2}
-  - {service: db, running: 1}
+  - {service: db, running: 1, at: heal + 7m}

@@ -3,9 +3,10 @@
 checks: all
 cluster: {managers: 1, workers: 1}
 timeline:
-  - {at: 5s, crash: w1, for: 90s, name: first}
-  - {at: first.end + 30s, crash: w1}
+  - {at: 5s, crash: w1}
+  - {when: {node: w1, state: down}, wait: 70s, recover: w1}
+  - {at: recover + 30s, crash: w1}
 expect:
-  - {node: w1, state: down, at: first + 89s}
-  - {node: w1, state: ready, at: first.end + 20s}
+  - {node: w1, state: down, at: recover}
+  - {node: w1, state: ready, at: recover + 20s}
   - {node: w1, state: down}

@@ -11,7 +11,7 @@ services:
         reservations: {cpus: "1", memory: 1G, generic_resources: [{discrete_resource_spec: {kind: gpu, value: 1}}]}
 timeline:
   - {at: steady + 1s, kill: www.1}
-  - {at: kill + 70s, label: m1, labels: {rack: a}}
+  - {at: kill + 1s, when: {service: www, running: 2}, wait: 2s, label: m1, labels: {rack: a}}
 expect:
   - {service: www, running: 2, from: label}
   - {service: www, state: rejected, tasks: 0}

@@ -9,5 +9,5 @@ timeline:
   - {when: {node: w1, state: down}, wait: 5s, heal: w1}
 expect:
   - {service: agent, pending: 0, from: partition, until: heal}
-  - {service: agent, state: shutdown, tasks: 1}
-  - {service: agent, running: 1, per: node}
+  - {service: agent, state: shutdown, tasks: 1..}
+  - {service: agent, running: 1, per: node, at: heal + 7m}

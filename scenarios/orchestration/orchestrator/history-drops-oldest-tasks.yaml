@@ -7,7 +7,7 @@ services:
   www: {image: app:1}
 timeline:
   - {at: steady + 1s, exit: www.1}
-  - {at: exit + 70s, kill: www.1}
+  - {at: exit + 1s, when: {service: www, running: 1}, wait: 2s, kill: www.1}
 expect:
   - {service: www, state: complete, tasks: 0}
   - {service: www, state: failed, tasks: 1}

@@ -6,7 +6,7 @@ services:
   www: {image: app:1, deploy: {replicas: 2}}
   agent: {image: app:1, deploy: {mode: global}}
 timeline:
-  - {at: steady + 1s, kill: [www, agent], times: 3, every: 70s}
+  - {at: steady + 1s, kill: [www, agent], times: 3, every: 7m}
 expect:
   - {service: www, state: failed, tasks: 4}
   - {service: agent, state: failed, tasks: 4}

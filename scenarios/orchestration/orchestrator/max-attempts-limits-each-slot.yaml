@@ -6,7 +6,7 @@ cluster: {managers: 1}
 services:
   www: {image: app:1, deploy: {replicas: 2, restart_policy: {max_attempts: 2}}, x-sim: {run: 2s, exit: 1}}
   api: {image: app:1, deploy: {restart_policy: {max_attempts: 1}}, x-sim: {run: 2s, exit: 0}}
-duration: 3m
+duration: 13m
 expect:
   - {service: www, started: 6}
   - {service: api, started: 2}

@@ -8,7 +8,7 @@ services:
   fewer: {image: app:1, deploy: {restart_policy: {max_attempts: 1}}}
 timeline:
   - {at: 10s, update: fewer, force: true, times: 2, every: 10s}
-duration: 4m
+duration: 19m
 expect:
   - {service: more, state: failed, tasks: 4}
   - {service: fewer, state: shutdown, tasks: 1}

@@ -8,8 +8,9 @@ services:
 timeline:
   - {at: steady + 1s, update: www, image: app:2}
   - {at: update + 15s, kill: www.1, name: first}
-  - {at: first + 70s, crash: m1, for: 2s}
-  - {at: crash + 40s, kill: www.1, times: 2, every: 70s, name: later}
+  - {at: first + 1s, when: {service: www, running: 1}, wait: 2s, crash: m1, for: 2s}
+  - {at: crash + 40s, kill: www.1, name: second}
+  - {at: second + 1s, when: {service: www, running: 1}, wait: 2s, kill: www.1}
 expect:
   - {service: www, started: 1, from: crash}
   - {service: www, running: 0}

@@ -6,6 +6,7 @@ services:
   www: {image: app:1}
 timeline:
   - {at: steady + 1s, crash: m1, for: 2s}
-  - {at: crash + 90s, kill: www.1, times: 2, every: 70s}
+  - {at: crash + 90s, when: {service: www, running: 1}, wait: 2s, kill: www.1, name: first}
+  - {at: first + 1s, when: {service: www, running: 1}, wait: 2s, kill: www.1, name: second}
 expect:
-  - {service: www, state: failed, tasks: 1}
+  - {service: www, state: failed, tasks: 1, at: second + 7m}

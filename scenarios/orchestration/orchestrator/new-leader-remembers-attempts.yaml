@@ -8,8 +8,9 @@ services:
   agent: {image: app:1, deploy: {mode: global, restart_policy: {max_attempts: 2}}}
 timeline:
   - {at: steady + 1s, kill: [www, agent], name: first}
-  - {at: first + 70s, crash: m1, for: 2s}
-  - {at: crash + 40s, kill: [www, agent], times: 2, every: 70s, name: later}
+  - {at: first + 1s, when: {service: www, running: 1}, wait: 5s, crash: m1, for: 2s}
+  - {at: crash + 40s, kill: [www, agent], name: second}
+  - {at: second + 1s, when: {service: www, running: 1}, wait: 5s, kill: [www, agent]}
 expect:
   - {service: www, started: 3}
   - {service: www, running: 0}

@@ -1,7 +1,7 @@
 # Rule:   A new leader dates earlier restarts by when they happened, so that they leave the `window` on time.
 # Source: SwarmKit manager/orchestrator/taskinit/init.go
 checks: all
-pins: [refusal]
+pins: [refusal, delay_of]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
   short: {image: app:1, deploy: {restart_policy: {max_attempts: 1, window: 80s}}}

@@ -1,6 +1,7 @@
 # Rule:   A new leader starts the replacements whose restart delay ended while there was no leader.
 # Source: SwarmKit manager/orchestrator/taskinit/init.go
 checks: all
+pins: [handle]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
   www: {image: app:1}

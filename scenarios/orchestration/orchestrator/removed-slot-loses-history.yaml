@@ -14,4 +14,4 @@ timeline:
 expect:
   - {service: www, state: failed, tasks: 2, at: two + 4s}
   - {service: www, state: failed, tasks: 1, at: update + 4s}
-  - {service: www, state: failed, tasks: 0}
+  - {service: www, state: failed, tasks: 0, at: again + 7m}

@@ -1,7 +1,7 @@
 # Rule:   A replacement starts after the `delay` of its restart policy, which may be zero and is 5 s by default.
 # Source: SwarmKit manager/orchestrator/restart/restart.go
 checks: all
-pins: [delay_of]
+pins: [delay_of, handle]
 cluster: {managers: 1}
 services:
   plain: {image: app:1, x-sim: {start: 100ms}}

@@ -1,4 +1,5 @@
-# Rule:   Scaling down removes a replica that waits for its restart before one that runs.
+# Rule:   Scaling down removes a replica that waits for its restart before one that runs, but the balance of the nodes
+#         comes first.
 # Source: SwarmKit manager/orchestrator/replicated/services.go
 checks: all
 pins: [delay_of, wrong-task-scaled-down]

@@ -10,7 +10,7 @@ services:
     x-sim: {run: 2s, exit: 1}
 timeline:
   - {when: {service: www, state: failed, tasks: 3}, wait: 5s, update: www, image: app:2}
-duration: 6m
+duration: 26m
 expect:
   - {service: www, started: 3, until: update}
   - {service: www, started: 3, from: update}

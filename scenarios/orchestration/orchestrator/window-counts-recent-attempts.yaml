@@ -1,7 +1,7 @@
 # Rule:   A slot is given up when it has had `max_attempts` restarts within the `window`.
 # Source: SwarmKit manager/orchestrator/restart/restart.go
 checks: all
-pins: [refusal, delay_of]
+pins: [refusal, delay_of, handle]
 cluster: {managers: 1}
 services:
   www: {image: app:1, deploy: {restart_policy: {max_attempts: 2, window: 20s, delay: 1s}}}

@@ -1,7 +1,7 @@
 # Rule:   Restarts that are older than the `window` do not count for `max_attempts`.
 # Source: SwarmKit manager/orchestrator/restart/restart.go
 checks: all
-pins: [refusal, delay_of]
+pins: [refusal, delay_of, handle]
 cluster: {managers: 1}
 services:
   www: {image: app:1, deploy: {restart_policy: {max_attempts: 1, window: 10s, delay: 1s}}}

@@ -14,4 +14,4 @@ timeline:
 expect:
   - {service: joins, pending: 1, from: 1s, until: join}
   - {service: returns, pending: 1, from: join, until: recover}
-  - {service: returns, running: 1}
+  - {service: returns, running: 1, at: recover + 7m}

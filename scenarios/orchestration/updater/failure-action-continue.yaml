@@ -1,6 +1,7 @@
 # Rule:   With `failure_action: continue`, an update replaces all tasks although the new ones fail.
 # Source: SwarmKit manager/orchestrator/update/updater.go
 checks: all
+pins: [refusal]
 cluster: {managers: 1}
 services:
   www:

@@ -1,6 +1,7 @@
 # Rule:   If new tasks fail after an automatic rollback has discarded the previous spec, the spec stays as it is.
 # Source: SwarmKit manager/orchestrator/update/updater.go
 checks: all
+pins: [handle]
 cluster: {managers: 1}
 services:
   www:

@@ -2,6 +2,7 @@
 #         fail.
 # Source: SwarmKit manager/orchestrator/update/updater.go
 checks: all
+pins: [refusal, handle]
 cluster: {managers: 1}
 services:
   www:

@@ -1,6 +1,7 @@
 # Rule:   A rollback is paused when its failures exceed the `max_failure_ratio` of `rollback_config`.
 # Source: SwarmKit manager/orchestrator/update/updater.go
 checks: all
+pins: [handle]
 cluster: {managers: 1}
 services:
   www:

@@ -1,0 +1,111 @@
+"""The regression suite is fair: it passes every component that the manual allows, and fails one that breaks a rule."""
+
+from __future__ import annotations
+
+import inspect
+
+import pytest
+
+import swarmsim
+from swarmsim.scenario.files import shipped
+from tests.support import nightly
+from tests.support.command import Command
+from tests.tools.suite import extreme_components
+
+ALLOWED = [
+    "BackOff",
+    "FirstNode",
+    "LastNode",
+    "EmptiestNode",
+    "ShortestDelay",
+    "LongestDelay",
+    "AlwaysRestarts",
+    "RestartsByPolicy",
+    "LowestSlotFirst",
+    "HighestSlotFirst",
+    "ShortestPause",
+    "LongestPause",
+    "Canary",
+    "ShortestGrace",
+    "TwoPeriods",
+    "SixPeriods",
+    "LongestGrace",
+    "Scaler",
+    "Mover",
+    "Quarantine",
+    "PausingQuarantine",
+    "FailureQuarantine",
+    "SlowStarter",
+]
+
+#: For each twin, a file that it fails, and the kind of violation.
+TWINS = {
+    "NeverShares": ("orchestrator/excluded-node-returns-to-no-effect", "task-not-running"),
+    "FixedDelay": ("orchestrator/long-restart-delay-is-kept", "restart-too-soon"),
+    "CappedDelay": ("orchestrator/long-restart-delay-is-kept", "restart-too-soon"),
+    "TooLongDelay": ("orchestrator/crash-loop-never-ends", "capacity-unused"),
+    "UncappedBackOff": ("orchestrator/crash-loop-never-ends", "capacity-unused"),
+    "GivesUp": ("orchestrator/crash-loop-never-ends", "slot-left-empty"),
+    "ShortCanary": ("updater/long-delay-is-kept", "update-too-fast"),
+    "CappedPause": ("updater/long-delay-is-kept", "update-too-fast"),
+    "TooLongPause": ("updater/default-is-one-by-one", "late-recovery"),
+    "FixedGrace": ("dispatcher/slow-heartbeats-keep-node-ready", "healthy-node-down"),
+    "TooLongGrace": ("dispatcher/slow-heartbeats-keep-node-ready", "expectation"),
+    "FlappingScaler": ("orchestrator/steady-load-comes-to-rest", "never-rests"),
+    "ScalerWithoutOwns": ("orchestrator/steady-load-comes-to-rest", "command-undone"),
+    "EndlessMover": ("orchestrator/excluded-node-returns-to-no-effect", "never-rests"),
+    "LongQuarantine": ("orchestrator/troubled-node-is-used-again", "expectation"),
+    "EndlessQuarantine": ("orchestrator/troubled-node-is-used-again", "expectation"),
+    "CarelessQuarantine": ("orchestrator/node-commands-last", "command-undone"),
+    "EndlessStarter": ("updater/service-commands-last", "never-rests"),
+    "LabelEraser": ("orchestrator/node-commands-last", "command-undone"),
+    "Restorer": ("updater/service-commands-last", "command-undone"),
+    "RollbackRestorer": ("updater/service-commands-last", "command-undone"),
+}
+
+#: For each rule of orchestration that can be disabled, a file that fails without it.
+RULES = {
+    "restart-delay": "orchestrator/restart-waits-for-delay",
+    "stop-before-start": "orchestrator/replacement-waits-for-old-task",
+    "max-attempts": "orchestrator/max-attempts-limits-each-slot",
+    "one-task-per-slot": "orchestrator/scale-up-fills-free-slots",
+    "dirty-slots": "updater/service-settings-keep-tasks",
+    "history-limit": "orchestrator/history-limit-applies-to-each-slot",
+    "heartbeat-grace": "dispatcher/grace-is-three-periods",
+    "unknown-grace": "dispatcher/unknown-node-gets-twice-the-grace",
+    "orphaning": "dispatcher/tasks-are-orphaned-after-a-day",
+    "debounce": "scheduler/spread-evenly",
+    "fault-penalty": "scheduler/failing-node-is-avoided",
+}
+
+
+def test_every_extreme_component_is_either_allowed_or_a_twin() -> None:
+    classes = inspect.getmembers(extreme_components, inspect.isclass)
+    own = [name for name, kind in classes if kind.__module__ == extreme_components.__name__]
+
+    assert own == sorted([*ALLOWED, *TWINS])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", nightly.first(1, ALLOWED))
+def test_a_component_that_the_manual_allows_passes_the_whole_suite(command: Command, name: str) -> None:
+    ran = command(f"test orchestration --quiet --with-component {extreme_components.__name__}:{name}")
+
+    assert ran.code == 0, ran.out
+
+
+@pytest.mark.parametrize("name", TWINS)
+def test_a_twin_that_breaks_one_rule_fails_a_file(name: str) -> None:
+    file, kind = TWINS[name]
+
+    result = swarmsim.run(shipped.SUITE / f"{file}.yaml", components=[getattr(extreme_components, name)], gossip=False)
+
+    assert result.state == "FAIL"
+    assert kind in {violation.kind for violation in result.violations}
+
+
+@pytest.mark.parametrize("rule", RULES)
+def test_the_suite_fails_without_a_rule_of_orchestration(command: Command, rule: str) -> None:
+    ran = command(f"test orchestration/{RULES[rule]} --quiet --without {rule}")
+
+    assert ran.out.splitlines()[-1].startswith("FAIL: 1 failed")
