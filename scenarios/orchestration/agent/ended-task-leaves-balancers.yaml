@@ -1,0 +1,12 @@
+# Rule:   A task whose container has exited is removed from the load balancers at once.
+# Source: Docker daemon/libnetwork/agent.go, deleteServiceInfoFromCluster
+checks: all
+cluster: {managers: 1, workers: 1}
+services:
+  www: {image: app:1, ports: ["8080:80"], deploy: {mode: global}}
+timeline:
+  - {at: steady + 2s, kill: www.w1}
+  - {at: kill + 1s, request: www, rate: 10/s, for: 2s}
+expect:
+  - {service: www, serving: 1, at: kill + 1s}
+  - {service: www, lost: 0, nothing_happens: true}
