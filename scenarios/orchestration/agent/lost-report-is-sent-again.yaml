@@ -6,7 +6,6 @@ cluster:
   workers: 1
   nodes: {m1: {availability: drain}}
   swarm: {dispatcher_heartbeat: 30s}
-  probes: exact
 services:
   www: {image: app:1}
 timeline:

@@ -1,6 +1,7 @@
 # Rule:   A node that reconnects stops the containers and forgets the secrets of tasks that were deleted meanwhile.
 # Source: SwarmKit agent/worker.go, Assign
 checks: all
+pins: [grace]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
   www: {image: app:1, secrets: [key], x-sim: {stop: 5s}}

@@ -7,6 +7,7 @@ creates the default cluster object, its own node and the predefined networks, if
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
+from contextlib import suppress
 from typing import Any, ClassVar
 
 from swarmsim.api.ids import new_id
@@ -94,7 +95,8 @@ class Manager(Machine):
         if tx.get(Node, self.node_id) is None:
             spec = NodeSpec(desired_role=NodeRole.MANAGER)
             tx.create(Node(self.node_id, spec, certificate=_founder_certificate(self.node_id, self.organisation)))
-            tx.create(Network(new_id(out.rng), NetworkSpec("ingress", ingress=True)))
+            with suppress(NameConflictError):  # a removed node that is still a Raft member has become the leader
+                tx.create(Network(new_id(out.rng), NetworkSpec("ingress", ingress=True)))
         for name in ("bridge", "host"):
             network = Network(new_id(out.rng), predefined_spec(name), predefined=True)
             try:

@@ -28,7 +28,7 @@ BIN_PACK = "swarmsim.components:BinPack"
 WEB = {"cluster": {"managers": 1}, "services": {"web": {"image": "web:1"}}}
 EXPECTED_COUNTS = [(1, {}), (0, {}), (2, {"at": "8s"}), (1, {"at": "8s"})]
 COMPONENTS = """
-from swarmsim.components import Dispatcher, Placement, RestartSupervisor, Updater
+from swarmsim.components import Availability, Dispatcher, Orchestrator, Placement, RestartSupervisor, Updater
 
 class SlowRestart(RestartSupervisor):
     def delay_of(self, task):
@@ -77,6 +77,24 @@ class OnePerNode(Placement):
     def choose(self, task, nodes):
         return next((node for node in nodes if not node.active), None)
 
+class FiveMinutesLate(RestartSupervisor):
+    def delay_of(self, task):
+        return "5m"
+
+class PausesForFiveMinutes(Orchestrator):
+    pause = "5m"
+
+    def begin(self, out):
+        out.start(self.run(out))
+
+    def run(self, out):
+        yield from self.api.set_availability(self.store.nodes["m1"], Availability.PAUSE, out)
+        yield out.sleep(self.pause)
+        yield from self.api.set_availability(self.store.nodes["m1"], Availability.ACTIVE, out)
+
+class PausesForSevenMinutes(PausesForFiveMinutes):
+    pause = "7m"
+
 class Waiving(RestartSupervisor):
     waives = ["restart-too-soon"]
 
@@ -86,8 +104,9 @@ class Waiving(RestartSupervisor):
 
 
 @pytest.fixture(autouse=True)
-def components(tmp_path: Path) -> None:
-    """Write the manual's classes and those above into one module."""
+def components(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Write the manual's classes and those above into one module, in the test's working directory."""
+    monkeypatch.chdir(tmp_path)
     pages = (DOCS / name for name in ("components.md", "first-scheduler.md"))
     blocks = [block for page in pages for block in PYTHON_BLOCK.findall(page.read_text(encoding="utf-8"))]
     classes = [block for block in blocks if "\nclass " in block]
@@ -283,6 +302,41 @@ def test_refused_commands_are_one_rule_of_the_api(command: Command) -> None:
         Path("own", folder, "a.yaml").write_text(f"# Rule: It holds.\n{json.dumps(keys)}", encoding="utf-8")
 
     assert broken_rules(command, "own") == [("api", 2)]
+
+
+@pytest.mark.parametrize(("component", "state"), [("PausesForFiveMinutes", "PASS"), ("PausesForSevenMinutes", "FAIL")])
+def test_a_run_waits_six_minutes_for_a_node_that_a_component_withholds(component: str, state: str) -> None:
+    write("a.yaml", checks="all", timeline=[{"at": "9s", "scale": "web", "replicas": 2}])
+
+    assert swarmsim.run("a.yaml", components=[f"choices:{component}"]).state == state
+
+
+def test_a_task_that_is_lost_while_it_waits_gets_the_delay_of_a_component_twice() -> None:
+    web = {"image": "web:1", "deploy": {"placement": {"constraints": ["node.hostname == w1"]}}}
+    timeline = [{"at": "9s", "kill": "web.1"}, {"at": "39s", "crash": "w1", "for": "30s"}]
+    write("a.yaml", cluster={"managers": 1, "workers": 1}, services={"web": web}, timeline=timeline)
+
+    assert swarmsim.run("a.yaml", components=["choices:FiveMinutesLate"]).passed
+
+
+def test_a_removed_node_that_is_still_a_member_can_become_the_leader() -> None:
+    removal = {"when": {"node": "m4", "reachability": "reachable"}, "remove_node": "m3", "force": True}
+    timeline = [{"at": "1s", "partition": "m4", "for": "7s"}, {"at": "6s", "demote": "m2"}]
+    timeline += [{"at": "6001ms", "demote": "m3"}, {"at": "partition.end", **removal}]
+
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 4}, timeline=timeline))
+
+    assert "m3" in result.history.nodes.leader.values
+
+
+@pytest.mark.parametrize("seed", [13, 20])
+def test_a_heartbeat_that_was_overtaken_does_not_cost_a_healthy_node_its_session(seed: int) -> None:
+    cluster = {"managers": 1, "workers": 1, "nodes": {"m1": {"availability": "drain"}}}
+    timeline = [{"at": "steady + 1s", "partition": "w1"}, {"at": "partition + 1s", "kill": "www.1"}]
+    timeline += [{"at": "kill", "when": {"event": "SessionFailed", "node": "w1"}, "heal": "w1"}]
+    keys = {"services": {"www": {"image": "app:1"}}, "timeline": timeline, "checks": "all"}
+
+    assert swarmsim.run(swarmsim.Scenario(cluster=cluster | {"swarm": {"dispatcher_heartbeat": "30s"}}, **keys), seed)
 
 
 def test_a_misspelt_hook_is_an_error() -> None:

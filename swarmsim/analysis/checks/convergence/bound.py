@@ -62,6 +62,7 @@ PARTS = {
         f"3 × (`dispatcher_heartbeat` + {format_duration(MARGIN)}), and twice that if a manager was affected",
     ),
     "registration": Part("`detection` applies", format_duration(REGISTRATION_TIME)),
+    "withheld node": Part("a component has drained or paused a node", format_duration(MAX_COMPONENT_WAIT)),
     "role": Part(
         "a role changes, and a fault may make the node's requests for a certificate back off",
         f"twice the longest fault, at most {format_duration(MAX_RENEWAL_BACKOFF)}",
@@ -149,6 +150,7 @@ class ConvergenceBound:
         self._slow_pulls = SlowPulls()
         self._attempts = FailedAttempts()
         self._retries = Retries()
+        self._withheld: set[str] = set()  # the nodes that a component has drained or paused
         self._kill_time: Micros = 0  # how long the engine may try to kill a container
         self._network_syncs = NetworkSyncs()
         self.activity = ComponentActivity()
@@ -298,6 +300,10 @@ class ConvergenceBound:
         if self.activity.is_endless and not self.limits.may_never_rest:
             return
         e: events.ComponentCommand = recorded.event
+        if e.verb in ("drain", "pause"):
+            self._withheld.add(e.target)
+        elif e.verb == "activate":
+            self._withheld.discard(e.target)
         self.last_disturbance = recorded.at
         self.disturbed = True
         self.stops_tasks = self.stops_tasks or e.stops
@@ -354,6 +360,8 @@ class ConvergenceBound:
             parts.append(("leader", ELECTION_TIMEOUTS * self.election_tick * SECOND))
         if self.affects_node and (self._has_agents or self.services):
             parts += [("detection", self.detection), ("registration", REGISTRATION_TIME)]
+        if self._withheld:
+            parts.append(("withheld node", MAX_COMPONENT_WAIT))
         if self.changes_role and self._longest_fault:  # a node that was cut off for long has a long backoff
             parts.append(("role", min(2 * self._longest_fault, MAX_RENEWAL_BACKOFF)))
         return parts
@@ -403,8 +411,9 @@ class ConvergenceBound:
         Otherwise a service such as a daily cleanup would prolong every run.
         """
         may_wait = service.service in self.updated or service.service in self._restarted
-        if service.restart_delay > BASE_BOUND and service.service in self._retries.delayed_twice:
-            return 2 * service.restart_delay  # `BASE_BOUND` has room for a shorter one
+        longest = max(service.restart_delay, self._component_delay)
+        if longest > BASE_BOUND and service.service in self._retries.delayed_twice:
+            return 2 * longest  # `BASE_BOUND` has room for a shorter one
         return service.restart_delay if may_wait or service.restart_delay <= MAX_COMPONENT_WAIT else 0
 
     def _applications_time(self) -> Micros:

@@ -234,6 +234,8 @@ class Dispatcher(Machine):
 
     def _on_heartbeat(self, request: HeartbeatRequest, out: Outbox) -> Pulse:
         session = self._require_session(request.node_id, request.session_id)
+        if session.skips_heartbeats and request.at < session.pulse.at:
+            return session.pulse  # it was overtaken by the heartbeat after which the agent began to skip them
         skipping = request.skipping and request.at > self._disturbed_at and out.quiet(session.host, *self.members())
         return self._record_heartbeat(session, out, skipping)
 
