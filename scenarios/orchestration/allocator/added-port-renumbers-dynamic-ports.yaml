@@ -1,5 +1,5 @@
 # Rule:   An update that changes the number of ports gives a dynamic port the next number, and releases its old one.
-# Source: SwarmKit manager/allocator/portallocator.go
+# Source: SwarmKit manager/allocator/portallocator.go, reconcilePortConfigs and serviceAllocatePorts
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   A service, each of its tasks and each of their nodes take one address of a network, and a task without one
 #         stays NEW.
-# Source: SwarmKit manager/allocator/network.go
+# Source: moby daemon/libnetwork/cnmallocator/networkallocator.go, allocateVIP and allocateNetworkIPs
 checks: all
 cluster: {managers: 1, workers: 0}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses besides the gateway

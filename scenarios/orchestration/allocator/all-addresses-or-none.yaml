@@ -1,5 +1,5 @@
 # Rule:   A task needs an address on each of its networks, and holds none while one of them is full.
-# Source: SwarmKit manager/allocator/network.go
+# Source: moby daemon/libnetwork/cnmallocator/networkallocator.go, AllocateTask
 checks: all
 cluster: {managers: 1, workers: 1}
 networks:

@@ -1,5 +1,5 @@
 # Rule:   A service holds a virtual IP only while its endpoint mode is `vip`.
-# Source: SwarmKit manager/allocator/network.go
+# Source: moby daemon/libnetwork/cnmallocator/networkallocator.go, AllocateService and IsServiceAllocated
 checks: all
 cluster: {managers: 1, workers: 0}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: the node and four tasks

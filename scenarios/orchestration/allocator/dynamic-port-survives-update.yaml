@@ -1,5 +1,5 @@
 # Rule:   A dynamic port keeps its number when another port of its service changes.
-# Source: SwarmKit manager/allocator/portallocator.go
+# Source: SwarmKit manager/allocator/portallocator.go, reconcilePortConfigs
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

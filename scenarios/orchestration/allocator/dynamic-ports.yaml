@@ -1,5 +1,5 @@
 # Rule:   A port without a number gets the next free one from 30000 on.
-# Source: SwarmKit manager/allocator/portallocator.go
+# Source: SwarmKit manager/allocator/portallocator.go, allocate
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A service on a node-local network, such as `host`, needs no virtual IP there.
-# Source: SwarmKit manager/allocator/network.go
+# Source: moby daemon/libnetwork/cnmallocator/networkallocator.go, allocateVIP
 checks: all
 cluster: {managers: 1}
 networks: {outside: {external: true, name: host}}

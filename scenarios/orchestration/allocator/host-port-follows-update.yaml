@@ -1,5 +1,5 @@
 # Rule:   After an update of a host port, the service's new tasks use the new number.
-# Source: SwarmKit manager/allocator/portallocator.go
+# Source: SwarmKit manager/allocator/network.go, doNetworkAlloc and updatePortsInHostPublishMode
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A node that joins or changes gets an address on the current ingress network.
-# Source: SwarmKit manager/allocator/network.go
+# Source: SwarmKit manager/allocator/network.go, doNodeAlloc and getNodeNetworks
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new leader reserves no address for a task that has ended.
-# Source: SwarmKit manager/allocator/network.go
+# Source: SwarmKit manager/allocator/network.go, allocateTasks
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: a node and four tasks

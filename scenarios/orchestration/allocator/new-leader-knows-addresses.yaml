@@ -1,6 +1,6 @@
 # Rule:   A new leader knows the addresses of services, nodes and live tasks, and gives a waiting task the next one that
 #         is released.
-# Source: SwarmKit manager/allocator/network.go
+# Source: SwarmKit manager/allocator/network.go, doNetworkInit and doNetworkAlloc
 checks: all
 pins: [handle]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

@@ -1,5 +1,5 @@
 # Rule:   A new leader leaves each service its dynamic port, and gives it to no other.
-# Source: SwarmKit manager/allocator/portallocator.go
+# Source: SwarmKit manager/allocator/portallocator.go, isPortsAllocatedOnInit and reconcilePortConfigs
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

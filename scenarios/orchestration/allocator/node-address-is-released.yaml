@@ -1,5 +1,5 @@
 # Rule:   A node gives up its address on a network when its last task there has ended, and not before.
-# Source: SwarmKit manager/allocator/network.go
+# Source: SwarmKit manager/allocator/network.go, getNodeNetworks and allocateNode
 checks: all
 cluster: {managers: 1, workers: 1}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: two nodes and three tasks

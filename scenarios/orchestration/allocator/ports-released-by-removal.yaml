@@ -1,5 +1,5 @@
 # Rule:   The ports of a removed service can be published again.
-# Source: SwarmKit manager/allocator/network.go
+# Source: SwarmKit manager/allocator/network.go, doNetworkAlloc and deallocateService
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

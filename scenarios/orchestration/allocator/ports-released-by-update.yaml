@@ -1,5 +1,5 @@
 # Rule:   A port that an update replaces or a rollback takes away can be published by another service.
-# Source: SwarmKit manager/allocator/portallocator.go
+# Source: SwarmKit manager/allocator/portallocator.go, serviceAllocatePorts and serviceDeallocatePorts
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

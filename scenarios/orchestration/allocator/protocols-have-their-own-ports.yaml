@@ -1,5 +1,5 @@
 # Rule:   TCP, UDP and SCTP each have their own port numbers, up to 65535.
-# Source: SwarmKit manager/allocator/portallocator.go
+# Source: SwarmKit manager/allocator/portallocator.go, newPortAllocator and newPortSpace
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A port of the routing mesh belongs to one service, and no other may publish it in either mode.
-# Source: SwarmKit manager/controlapi/service.go, manager/allocator/portallocator.go
+# Source: SwarmKit manager/controlapi/service.go, checkPortConflicts
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

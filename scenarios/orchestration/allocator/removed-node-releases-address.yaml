@@ -1,5 +1,5 @@
 # Rule:   The address of a node that is removed from the swarm can be used again.
-# Source: SwarmKit manager/allocator/network.go
+# Source: SwarmKit manager/allocator/network.go, doNodeAlloc and deallocateNode
 checks: all
 cluster: {managers: 1, workers: 1}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: two nodes and three tasks

@@ -1,5 +1,5 @@
 # Rule:   The virtual IP of a removed service goes to a service that waits for one.
-# Source: SwarmKit manager/allocator/network.go
+# Source: SwarmKit manager/allocator/network.go, doNetworkAlloc and procUnallocatedServices
 checks: all
 cluster: {managers: 1, workers: 0}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: the node, three services and a task

@@ -1,5 +1,5 @@
 # Rule:   A network with several subnets hands out the addresses of all of them.
-# Source: SwarmKit manager/allocator/network.go
+# Source: moby daemon/libnetwork/cnmallocator/networkallocator.go, allocateVIP and allocateNetworkIPs
 checks: all
 cluster: {managers: 1, workers: 0}
 networks:

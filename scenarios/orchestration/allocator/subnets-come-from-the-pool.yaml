@@ -1,6 +1,6 @@
 # Rule:   A network without a subnet gets a free one of the configured size from the swarm's pool, or waits until one is
 #         released.
-# Source: SwarmKit manager/allocator/network.go
+# Source: moby daemon/libnetwork/ipams/defaultipam/address_space.go, allocatePredefinedPool
 checks: all
 cluster:
   managers: 1

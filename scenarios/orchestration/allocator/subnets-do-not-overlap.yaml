@@ -1,5 +1,5 @@
 # Rule:   A network whose subnet overlaps another's waits until that one is removed, also under a new leader.
-# Source: SwarmKit manager/allocator/network.go
+# Source: moby daemon/libnetwork/ipams/defaultipam/address_space.go, allocateSubnetL and overlaps
 checks: all
 cluster: {managers: 1, workers: 0}
 networks: {net: {ipam: {config: [{subnet: 10.9.1.0/24}]}}}

@@ -1,5 +1,5 @@
 # Rule:   The address of a task that has failed or was scaled away goes to a task that waits for one.
-# Source: SwarmKit manager/allocator/network.go
+# Source: SwarmKit manager/allocator/network.go, doTaskAlloc and doNetworkAlloc
 checks: all
 cluster: {managers: 1, workers: 0}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: the node, two services and two tasks

@@ -1,5 +1,5 @@
 # Rule:   A network gets the VXLAN ID that it asks for, so a second network that asks for the same one is not allocated.
-# Source: SwarmKit manager/allocator/network.go
+# Source: moby daemon/libnetwork/drivers/overlay/ovmanager/ovmanager.go, NetworkAllocate
 checks: all
 cluster: {managers: 1}
 networks:

@@ -1,5 +1,5 @@
 # Rule:   A node learns within a moment that a task was assigned to it or should stop, without waiting for a heartbeat.
-# Source: SwarmKit manager/dispatcher/assignments.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, Assignments
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 30s}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A node that is marked DOWN keeps its hostname and resources, so its tasks are not rejected as misplaced.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, processUpdates
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

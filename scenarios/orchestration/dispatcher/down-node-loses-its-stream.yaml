@@ -1,5 +1,5 @@
 # Rule:   The dispatcher ends the session of a node that it marks DOWN, so the agent need not wait for a timeout.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, markNodeNotReady and Session
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1, swarm: {dispatcher_heartbeat: 600ms}}

@@ -1,5 +1,5 @@
 # Rule:   The heartbeats of a DOWN node are rejected, so that it registers again and stops the tasks that were moved.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, markNodeNotReady and manager/dispatcher/nodes.go, GetWithSession
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

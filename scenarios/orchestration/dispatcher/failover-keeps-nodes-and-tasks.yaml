@@ -1,5 +1,5 @@
 # Rule:   When the leader dies, the other nodes register with the new one, keep their tasks and get new ones.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, markNodesUnknown and register
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   Each rotation of the gossip keys is sent to the nodes, so one that joins days later can gossip with them.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, Run and Session
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1}

@@ -1,6 +1,6 @@
 # Rule:   A node that falls silent just after it has registered is READY for more than two heartbeat periods, and DOWN
 #         before the fourth ends.
-# Source: SwarmKit manager/dispatcher/nodes.go
+# Source: SwarmKit manager/dispatcher/nodes.go, Add
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1, swarm: {dispatcher_heartbeat: 20s}}

@@ -1,5 +1,5 @@
 # Rule:   A node that fails before the first heartbeat of its session is marked DOWN too.
-# Source: SwarmKit manager/dispatcher/nodes.go
+# Source: SwarmKit manager/dispatcher/nodes.go, Add
 checks: all
 cluster: {managers: 1, workers: 1, probes: exact}
 timeline:

@@ -1,5 +1,5 @@
 # Rule:   Each heartbeat restarts a node's grace period, so short silences never add up to DOWN.
-# Source: SwarmKit manager/dispatcher/nodes.go
+# Source: SwarmKit manager/dispatcher/nodes.go, Heartbeat
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

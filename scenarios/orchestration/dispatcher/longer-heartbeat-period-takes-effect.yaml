@@ -1,5 +1,5 @@
 # Rule:   A longer `dispatcher_heartbeat` lengthens the grace period from each node's next heartbeat on.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/nodes.go, updatePeriod and Heartbeat
 checks: all
 cluster: {managers: 1, workers: 1}
 timeline:

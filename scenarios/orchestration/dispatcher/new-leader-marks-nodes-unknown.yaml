@@ -1,5 +1,5 @@
 # Rule:   A new leader marks each node UNKNOWN until it registers, but leaves a DOWN node DOWN.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, markNodesUnknown
 checks: all
 cluster: {managers: 1, workers: 3}
 timeline:

@@ -1,5 +1,5 @@
 # Rule:   A new leader orphans the tasks of a node that is already DOWN, 24 hours after its election.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, markNodesUnknown
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 50s}}

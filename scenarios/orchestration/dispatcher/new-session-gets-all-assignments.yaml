@@ -1,6 +1,6 @@
 # Rule:   A node that reconnects is sent all its tasks, so it starts those that are new, stops those that are gone, and
 #         keeps the rest.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, Assignments
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 20s}}

@@ -1,5 +1,5 @@
 # Rule:   A node that registers again is not sent the secrets of tasks that have ended.
-# Source: SwarmKit manager/dispatcher/assignments.go
+# Source: SwarmKit manager/dispatcher/assignments.go, addOrUpdateTask
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A node that returns is also sent the tasks that were replaced meanwhile, so that it reports their end.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, Assignments and manager/dispatcher/assignments.go, addOrUpdateTask
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   Nodes are told when the managers change, so they stay connected when all those that they first knew are gone.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, Run and Session
 checks: all
 cluster: {managers: 1, workers: 1}
 timeline:

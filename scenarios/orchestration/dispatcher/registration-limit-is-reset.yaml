@@ -1,5 +1,5 @@
 # Rule:   The limit on a node's registrations counts only those that follow each other within 8 s.
-# Source: SwarmKit manager/dispatcher/nodes.go
+# Source: SwarmKit manager/dispatcher/nodes.go, CheckRateLimit
 checks: all
 cluster: {managers: 1, workers: 1, engine_start: 1s, swarm: {dispatcher_heartbeat: 10s}}
 timeline:

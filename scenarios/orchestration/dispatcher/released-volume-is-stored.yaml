@@ -1,6 +1,6 @@
 # Rule:   A node's report that it has released a volume is stored even if nothing else is reported, so the volume can be
 #         removed.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, UpdateVolumeStatus and processUpdates
 checks: all
 cluster: {managers: 1, defaults: {plugins: ["csi:ebs"]}}
 volumes: {data: {external: true}}

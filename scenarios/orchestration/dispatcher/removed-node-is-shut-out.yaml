@@ -1,5 +1,5 @@
 # Rule:   A removed node cannot register again, so it gets no more tasks.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, register
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A status report that arrives while others are being stored is stored with the next batch.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, processUpdates
 checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

@@ -1,5 +1,5 @@
 # Rule:   The tasks of a node that was DOWN are not orphaned if it has registered again within 24 hours.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, markNodeReady
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 50s}}

@@ -1,5 +1,5 @@
 # Rule:   A DOWN node becomes READY when it registers again, and is watched like before.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, register and markNodeReady
 checks: all
 cluster: {managers: 1, workers: 1}
 timeline:

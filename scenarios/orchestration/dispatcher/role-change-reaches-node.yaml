@@ -1,5 +1,5 @@
 # Rule:   A node is told when its node object changes, so a promoted worker becomes a manager without a new session.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, Session
 checks: all
 cluster: {managers: 1, workers: 1}
 timeline:

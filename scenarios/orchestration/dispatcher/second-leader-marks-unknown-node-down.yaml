@@ -1,5 +1,5 @@
 # Rule:   A node that is still UNKNOWN from one change of leader is marked DOWN by the next leader, and its tasks move.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, markNodesUnknown
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   A node that is still UNKNOWN from one change of leader gets a whole new grace period from the next leader, and
 #         keeps its tasks if it registers in time.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, markNodesUnknown
 checks: all
 pins: [grace, unknown_period]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 10s}}

@@ -1,5 +1,5 @@
 # Rule:   A secret is withdrawn from a node when its last task there ends, even if the task stays in the history.
-# Source: SwarmKit manager/dispatcher/assignments.go
+# Source: SwarmKit manager/dispatcher/assignments.go, addOrUpdateTask and releaseTaskDependencies
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A node is sent a secret or config with a task that uses it, also when it has had to forget it before.
-# Source: SwarmKit manager/dispatcher/assignments.go
+# Source: SwarmKit manager/dispatcher/assignments.go, addTaskDependencies
 checks: all
 cluster: {managers: 1, workers: 2}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A node keeps a secret or config for as long as any of its tasks uses it.
-# Source: SwarmKit manager/dispatcher/assignments.go
+# Source: SwarmKit manager/dispatcher/assignments.go, releaseDependency
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A shorter `dispatcher_heartbeat` shortens the grace period, without costing a healthy node its session.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/nodes.go, updatePeriod and Heartbeat
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1, swarm: {dispatcher_heartbeat: 20s}}

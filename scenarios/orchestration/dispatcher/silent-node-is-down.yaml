@@ -1,5 +1,5 @@
 # Rule:   A node is marked DOWN three heartbeat periods after its last heartbeat.
-# Source: SwarmKit manager/dispatcher/nodes.go
+# Source: SwarmKit manager/dispatcher/nodes.go, Heartbeat and manager/dispatcher/dispatcher.go, register
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 3}

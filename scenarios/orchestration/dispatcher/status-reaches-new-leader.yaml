@@ -1,5 +1,5 @@
 # Rule:   A task that ends while there is no leader is reported to the next one, and is then replaced.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit agent/reporter.go, run and manager/dispatcher/dispatcher.go, UpdateTaskStatus
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   The managers store each state that a node reports within a moment, for all its tasks.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, UpdateTaskStatus and processUpdates
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   The unfinished tasks of a node that has been DOWN for 24 hours are orphaned, and its finished tasks are not.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/dispatcher.go, markNodeNotReady and moveTasksToOrphaned
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}, swarm: {dispatcher_heartbeat: 50s}}

@@ -1,5 +1,5 @@
 # Rule:   A node that does not register with a new leader is marked DOWN after six heartbeat periods of the swarm.
-# Source: SwarmKit manager/dispatcher/nodes.go
+# Source: SwarmKit manager/dispatcher/nodes.go, AddUnknown
 checks: all
 pins: [grace, unknown_period]
 cluster: {managers: 1, workers: 1, swarm: {dispatcher_heartbeat: 10s}}

@@ -1,5 +1,5 @@
 # Rule:   A node that registers late with a new leader, but within its longer grace period, keeps its tasks.
-# Source: SwarmKit manager/dispatcher/dispatcher.go
+# Source: SwarmKit manager/dispatcher/nodes.go, AddUnknown and Add
 checks: all
 pins: [grace, unknown_period]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

@@ -1,5 +1,5 @@
 # Rule:   With the condition `any`, which is the default, a task is replaced whether it fails or succeeds.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

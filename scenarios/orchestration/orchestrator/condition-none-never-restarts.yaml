@@ -1,5 +1,5 @@
 # Rule:   With the condition `none`, no task is replaced, whether it fails, succeeds or has its node drained.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart
 checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1}

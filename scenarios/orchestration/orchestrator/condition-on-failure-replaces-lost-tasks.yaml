@@ -1,5 +1,5 @@
 # Rule:   With the condition `on-failure`, a task is also replaced if its node is drained, goes down or evicts it.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart
 checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 3}

@@ -1,5 +1,5 @@
 # Rule:   With the condition `on-failure`, a task that fails is replaced, and one that exits with code 0 is not.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

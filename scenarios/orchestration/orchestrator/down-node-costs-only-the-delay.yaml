@@ -1,5 +1,5 @@
 # Rule:   The replacement of a task on a down node waits for the restart delay, but not for the old task.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, Restart
 checks: all
 pins: [grace, delay_of]
 cluster: {managers: 1, workers: 1}

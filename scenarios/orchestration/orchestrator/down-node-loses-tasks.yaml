@@ -1,5 +1,5 @@
 # Rule:   The tasks of a node that goes down are replaced elsewhere, and the node stops its old ones when it returns.
-# Source: SwarmKit manager/orchestrator/replicated/tasks.go
+# Source: SwarmKit manager/orchestrator/replicated/tasks.go, handleNodeChange and restartTasksByNodeID
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

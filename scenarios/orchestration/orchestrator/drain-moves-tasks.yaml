@@ -1,5 +1,5 @@
 # Rule:   The tasks of a drained node are stopped and replaced elsewhere, and no other task is touched.
-# Source: SwarmKit manager/orchestrator/replicated/tasks.go
+# Source: SwarmKit manager/orchestrator/replicated/tasks.go, handleNodeChange and restartTasksByNodeID
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

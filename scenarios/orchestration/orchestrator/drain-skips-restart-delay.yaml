@@ -1,5 +1,5 @@
 # Rule:   A task that leaves a drained node is replaced without the restart delay.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, Restart
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A task is evicted when its cluster volume is drained, but not when it is paused.
-# Source: SwarmKit manager/orchestrator/volumeenforcer/volume_enforcer.go
+# Source: SwarmKit manager/orchestrator/volumeenforcer/volume_enforcer.go, rejectNoncompliantTasks
 checks: all
 cluster: {managers: 1, defaults: {plugins: ["csi:ebs"]}}
 services:

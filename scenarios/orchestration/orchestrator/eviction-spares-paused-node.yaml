@@ -1,5 +1,5 @@
 # Rule:   A paused node keeps a task whose constraints it no longer meets, until it is activated.
-# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go
+# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go, rejectNoncompliantTasks
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {labels: {disk: ssd}}}
 services:

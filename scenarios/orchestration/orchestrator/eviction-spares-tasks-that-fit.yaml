@@ -1,5 +1,5 @@
 # Rule:   A change of a node evicts nothing while its live tasks fit, even if they reserve all that it has.
-# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go
+# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go, rejectNoncompliantTasks
 checks: all
 cluster: {managers: 1, defaults: {cpus: 2, memory: 2G, generic_resources: [gpu=2]}}
 services:

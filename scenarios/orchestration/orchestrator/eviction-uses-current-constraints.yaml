@@ -1,5 +1,5 @@
 # Rule:   A node is checked against the service's current constraints, and not those with which a task was created.
-# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go
+# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go, rejectNoncompliantTasks
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {labels: {disk: ssd}}}
 services:

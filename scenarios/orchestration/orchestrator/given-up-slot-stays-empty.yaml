@@ -1,5 +1,5 @@
 # Rule:   A slot whose task is not restarted still counts as a replica, so scaling up does not fill it again.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, UpdatableTasksInSlot
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
 # Rule:   A paused node misses the update of a global service, and replaces its outdated task when it is activated.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/global/global.go, reconcileServices and reconcileOneNode
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A global task stops without a replacement when its node is drained, and returns when the node is activated.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/global/global.go, reconcileOneNode
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   New constraints stop a global service on the nodes that they exclude, and start it on those that they admit.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/global/global.go, reconcileServices
 checks: all
 cluster: {managers: 1, workers: 2}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A global service leaves a node that stops matching its constraints, and starts on one that begins to match.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/global/global.go, reconcileOneNode and tickTasks
 checks: all
 cluster: {managers: 1, workers: 2, nodes: {w1: {labels: {disk: ssd}}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A global task that its policy does not restart is not replaced when its node or the service's labels change.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, UpdatableTasksInSlot
 checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1}

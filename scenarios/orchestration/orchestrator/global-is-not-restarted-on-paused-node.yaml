@@ -1,5 +1,5 @@
 # Rule:   A global task that fails on a paused node is replaced only when the node is activated.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/global/global.go, tickTasks and reconcileOneNode
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   When a task of a global job ends, the job's tasks on drained nodes are shut down.
-# Source: SwarmKit manager/orchestrator/jobs/global/reconciler.go
+# Source: SwarmKit manager/orchestrator/jobs/global/reconciler.go, ReconcileService
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

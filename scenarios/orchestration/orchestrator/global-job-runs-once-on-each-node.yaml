@@ -1,5 +1,5 @@
 # Rule:   A global job runs once on each node that is active and meets its constraints.
-# Source: SwarmKit manager/orchestrator/jobs/global/reconciler.go
+# Source: SwarmKit manager/orchestrator/jobs/global/reconciler.go, ReconcileService
 checks: all
 cluster: {managers: 1, workers: 4, nodes: {w3: {availability: drain}, w4: {availability: pause}}}
 services:

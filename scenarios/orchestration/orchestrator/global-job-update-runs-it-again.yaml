@@ -1,5 +1,5 @@
 # Rule:   An update runs a global job again on every node, and deletes the tasks of the old run.
-# Source: SwarmKit manager/orchestrator/jobs/global/reconciler.go
+# Source: SwarmKit manager/orchestrator/jobs/global/reconciler.go, ReconcileService
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A global task that fails is replaced on its own node.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, Restart
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

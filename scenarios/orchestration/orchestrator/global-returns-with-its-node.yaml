@@ -1,5 +1,5 @@
 # Rule:   A global task is shut down when its node goes down, and the node gets a new one when it returns.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/global/global.go, reconcileOneNode
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A global service has one task on each active node that meets its constraints, including one that joins later.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/global/global.go, reconcileServices and reconcileOneNode
 checks: all
 cluster: {managers: 1, workers: 3, nodes: {w2: {availability: drain}, w3: {availability: pause}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   The oldest tasks of a slot are deleted first.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, tick
 checks: all
 pins: [refusal]
 cluster: {managers: 1, swarm: {task_history_limit: 2}}

@@ -1,5 +1,5 @@
 # Rule:   Each slot, and each node of a global service, keeps `task_history_limit` tasks, including the current one.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, tick
 checks: all
 cluster: {managers: 1, workers: 1, swarm: {task_history_limit: 3}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new history limit applies to a slot from its next new task on.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, Run and tick
 checks: all
 cluster: {managers: 1, swarm: {task_history_limit: 4}}
 services:

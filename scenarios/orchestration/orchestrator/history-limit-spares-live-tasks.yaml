@@ -1,5 +1,5 @@
 # Rule:   Even a history limit of zero deletes only tasks that have ended.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, tick and taskInTerminalState
 checks: all
 cluster: {managers: 1, workers: 1, swarm: {task_history_limit: 0}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A task that waits for a node is not history, so even a limit of zero does not delete it.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, tick and taskWillNeverRun
 checks: all
 cluster: {managers: 1, swarm: {task_history_limit: 0}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A job counts a replacement that it has just created, even if another task ends while that is being stored.
-# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go
+# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go, ReconcileService
 checks: all
 pins: [choose, refusal]
 cluster: {managers: 1, workers: 2, defaults: {labels: {pool: a}}, nodes: {m1: {availability: drain}}}

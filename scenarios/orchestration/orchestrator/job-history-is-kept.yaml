@@ -1,5 +1,5 @@
 # Rule:   The history limit does not apply to the tasks of a job.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, tick
 checks: all
 cluster: {managers: 1, swarm: {task_history_limit: 1}}
 services:

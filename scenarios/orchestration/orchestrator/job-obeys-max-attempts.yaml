@@ -1,5 +1,5 @@
 # Rule:   A replicated job stops retrying a task that has used up `max_attempts`.
-# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart and RecordRestartHistory
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
 # Rule:   A job of either mode replaces a task that fails, but none that completes, even with the condition `any`.
-# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart
 checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1}

@@ -1,5 +1,5 @@
 # Rule:   When a job next creates a task, it reuses the slot of a task that failed and was not restarted.
-# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go
+# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go, ReconcileService
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
 # Rule:   A replicated job runs `max_concurrent` tasks at a time, until as many as its replicas have completed.
-# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go
+# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go, ReconcileService
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   An update runs a replicated job again in full, stops the unfinished tasks of the old run, and keeps its
 #         finished ones.
-# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go
+# Source: SwarmKit manager/orchestrator/jobs/replicated/reconciler.go, ReconcileService
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A task is evicted and replaced elsewhere when its node's labels stop meeting its constraints.
-# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go
+# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go, rejectNoncompliantTasks
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {labels: {disk: ssd}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A move away from a drained node uses up an attempt, as a failure does.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, Restart and RecordRestartHistory
 checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1}

@@ -1,5 +1,5 @@
 # Rule:   A global service gets `max_attempts` replacements on each node.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart and RecordRestartHistory
 checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1}

@@ -1,5 +1,5 @@
 # Rule:   Each slot gets `max_attempts` replacements, whatever the other slots and services have used.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart and RecordRestartHistory
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

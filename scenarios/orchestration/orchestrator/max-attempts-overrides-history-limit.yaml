@@ -1,5 +1,5 @@
 # Rule:   A slot of a service with `max_attempts` keeps one task more than that number, whatever the history limit is.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, tick
 checks: all
 pins: [refusal]
 cluster: {managers: 1, swarm: {task_history_limit: 3}}

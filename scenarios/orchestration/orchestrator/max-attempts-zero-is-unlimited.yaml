@@ -1,5 +1,5 @@
 # Rule:   With `max_attempts: 0`, a task is replaced however often it fails.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
 # Rule:   A negative history limit keeps every task.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, tick
 checks: all
 cluster: {managers: 1, swarm: {task_history_limit: -1}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new leader starts the remaining tasks of a job, and repeats none that has completed.
-# Source: SwarmKit manager/orchestrator/jobs/orchestrator.go
+# Source: SwarmKit manager/orchestrator/jobs/orchestrator.go, init
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new leader does not count the tasks of an earlier spec as restarts.
-# Source: SwarmKit manager/orchestrator/taskinit/init.go
+# Source: SwarmKit manager/orchestrator/taskinit/init.go, CheckTasks
 checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

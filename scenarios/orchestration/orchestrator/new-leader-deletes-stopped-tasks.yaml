@@ -1,5 +1,5 @@
 # Rule:   A new leader deletes the tasks that were scaled away and had stopped under the old one.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, Run
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:

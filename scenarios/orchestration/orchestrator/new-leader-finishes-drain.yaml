@@ -1,5 +1,5 @@
 # Rule:   A new leader takes the tasks off a node whose drain the old one had only stored.
-# Source: SwarmKit manager/orchestrator/taskinit/init.go
+# Source: SwarmKit manager/orchestrator/replicated/tasks.go, FixTask
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new leader evicts the tasks of a node whose new labels the old one had only stored.
-# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go
+# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go, Run
 checks: all
 cluster: {managers: 3, workers: 2, defaults: {labels: {disk: ssd}}, nodes: {m1..m3: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new leader deletes the tasks of a service whose removal the old one had only stored.
-# Source: SwarmKit manager/orchestrator/taskinit/init.go
+# Source: SwarmKit manager/orchestrator/taskinit/init.go, CheckTasks
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new leader carries out a change of replicas that the old one had only stored.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/services.go, initServices
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new leader applies the history limit that the swarm has stored.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, Run
 checks: all
 cluster: {managers: 1, swarm: {task_history_limit: 2}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A change of leader stops and starts no task, and does not run a finished job again.
-# Source: SwarmKit manager/orchestrator/taskinit/init.go
+# Source: SwarmKit manager/orchestrator/replicated/tasks.go, FixTask and manager/orchestrator/jobs/orchestrator.go, init
 checks: all
 pins: [handle]
 cluster: {managers: 3, workers: 1, nodes: {m1..m3: {availability: drain}}}

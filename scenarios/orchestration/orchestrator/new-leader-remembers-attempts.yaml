@@ -1,5 +1,5 @@
 # Rule:   A new leader counts the restarts that a slot has had, and grants exactly those that are left.
-# Source: SwarmKit manager/orchestrator/taskinit/init.go
+# Source: SwarmKit manager/orchestrator/taskinit/init.go, CheckTasks
 checks: all
 pins: [refusal]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

@@ -1,5 +1,5 @@
 # Rule:   A new leader dates earlier restarts by when they happened, so that they leave the `window` on time.
-# Source: SwarmKit manager/orchestrator/taskinit/init.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, RecordRestartHistory
 checks: all
 pins: [refusal, delay_of]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

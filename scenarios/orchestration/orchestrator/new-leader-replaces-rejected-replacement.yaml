@@ -1,5 +1,5 @@
 # Rule:   A new leader replaces a rejected replacement at once, without waiting for the rest of its restart delay.
-# Source: SwarmKit manager/orchestrator/taskinit/init.go
+# Source: SwarmKit manager/orchestrator/taskinit/init.go, CheckTasks
 checks: all
 pins: [delay_of, refusal]
 cluster: {managers: 3, workers: 1, nodes: {m1..m3: {availability: drain}}}

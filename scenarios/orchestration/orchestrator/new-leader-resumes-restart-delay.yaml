@@ -1,5 +1,5 @@
 # Rule:   A new leader lets a replacement wait for the rest of its restart delay, and does not begin the delay again.
-# Source: SwarmKit manager/orchestrator/taskinit/init.go
+# Source: SwarmKit manager/orchestrator/taskinit/init.go, CheckTasks
 checks: all
 pins: [delay_of]
 cluster: {managers: 3, workers: 1, nodes: {m1..m3: {availability: drain}}}

@@ -1,5 +1,5 @@
 # Rule:   A new leader creates the tasks of a global service that the old one had only stored.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/global/global.go, Run and reconcileServices
 checks: all
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}}}
 services:

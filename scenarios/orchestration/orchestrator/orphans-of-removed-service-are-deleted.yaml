@@ -1,5 +1,5 @@
 # Rule:   A removed service's task on a dead node is deleted once it is orphaned.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, Run
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A paused node keeps its replicated and global tasks.
-# Source: SwarmKit manager/orchestrator/task.go
+# Source: SwarmKit manager/orchestrator/task.go, InvalidNode and manager/orchestrator/global/global.go, reconcileOneNode
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

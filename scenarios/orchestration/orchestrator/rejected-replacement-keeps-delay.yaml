@@ -1,5 +1,5 @@
 # Rule:   A replacement that is rejected while it waits is itself replaced, but only when its delay is over.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, Restart and waitRestart
 checks: all
 pins: [delay_of, refusal]
 cluster: {managers: 1, swarm: {task_history_limit: -1}}

@@ -1,5 +1,5 @@
 # Rule:   The replicas of a removed node are orphaned and replaced, and its global tasks are deleted.
-# Source: SwarmKit manager/orchestrator/replicated/tasks.go
+# Source: SwarmKit manager/controlapi/node.go, orphanNodeTasks and manager/orchestrator/global/global.go, Run
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   Removing a service of any mode stops its containers, and deletes its tasks and their history.
-# Source: SwarmKit manager/orchestrator/service.go
+# Source: SwarmKit manager/orchestrator/service.go, SetServiceTasksRemove
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   The history of a slot that was scaled away is deleted at the service's next change.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/services.go, reconcile and deleteTasksMap
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A task that was scaled away stays in the store, with its reservation, until its container has stopped.
-# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go
+# Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, Run
 checks: all
 cluster: {managers: 1, defaults: {cpus: 1}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A task that an update shuts down during its restart delay stays shut down when the delay ends.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, StartNow
 checks: all
 pins: [delay_of]
 cluster: {managers: 1}

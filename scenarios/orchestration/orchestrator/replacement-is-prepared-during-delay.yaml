@@ -1,5 +1,5 @@
 # Rule:   A replacement is created at once, so that its node prepares it while the restart delay passes.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, Restart
 checks: all
 pins: [delay_of]
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
 # Rule:   A replacement is made from the service's current spec, and not from that of the old task.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, Restart
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {labels: {disk: ssd}}}
 services:

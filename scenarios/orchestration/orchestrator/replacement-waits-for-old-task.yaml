@@ -1,5 +1,5 @@
 # Rule:   A replacement starts only when the task that it replaces has stopped.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, Restart and DelayStart
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

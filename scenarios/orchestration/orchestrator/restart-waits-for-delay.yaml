@@ -1,5 +1,5 @@
 # Rule:   A replacement starts after the `delay` of its restart policy, which may be zero and is 5 s by default.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, Restart and DelayStart
 checks: all
 pins: [delay_of, handle]
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
 # Rule:   Running replicas do not move to a node that is activated, returns or joins.
-# Source: SwarmKit manager/orchestrator/replicated/tasks.go
+# Source: SwarmKit manager/orchestrator/replicated/tasks.go, handleNodeChange
 checks: all
 pins: [handle]
 cluster: {managers: 1, workers: 2}

@@ -1,5 +1,5 @@
 # Rule:   A task that must run on a worker is evicted when its node is promoted.
-# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go
+# Source: SwarmKit manager/orchestrator/constraintenforcer/constraint_enforcer.go, rejectNoncompliantTasks
 checks: all
 cluster: {managers: 1, workers: 2}
 services:

@@ -1,5 +1,5 @@
 # Rule:   Scaling down removes replicas from the nodes that have the most.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/services.go, reconcile
 checks: all
 pins: [wrong-task-scaled-down]
 cluster: {managers: 1, workers: 2}

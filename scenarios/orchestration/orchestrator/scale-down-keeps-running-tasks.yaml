@@ -1,6 +1,6 @@
 # Rule:   Scaling down removes a replica that waits for its restart before one that runs, but the balance of the nodes
 #         comes first.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/slot.go, slotsByRunningState.Less
 checks: all
 pins: [delay_of, wrong-task-scaled-down]
 cluster: {managers: 1}

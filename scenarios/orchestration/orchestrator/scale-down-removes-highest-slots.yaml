@@ -1,5 +1,5 @@
 # Rule:   Among equal replicas, scaling down removes those with the highest slot numbers.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/slot.go, slotsByRunningState.Less
 checks: all
 pins: [wrong-task-scaled-down]
 cluster: {managers: 1, workers: 3}

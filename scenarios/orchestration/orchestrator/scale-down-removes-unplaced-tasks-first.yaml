@@ -1,5 +1,5 @@
 # Rule:   Scaling down removes a replica that has no node before any that runs, even on a crowded node.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/slot.go, slotsByIndex.Less
 checks: all
 pins: [wrong-task-scaled-down]
 cluster: {managers: 1, workers: 1, defaults: {cpus: 2}}

@@ -1,5 +1,5 @@
 # Rule:   Scaling to zero stops and deletes every task, and the service can be scaled up again.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/services.go, reconcile
 checks: all
 cluster: {managers: 1}
 services:

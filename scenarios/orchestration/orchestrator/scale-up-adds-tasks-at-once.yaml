@@ -1,5 +1,5 @@
 # Rule:   Scaling up starts only the missing replicas, without a restart delay.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/services.go, reconcile and addTasks
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   New replicas take the lowest slot numbers that are free.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/services.go, addTasks
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   Two changes of leader within one restart delay neither shorten nor extend it.
-# Source: SwarmKit manager/orchestrator/taskinit/init.go
+# Source: SwarmKit manager/orchestrator/taskinit/init.go, CheckTasks
 checks: all
 pins: [delay_of]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

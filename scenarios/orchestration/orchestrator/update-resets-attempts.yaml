@@ -1,5 +1,5 @@
 # Rule:   A new version of the spec gets all of `max_attempts` again, and no more.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart and RecordRestartHistory
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

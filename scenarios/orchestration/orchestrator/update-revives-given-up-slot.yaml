@@ -1,5 +1,5 @@
 # Rule:   A new task spec replaces even a task that its policy did not restart.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, UpdatableTasksInSlot
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

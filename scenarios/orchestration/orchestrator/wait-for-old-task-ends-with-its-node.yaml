@@ -1,5 +1,5 @@
 # Rule:   A replacement stops waiting for the old task when that task's node goes down.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, DelayStart
 checks: all
 pins: [grace]
 cluster: {managers: 1, workers: 1}

@@ -1,5 +1,5 @@
 # Rule:   A replacement waits for at most one minute for the old task to stop.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, DelayStart
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

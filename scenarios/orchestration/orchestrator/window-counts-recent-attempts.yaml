@@ -1,5 +1,5 @@
 # Rule:   A slot is given up when it has had `max_attempts` restarts within the `window`.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart
 checks: all
 pins: [refusal, delay_of, handle]
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
 # Rule:   Restarts that are older than the `window` do not count for `max_attempts`.
-# Source: SwarmKit manager/orchestrator/restart/restart.go
+# Source: SwarmKit manager/orchestrator/restart/restart.go, shouldRestart
 checks: all
 pins: [refusal, delay_of, handle]
 cluster: {managers: 1}

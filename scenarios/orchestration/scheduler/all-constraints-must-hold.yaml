@@ -1,5 +1,5 @@
 # Rule:   A node must meet all of a task's constraints, and no node meets one with an unknown key.
-# Source: SwarmKit manager/constraint/constraint.go
+# Source: SwarmKit manager/constraint/constraint.go, NodeMatches
 checks: all
 cluster:
   managers: 1

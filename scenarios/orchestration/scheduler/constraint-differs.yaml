@@ -1,6 +1,6 @@
 # Rule:   A task with a `!=` constraint avoids the nodes whose property has that value, and may use those that lack the
 #         property.
-# Source: SwarmKit manager/constraint/constraint.go
+# Source: SwarmKit manager/constraint/constraint.go, NodeMatches and Match
 checks: all
 cluster:
   managers: 1

@@ -1,5 +1,5 @@
 # Rule:   A task with an `==` constraint runs only on a node whose property has that value, in upper or lower case.
-# Source: SwarmKit manager/constraint/constraint.go
+# Source: SwarmKit manager/constraint/constraint.go, NodeMatches and Match
 checks: all
 cluster:
   managers: 1

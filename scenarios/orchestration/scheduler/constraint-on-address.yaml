@@ -1,5 +1,5 @@
 # Rule:   A constraint on `node.ip` compares the node's address with one address, or with a subnet.
-# Source: SwarmKit manager/constraint/constraint.go
+# Source: SwarmKit manager/constraint/constraint.go, NodeMatches
 checks: all
 cluster: {managers: 1, workers: 1}    # 192.168.0.1 and 192.168.0.2
 services:

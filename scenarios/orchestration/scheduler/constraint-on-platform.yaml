@@ -1,5 +1,5 @@
 # Rule:   A `!=` constraint can exclude the nodes of an operating system or of an architecture.
-# Source: SwarmKit manager/constraint/constraint.go
+# Source: SwarmKit manager/constraint/constraint.go, NodeMatches and Match
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {w1: {platform: windows/aarch64}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   The CPUs that a node's tasks reserve may add up to all of its CPUs, but no more, and limits do not count.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit manager/scheduler/filter.go, ResourceFilter.Check
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {cpus: 2}, w1: {cpus: 4}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   The CPUs of a removed service go to the tasks that wait for them.
-# Source: SwarmKit manager/scheduler/nodeinfo.go
+# Source: SwarmKit manager/scheduler/nodeinfo.go, removeTask
 checks: all
 cluster: {managers: 1, workers: 0, defaults: {cpus: 2}}
 services:

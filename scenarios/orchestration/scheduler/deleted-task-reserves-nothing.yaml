@@ -1,5 +1,5 @@
 # Rule:   A task that is deleted while it is in the scheduler's queue reserves nothing on the node chosen for it.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, applySchedulingDecisions
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {cpus: 1}, nodes: {w1: {availability: drain}}}
 services:

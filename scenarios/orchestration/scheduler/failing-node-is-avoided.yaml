@@ -1,5 +1,5 @@
 # Rule:   A node on which a service's tasks have failed five times within five minutes is that service's last choice.
-# Source: SwarmKit manager/scheduler/nodeinfo.go
+# Source: SwarmKit manager/scheduler/scheduler.go, scheduleTaskGroup
 checks: all
 pins: [choose, delay_of, refusal, handle]
 cluster: {managers: 1, workers: 1}

@@ -1,5 +1,5 @@
 # Rule:   A node on which tasks keep failing still gets them if no other node can.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, scheduleTaskGroup
 checks: all
 pins: [refusal, handle]
 cluster: {managers: 1, workers: 0}

@@ -1,5 +1,5 @@
 # Rule:   Failures stop counting against a node after five minutes.
-# Source: SwarmKit manager/scheduler/nodeinfo.go
+# Source: SwarmKit manager/scheduler/nodeinfo.go, countRecentFailures
 checks: all
 pins: [choose, delay_of, refusal, handle]
 cluster: {managers: 1, workers: 1}

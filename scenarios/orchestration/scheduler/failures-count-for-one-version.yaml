@@ -1,5 +1,5 @@
 # Rule:   The failures of a service's earlier spec do not count against a node.
-# Source: SwarmKit manager/scheduler/nodeinfo.go
+# Source: SwarmKit manager/scheduler/nodeinfo.go, taskFailed and countRecentFailures
 checks: all
 pins: [choose, delay_of, refusal, handle]
 cluster: {managers: 1, workers: 1}

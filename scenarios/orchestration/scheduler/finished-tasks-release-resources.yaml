@@ -1,5 +1,5 @@
 # Rule:   A task that has completed holds no resources, although it stays in the store.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, updateTask and deleteTask
 checks: all
 cluster: {managers: 1, workers: 0, defaults: {cpus: 1}}
 services:

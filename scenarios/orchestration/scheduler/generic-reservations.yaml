@@ -1,5 +1,5 @@
 # Rule:   A task needs a node with enough free generic resources, counted or named, as well as its CPUs and memory.
-# Source: SwarmKit api/genericresource/validate.go
+# Source: SwarmKit manager/scheduler/filter.go, ResourceFilter.Check and api/genericresource/validate.go, HasEnough
 checks: all
 cluster:
   managers: 1

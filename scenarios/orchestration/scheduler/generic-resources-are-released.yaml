@@ -1,5 +1,5 @@
 # Rule:   The generic resources of a task that has ended, counted or named, go to the tasks that wait for them.
-# Source: SwarmKit api/genericresource/resource_management.go
+# Source: SwarmKit api/genericresource/resource_management.go, Reclaim
 checks: all
 cluster:
   managers: 1

@@ -1,5 +1,5 @@
 # Rule:   A global service's task waits for its own node to have the resources and host ports that it needs.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, taskFitNode
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {cpus: 2}}
 services:

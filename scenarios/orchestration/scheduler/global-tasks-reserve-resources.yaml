@@ -1,5 +1,5 @@
 # Rule:   A global service's tasks hold their reservations like any others, and release them.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, taskFitNode and deleteTask
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {cpus: 2}}
 services:

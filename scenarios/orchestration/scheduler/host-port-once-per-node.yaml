@@ -1,5 +1,5 @@
 # Rule:   Two tasks share a node only if their fixed host ports all differ in number or protocol.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit manager/scheduler/filter.go, HostPortFilter.Check
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

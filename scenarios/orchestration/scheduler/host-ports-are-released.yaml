@@ -1,5 +1,5 @@
 # Rule:   A task that ends frees its own host ports, and no others.
-# Source: SwarmKit manager/scheduler/nodeinfo.go
+# Source: SwarmKit manager/scheduler/nodeinfo.go, removeTask
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

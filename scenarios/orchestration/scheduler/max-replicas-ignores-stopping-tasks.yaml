@@ -1,5 +1,5 @@
 # Rule:   A task that has failed or was told to stop does not count for `max_replicas_per_node`.
-# Source: SwarmKit manager/scheduler/nodeinfo.go
+# Source: SwarmKit manager/scheduler/nodeinfo.go, addTask and removeTask
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A node gets at most `max_replicas_per_node` tasks of a service, whatever other services it runs.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit manager/scheduler/filter.go, MaxReplicasFilter.Check
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

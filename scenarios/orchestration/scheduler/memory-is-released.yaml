@@ -1,5 +1,5 @@
 # Rule:   The memory of a task that is scaled away or has failed can be reserved again.
-# Source: SwarmKit manager/scheduler/nodeinfo.go
+# Source: SwarmKit manager/scheduler/nodeinfo.go, removeTask
 checks: all
 cluster: {managers: 1, workers: 0, defaults: {memory: 2G}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   The memory that a node's tasks reserve may add up to all of its memory, but no more.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit manager/scheduler/filter.go, ResourceFilter.Check
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {memory: 1G}, w1: {memory: 3G}}}
 services:

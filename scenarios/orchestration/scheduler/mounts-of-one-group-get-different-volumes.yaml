@@ -1,5 +1,5 @@
 # Rule:   Two mounts of one task take different volumes of their group if these cannot be shared.
-# Source: SwarmKit manager/scheduler/volumes.go
+# Source: SwarmKit manager/scheduler/volumes.go, chooseTaskVolumes
 checks: all
 cluster: {managers: 1, defaults: {plugins: ["csi:ebs"]}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A network can use a plugin that the managers have, and its tasks run only on nodes that have it too.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit manager/scheduler/filter.go, PluginFilter.Check
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {plugins: ["network:weave"]}}}
 networks: {net: {driver: weave}}

@@ -1,5 +1,5 @@
 # Rule:   A new leader counts the tasks that already run when it spreads new ones.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, setupTasksList and buildNodeSet
 checks: all
 pins: [choose, handle]
 cluster: {managers: 3, workers: 2, nodes: {m1..m3: {availability: drain}, w2: {availability: pause}}}

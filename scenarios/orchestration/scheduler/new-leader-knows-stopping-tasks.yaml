@@ -1,5 +1,5 @@
 # Rule:   A new leader counts the reservations and host ports of the tasks that were told to stop, until they have ended.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, setupTasksList
 checks: all
 cluster: {managers: 1, workers: 2, defaults: {cpus: 1}, nodes: {m1: {availability: drain}}}
 services:

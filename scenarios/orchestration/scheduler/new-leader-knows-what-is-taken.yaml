@@ -1,5 +1,5 @@
 # Rule:   A new leader knows which resources, host ports, volumes and places on a node the running tasks hold.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, setupTasksList and buildNodeSet
 checks: all
 cluster:
   managers: 1

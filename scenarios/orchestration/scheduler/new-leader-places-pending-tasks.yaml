@@ -1,6 +1,6 @@
 # Rule:   A new leader places the tasks that its predecessor left pending, and reserves nothing for tasks that have
 #         ended.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, setupTasksList and Run
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {cpus: 2, plugins: ["csi:ebs"]}, nodes: {m1: {availability: drain}}}
 volumes: {data: {external: true}}

@@ -1,5 +1,5 @@
 # Rule:   A change to a node frees nothing that its tasks have reserved.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, createOrUpdateNode
 checks: all
 cluster: {managers: 1, workers: 0, defaults: {cpus: 2, memory: 2G, generic_resources: [gpu=1]}}
 services:

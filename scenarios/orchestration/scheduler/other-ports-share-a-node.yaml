@@ -1,5 +1,5 @@
 # Rule:   Ports of the routing mesh, and host ports without a fixed number, do not keep tasks apart.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit manager/scheduler/filter.go, HostPortFilter.SetTask and HostPortFilter.Check
 checks: all
 cluster: {managers: 1, workers: 0}
 services:

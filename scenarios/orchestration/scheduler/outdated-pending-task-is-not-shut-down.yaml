@@ -1,6 +1,6 @@
 # Rule:   The scheduler does not shut down a pending task of an earlier version of its service while the task should
 #         run.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, noSuitableNode
 checks: all
 cluster: {managers: 1}
 services:

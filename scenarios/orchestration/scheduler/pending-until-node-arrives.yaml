@@ -1,5 +1,5 @@
 # Rule:   A pending task is placed when a suitable node joins, or comes back.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, Run and noSuitableNode
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A pending task is placed when a node gets the label or role that it needs, or becomes active.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, Run and noSuitableNode
 checks: all
 cluster: {managers: 1, workers: 2, nodes: {w1: {availability: pause}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A task that fits nowhere does not hold up the update that makes its service fit.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, noSuitableNode
 checks: all
 cluster: {managers: 1, workers: 0, defaults: {cpus: 2}}
 services:

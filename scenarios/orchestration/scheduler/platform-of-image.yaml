@@ -1,6 +1,6 @@
 # Rule:   A task runs only on a node with one of its image's platforms, where x86_64 counts as amd64 and aarch64 as
 #         arm64.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit manager/scheduler/filter.go, PlatformFilter.Check and platformEqual
 checks: all
 cluster:
   managers: 1

@@ -1,6 +1,6 @@
 # Rule:   A task runs only on a node that has the drivers of its volumes and of its log, and the log driver `none` needs
 #         no plugin.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit manager/scheduler/filter.go, PluginFilter.Check
 checks: all
 cluster:
   managers: 1

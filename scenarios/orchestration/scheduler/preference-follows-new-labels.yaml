@@ -1,5 +1,5 @@
 # Rule:   A spread preference uses the labels that the nodes have now, and counts the tasks that already run.
-# Source: SwarmKit manager/scheduler/nodeset.go
+# Source: SwarmKit manager/scheduler/nodeset.go, tree
 checks: all
 pins: [choose]
 cluster: {managers: 1, workers: 2, defaults: {labels: {zone: a}}}

@@ -1,5 +1,5 @@
 # Rule:   Tasks that do not fit into their share of a spread preference run elsewhere.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, scheduleNTasksOnSubtree
 checks: all
 cluster:
   managers: 1

@@ -1,6 +1,6 @@
 # Rule:   A spread preference gives each value of a node or engine label the same number of tasks, and the nodes without
 #         the label count as one more value.
-# Source: SwarmKit manager/scheduler/decision_tree.go
+# Source: SwarmKit manager/scheduler/nodeset.go, tree and manager/scheduler/scheduler.go, scheduleNTasksOnSubtree
 checks: all
 pins: [choose]
 cluster:

@@ -1,5 +1,5 @@
 # Rule:   A second spread preference divides the tasks that the first one gave to each value.
-# Source: SwarmKit manager/scheduler/nodeset.go
+# Source: SwarmKit manager/scheduler/nodeset.go, tree and manager/scheduler/scheduler.go, scheduleNTasksOnSubtree
 checks: all
 pins: [choose]
 cluster:

@@ -1,5 +1,5 @@
 # Rule:   A node that keeps rejecting a service's tasks is avoided like one on which they fail.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, updateTask
 checks: all
 pins: [choose, delay_of, refusal]
 cluster: {managers: 1, workers: 1}

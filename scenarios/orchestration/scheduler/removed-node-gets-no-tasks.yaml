@@ -1,5 +1,5 @@
 # Rule:   A node that was removed from the swarm gets no more tasks.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, Run and manager/scheduler/nodeset.go, remove
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   A task goes to the node with the fewest tasks of its own service, even if that node has the most tasks in
 #         total.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, scheduleTaskGroup
 checks: all
 pins: [choose]
 cluster: {managers: 1, workers: 1}

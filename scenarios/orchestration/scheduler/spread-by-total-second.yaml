@@ -1,5 +1,5 @@
 # Rule:   Among the nodes with equally many tasks of its service, a task goes to the one with the fewest tasks in total.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, scheduleTaskGroup
 checks: all
 pins: [choose, handle]
 cluster: {managers: 1, workers: 2}

@@ -1,5 +1,5 @@
 # Rule:   A service's tasks are spread evenly over the nodes, whether they are created together or one at a time.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, scheduleTaskGroup and scheduleNTasksOnNodes
 checks: all
 pins: [choose]
 cluster: {managers: 1, workers: 2}

@@ -1,5 +1,5 @@
 # Rule:   A task that was told to stop keeps its reservations and host ports until it has ended.
-# Source: SwarmKit manager/scheduler/nodeinfo.go
+# Source: SwarmKit manager/scheduler/scheduler.go, updateTask and manager/scheduler/nodeinfo.go, addTask
 checks: all
 cluster: {managers: 1, workers: 0, defaults: {cpus: 1}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A node that is drained, paused or down gets no new task.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit manager/scheduler/filter.go, ReadyFilter.Check
 checks: all
 cluster: {managers: 1, workers: 3, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A spread preference that names neither a node label nor an engine label is ignored.
-# Source: SwarmKit manager/scheduler/nodeset.go
+# Source: SwarmKit manager/scheduler/nodeset.go, tree
 checks: all
 pins: [choose]
 cluster: {managers: 1, workers: 2, nodes: {m1: {labels: {zone: a}}, w1..w2: {labels: {zone: b}}}}

@@ -1,5 +1,5 @@
 # Rule:   A cluster volume is given to as many tasks and nodes as its sharing and its scope allow.
-# Source: SwarmKit manager/scheduler/volumes.go
+# Source: SwarmKit manager/scheduler/volumes.go, checkVolume
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {plugins: ["csi:ebs"]}}
 volumes: {a: {external: true}, b: {external: true}, c: {external: true}, d: {external: true}}

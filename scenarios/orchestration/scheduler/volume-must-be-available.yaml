@@ -1,5 +1,5 @@
 # Rule:   A task waits until its cluster volume exists and is active, and then runs within the volume's topology.
-# Source: SwarmKit manager/scheduler/volumes.go
+# Source: SwarmKit manager/scheduler/volumes.go, isVolumeAvailableOnNode and checkVolume
 checks: all
 cluster:
   managers: 1

@@ -1,5 +1,5 @@
 # Rule:   A placement is undone if its volume is paused before the placement is stored, and the volume stays free.
-# Source: SwarmKit manager/scheduler/scheduler.go
+# Source: SwarmKit manager/scheduler/scheduler.go, applySchedulingDecisions and tick
 checks: all
 cluster: {managers: 1, defaults: {plugins: ["csi:ebs"]}}
 volumes: {data: {external: true}}

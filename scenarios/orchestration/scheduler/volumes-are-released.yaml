@@ -1,5 +1,5 @@
 # Rule:   Each task takes a free volume of its group, and a volume whose task has ended can move to another node.
-# Source: SwarmKit manager/scheduler/volumes.go
+# Source: SwarmKit manager/scheduler/volumes.go, releaseVolume and freeVolumes
 checks: all
 cluster: {managers: 1, workers: 1, defaults: {plugins: ["csi:ebs"]}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A global task that finds only some of its volumes waits without reserving any of them.
-# Source: SwarmKit manager/scheduler/volumes.go
+# Source: SwarmKit manager/scheduler/volumes.go, chooseTaskVolumes
 checks: all
 cluster: {managers: 1, defaults: {plugins: ["csi:ebs"]}}
 volumes: {a: {external: true}, b: {external: true}}

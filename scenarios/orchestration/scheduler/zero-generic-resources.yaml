@@ -1,5 +1,5 @@
 # Rule:   A node may offer zero of a generic resource, and then gets no task that reserves it.
-# Source: SwarmKit manager/scheduler/filter.go
+# Source: SwarmKit api/genericresource/validate.go, HasEnough
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {generic_resources: [gpu=0]}, w1: {generic_resources: [gpu=2]}}}
 services:

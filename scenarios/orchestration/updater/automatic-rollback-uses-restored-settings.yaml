@@ -1,5 +1,5 @@
 # Rule:   An automatic rollback follows the `rollback_config` of the spec that it restores.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, rollbackUpdate and Run
 checks: all
 cluster: {managers: 1}
 services:

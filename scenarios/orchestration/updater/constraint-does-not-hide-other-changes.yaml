@@ -1,5 +1,5 @@
 # Rule:   A task whose node meets the new constraints is still replaced if something else has changed too.
-# Source: SwarmKit manager/orchestrator/task.go
+# Source: SwarmKit manager/orchestrator/task.go, IsTaskDirtyPlacementConstraintsOnly
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   New registry credentials do not replace a task that already has its image.
-# Source: SwarmKit manager/orchestrator/task.go
+# Source: SwarmKit manager/orchestrator/task.go, IsTaskDirty
 checks: all
 cluster: {managers: 1}
 services:

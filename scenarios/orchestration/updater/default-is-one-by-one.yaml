@@ -1,5 +1,5 @@
 # Rule:   Without an `update_config`, an update replaces one task at a time, and stops it before the new one starts.
-# Source: SwarmKit api/defaults/service.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   An update goes on as soon as `delay` is over, and waits for neither `monitor` nor the restart delay between
 #         batches.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, worker and updateTask
 checks: all
 pins: [delay_after]
 cluster: {managers: 1}

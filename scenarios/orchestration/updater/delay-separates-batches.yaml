@@ -1,5 +1,5 @@
 # Rule:   After each batch runs, an update waits for `delay` before it begins the next one.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, worker
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new task counts as a failure if it is rejected, or even if it exits with code 0.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

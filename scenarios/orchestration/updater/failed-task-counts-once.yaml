@@ -1,5 +1,5 @@
 # Rule:   A slot whose new task fails counts as one failure, however often its replacements fail too.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   With `failure_action: continue`, an update replaces all tasks although the new ones fail.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 pins: [refusal]
 cluster: {managers: 1}

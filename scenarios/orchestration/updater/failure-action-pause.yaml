@@ -1,5 +1,5 @@
 # Rule:   By default, the first failure pauses an update, and the remaining tasks are left alone.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and pauseUpdate
 checks: all
 cluster: {managers: 1}
 services:

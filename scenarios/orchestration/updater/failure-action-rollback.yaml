@@ -1,6 +1,6 @@
 # Rule:   With `failure_action: rollback`, a failure restores the previous spec, and only the tasks that were updated
 #         are replaced.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and rollbackUpdate
 checks: all
 cluster: {managers: 1}
 services:

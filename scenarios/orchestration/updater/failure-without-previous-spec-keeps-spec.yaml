@@ -1,5 +1,5 @@
 # Rule:   If new tasks fail after an automatic rollback has discarded the previous spec, the spec stays as it is.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, rollbackUpdate
 checks: all
 pins: [handle]
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
 # Rule:   Each forced update replaces all tasks, although nothing else has changed.
-# Source: SwarmKit manager/orchestrator/task.go
+# Source: SwarmKit manager/orchestrator/task.go, IsTaskDirty
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   A global service is updated with its `parallelism` and `delay`, and each new task runs on the node of the old
 #         one.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and worker
 checks: all
 cluster: {managers: 1, workers: 2}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A failed update of a global service is rolled back like that of a replicated one.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and rollbackUpdate
 checks: all
 cluster: {managers: 1, workers: 2}
 services:

@@ -1,6 +1,6 @@
 # Rule:   An update of a global service leaves the task on a paused node alone, and replaces it when the node is active
 #         again.
-# Source: SwarmKit manager/orchestrator/global/global.go
+# Source: SwarmKit manager/orchestrator/global/global.go, reconcileServices and reconcileOneNode
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   If a slot has both an old task and an up-to-date one, the update keeps the latter and stops the former.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, worker and useExistingTask
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   If `delay` is at least as long as `monitor`, the last task is followed by the delay, and is then watched for a
 #         second longer than the delay.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 pins: [delay_after]
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
 # Rule:   A manual rollback swaps the current spec with the previous one, so a second rollback undoes the first.
-# Source: SwarmKit manager/controlapi/service.go
+# Source: SwarmKit manager/controlapi/service.go, UpdateService
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   `max_failure_ratio` is a share of the tasks that the update has to replace, not of all replicas.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

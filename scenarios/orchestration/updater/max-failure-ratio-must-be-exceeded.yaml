@@ -1,6 +1,6 @@
 # Rule:   An update is paused when the share of failed tasks is greater than `max_failure_ratio`, but not when it is
 #         equal.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new task's failure counts if it comes within `monitor` of the time at which the task began to run.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, updateTask and Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A failure of the last new task still pauses the update, if it comes within `monitor`.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new task's failure does not count if it comes after `monitor`, even while the update is still under way.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   An update is completed one `monitor` period after its last task runs.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and completeUpdate
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A change to only the placement replaces just the tasks whose nodes do not meet the new constraints.
-# Source: SwarmKit manager/orchestrator/task.go
+# Source: SwarmKit manager/orchestrator/task.go, IsTaskDirty and nodeMatches
 checks: all
 cluster: {managers: 1, workers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new leader marks an update as completed if all its tasks were replaced already.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and completeUpdate
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new leader finishes a rollback as a rollback, with the settings of `rollback_config`.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 pins: [handle]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

@@ -1,5 +1,5 @@
 # Rule:   A new leader finishes an update, and does not replace the tasks that are already up to date.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and isSlotDirty
 checks: all
 pins: [handle]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}

@@ -1,5 +1,5 @@
 # Rule:   An update that a new leader has taken over is still rolled back if one of its new tasks fails.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and rollbackUpdate
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new update cancels the running one at once, so tasks that were not reached skip the version in between.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Update and Cancel
 checks: all
 cluster: {managers: 1}
 services:

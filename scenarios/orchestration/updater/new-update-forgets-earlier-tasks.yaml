@@ -1,5 +1,5 @@
 # Rule:   The failure of a task that a canceled update created does not count against the next update.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Update and Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new update takes over from one that waits for a task which cannot run.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Update and updateTask
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   An update goes on to the next task only when the new one is healthy.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, updateTask
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   The failure of a task that the update did not create does not count against the update.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

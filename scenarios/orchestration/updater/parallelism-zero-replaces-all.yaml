@@ -1,5 +1,5 @@
 # Rule:   With `parallelism: 0`, an update replaces all tasks at once.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   An update replaces `parallelism` tasks at a time, no more and no fewer.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   A paused update stays paused when the cause of its failure is gone, and the next update of the service resumes
 #         it.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and manager/controlapi/service.go, UpdateService
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A new task that finds no node holds up the update for as long as it takes, and is not a failure.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, updateTask
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A change to the published ports replaces the tasks, although the task's spec is the same.
-# Source: SwarmKit manager/orchestrator/task.go
+# Source: SwarmKit manager/orchestrator/task.go, IsTaskDirty
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   An update creates no more tasks once its service is removed.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, updateTask
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   With `failure_action: continue` in `rollback_config`, a rollback replaces all tasks although the new ones
 #         fail.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 pins: [refusal, handle]
 cluster: {managers: 1}

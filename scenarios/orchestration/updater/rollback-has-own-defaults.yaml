@@ -1,5 +1,5 @@
 # Rule:   Without a `rollback_config`, a rollback replaces one task at a time, whatever `update_config` says.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

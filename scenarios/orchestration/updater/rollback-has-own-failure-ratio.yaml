@@ -1,5 +1,5 @@
 # Rule:   A rollback is paused when its failures exceed the `max_failure_ratio` of `rollback_config`.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and pauseUpdate
 checks: all
 pins: [handle]
 cluster: {managers: 1}

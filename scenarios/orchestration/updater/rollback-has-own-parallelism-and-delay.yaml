@@ -1,5 +1,5 @@
 # Rule:   A rollback takes `parallelism` and `delay` from `rollback_config`, not from `update_config`.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A rollback during an update stops that update at once, and replaces only the tasks that it had reached.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Update and Cancel
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,6 +1,6 @@
 # Rule:   A service cannot be rolled back before its first update, or after an automatic rollback, which discards the
 #         failed spec.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/controlapi/service.go, UpdateService
 checks: all
 cluster: {managers: 1}
 services:

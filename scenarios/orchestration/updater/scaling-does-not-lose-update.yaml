@@ -1,5 +1,5 @@
 # Rule:   An update that is interrupted by scaling still replaces each old task once, and added tasks have the new spec.
-# Source: SwarmKit manager/orchestrator/replicated/services.go
+# Source: SwarmKit manager/orchestrator/replicated/services.go, reconcile
 checks: all
 cluster: {managers: 1}
 services:

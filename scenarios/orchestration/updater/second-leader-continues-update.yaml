@@ -1,5 +1,5 @@
 # Rule:   An update that two changes of leader interrupt replaces each task once, and completes.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and isSlotDirty
 checks: all
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:

@@ -1,5 +1,5 @@
 # Rule:   A change to the service's labels, its update and rollback settings or its number of replicas replaces no task.
-# Source: SwarmKit manager/orchestrator/task.go
+# Source: SwarmKit manager/orchestrator/task.go, IsTaskDirty
 checks: all
 cluster: {managers: 1}
 services:

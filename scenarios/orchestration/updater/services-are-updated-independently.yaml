@@ -1,5 +1,5 @@
 # Rule:   Each service has its own update, which neither waits for another service's nor counts its failures.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, Update and Run
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   With `order: start-first`, the old task is stopped only when the new one runs and is healthy.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, updateTask
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   With `order: start-first`, the old task keeps running if the new one fails to start.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, updateTask
 checks: all
 cluster: {managers: 1}
 services:

@@ -1,5 +1,5 @@
 # Rule:   With `order: stop-first`, the new task starts only when the old one has stopped.
-# Source: SwarmKit manager/orchestrator/update/updater.go
+# Source: SwarmKit manager/orchestrator/update/updater.go, updateTask
 checks: all
 cluster: {managers: 1}
 services:

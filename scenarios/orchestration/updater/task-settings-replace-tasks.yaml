@@ -1,6 +1,6 @@
 # Rule:   A change to anything in the task's spec replaces the task, be it a variable, a label, a limit, a network or
 #         the restart policy.
-# Source: SwarmKit manager/orchestrator/task.go
+# Source: SwarmKit manager/orchestrator/task.go, IsTaskDirty
 checks: all
 cluster: {managers: 1}
 services:

@@ -306,7 +306,7 @@ def test_refused_commands_are_one_rule_of_the_api(command: Command) -> None:
 
 @pytest.mark.parametrize(("component", "state"), [("PausesForFiveMinutes", "PASS"), ("PausesForSevenMinutes", "FAIL")])
 def test_a_run_waits_six_minutes_for_a_node_that_a_component_withholds(component: str, state: str) -> None:
-    write("a.yaml", checks="all", timeline=[{"at": "9s", "scale": "web", "replicas": 2}])
+    write("a.yaml", checks="all")
 
     assert swarmsim.run("a.yaml", components=[f"choices:{component}"]).state == state
 
