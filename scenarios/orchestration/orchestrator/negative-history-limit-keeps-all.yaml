@@ -1,4 +1,4 @@
-# Rule:   A negative history limit keeps every task.
+# Rule:   A negative history limit keeps every task of a service without `max_attempts`.
 # Source: SwarmKit manager/orchestrator/taskreaper/task_reaper.go, tick
 checks: all
 cluster: {managers: 1, swarm: {task_history_limit: -1}}

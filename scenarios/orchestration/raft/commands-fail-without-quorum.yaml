@@ -1,6 +1,7 @@
 # Rule:   Without a quorum, a waiting write fails when its leader steps down, and later commands are refused.
 # Source: SwarmKit manager/state/raft/raft.go, Run and LeaderConn
 checks: all
+pins: [grace]
 cluster: {managers: 2}
 timeline:
   - {at: 1s, crash: m2, for: 36s}

@@ -1,6 +1,7 @@
 # Rule:   A node renews its certificate again and again before it expires, so it can always restart.
 # Source: SwarmKit ca/renewer.go, Start; ca/config.go, calculateRandomExpiry
 checks: all
+pins: [grace]
 cluster: {managers: 1, workers: 1, swarm: {cert_expiry: 1h}}
 timeline:
   - {at: 61m, stop_engine: w1, for: 1s}

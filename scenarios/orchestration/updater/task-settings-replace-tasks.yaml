@@ -1,5 +1,5 @@
-# Rule:   A change to anything in the task's spec replaces the task, be it a variable, a label, a limit, a network or
-#         the restart policy.
+# Rule:   A change to a variable, a label, a limit, a network or the restart policy in the task's spec replaces the
+#         task.
 # Source: SwarmKit manager/orchestrator/task.go, IsTaskDirty
 checks: all
 cluster: {managers: 1}

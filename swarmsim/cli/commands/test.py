@@ -324,8 +324,8 @@ def _list_file(report: FileReport, width: int, quiet: bool, by_folder: bool, wit
     """Print the line of a file, unless it is counted as skipped, or listed under the rules that it broke."""
     if report.is_pinned or _has_only_broken_rules(report):
         return
-    is_left_out = (quiet and not report.unused) or (by_folder and not report.warnings)
-    if is_left_out and report.state in ("PASS", "SKIPPED"):
+    has_warning = report.unused or (by_folder and any(run.caveats for run in report.runs))
+    if (quiet or by_folder) and not has_warning and report.state in ("PASS", "SKIPPED"):
         return
     if with_cluster:  # each file has its own shape, which decides its uptime
         _print_notes(report.runs, deployed=[])

@@ -78,8 +78,14 @@ def broken_invariant(result: Result) -> Rule | None:
     first = min(problems, key=lambda problem: problem.at)
     meanings = [group.kinds[first.kind] for group in invariant_groups().values() if first.kind in group.kinds]
     text = meanings[0] if len(meanings) == 1 else first.message
-    text = _with_decision(first) if first.component else text
-    return Rule(first.kind, PART_OF_KIND.get(first.kind, "raft"), text, component=first.component)
+    if first.component:
+        return Rule(first.kind, _blamed_part(first, result), _with_decision(first), component=first.component)
+    return Rule(first.kind, PART_OF_KIND.get(first.kind, "raft"), text)
+
+
+def _blamed_part(problem: Violation, result: Result) -> str:
+    kind = next(kind for kind in result.scenario.components if name_of(kind) in problem.component)
+    return _PART_OF_BASE.get(base_of(kind).__name__, "orchestrator")
 
 
 def _with_decision(problem: Violation) -> str:
@@ -98,10 +104,7 @@ def own_rule(result: Result) -> Rule | None:
     rule = Rule(path.stem, path.parent.name, f"this no longer holds: {scenario.question}", is_invariant=False)
     if blamed := [problem for problem in result.violations if problem.component]:
         problem = min(blamed, key=lambda problem: (problem.kind == EXPECTATION, not problem.decision))
-        kind = next(kind for kind in scenario.components if name_of(kind) in problem.component)
-        rule = rule._replace(
-            part=_PART_OF_BASE.get(base_of(kind).__name__, "orchestrator"), component=problem.component
-        )
+        rule = rule._replace(part=_blamed_part(problem, result), component=problem.component)
         if problem.kind == EXPECTATION:
             return rule._replace(text=f"with {problem.component}, {rule.text}", is_symptom=True)
         return rule._replace(text=_with_decision(problem))

@@ -20,7 +20,8 @@ from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks.reservations import HARM_NAMES, find_reservations
 from swarmsim.analysis.checks.uptime_summary import assumptions
-from swarmsim.analysis.history.long_runs import LONG_RUN, is_long, lowest_uptime
+from swarmsim.analysis.history.long_runs import is_long, lowest_uptime
+from swarmsim.api.values import UNITS
 from swarmsim.components.loader import is_error_of_component
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.description import may_lose_routes
@@ -40,7 +41,7 @@ from .rules import Rule, broken_invariant, own_rule
 if TYPE_CHECKING:
     from ..scripts.runs import CommandRunner
 
-NOT_RUN = "it lasts many hours and was not run, because this component needs every heartbeat"
+NOT_RUN = "it lasts for hours and was not run, because this component needs every heartbeat"
 #: A spec, the seed (None for the file's own seed), and whether to run it twice.
 _Job = tuple[RunSpec, int | None, bool]
 #: Holds the spec that this worker process loaded last, and its scenario.
@@ -100,7 +101,7 @@ def _why_left_out(scenario: Scenario, seed: int, has_script: bool) -> str:
     if has_script or not reason:
         return reason
     is_exact = needs_exact_heartbeats(scenario.components)
-    if is_exact and run(scenario.copy_with(components=()), seed, gossip=False).ended_at >= LONG_RUN:
+    if is_exact and run(scenario.copy_with(components=()), seed, gossip=False).ended_at >= UNITS["h"]:
         return f"{reason}; {NOT_RUN}"
     return ""
 

@@ -16,6 +16,7 @@ from swarmsim.analysis.report.failures import find_failures
 from swarmsim.scenario.files import shipped
 from swarmsim.scenario.files.header import header_comments
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.swarm.ablation import RULES
 from swarmsim.tools.suite.rules import KINDS_BY_PART
 from swarmsim.tools.suite.runs import run_one
 from tests.support import nightly
@@ -286,6 +287,28 @@ def broken_rules(command: Command, arguments: str) -> list[tuple[str, int]]:
     command(f"test {arguments} --quiet --json r.json")
     rules = json.loads(Path("r.json").read_text(encoding="utf-8"))["broken_rules"]
     return [(rule["part"], len(rule["files"])) for rule in rules]
+
+
+#: The part of each rule that can be disabled, apart from Raft's rules and the quirks.
+PART_OF_RULE = {
+    **dict.fromkeys(("restart-delay", "max-attempts", "one-task-per-slot"), "orchestrator"),
+    **dict.fromkeys(("heartbeat-grace", "unknown-grace", "orphaning"), "dispatcher"),
+    **dict.fromkeys(("debounce", "fault-penalty"), "scheduler"),
+    "history-limit": "orchestrator",
+    "dirty-slots": "updater",
+    "stop-before-start": "updater",  # restarts and updates share this wait, and more files are about updates
+    "stop-on-demotion": "roles",
+}
+QUIRKS = ("jobs-outlive-leadership", "unlevelled-batches")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("rule", nightly.sample(3, [rule for rule in RULES if rule not in QUIRKS]))
+def test_the_suite_fails_without_a_rule_and_names_its_part(command: Command, rule: str) -> None:
+    part = PART_OF_RULE.get(rule, "raft")
+    folder = "orchestration" if rule in PART_OF_RULE else "orchestration/raft"  # each Raft rule needs every heartbeat
+
+    assert broken_rules(command, f"{folder} --without {rule}")[0][0] == part
 
 
 def test_the_files_that_one_component_broke_are_one_rule_of_its_part(command: Command) -> None:
