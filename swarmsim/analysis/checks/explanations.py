@@ -26,7 +26,7 @@ from .violation import Violation
 def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Verdict, Explanation]]:
     """Explain the verdicts that did not pass, FAIL before UNKNOWN. One refers to another that has its causes.
 
-    The check *strict* comes last, because it also fails for each of the others that is UNKNOWN. An expectation
+    The check *strict* comes last, because it also fails for each of the others that is UNKNOWN. A verdict
     that was cut short is left out, because the violation that ended the run explains it.
     """
     results: list[tuple[Verdict, Explanation]] = []

@@ -21,8 +21,10 @@ from ..history.missing import describe_missing
 from ..history.outage_causes import entry_of_loss
 from ..history.replicas import Loss
 from ..history.services import ServiceHistory
+from ..invariants.interference import is_own_disturbance
 from ..invariants.pins import is_excused_by_pin
 from ..invariants.result import FinishedRun
+from ..invariants.snapshot import RunSnapshot
 from .collect import STOPPED_EARLY
 from .explain import is_excused
 
@@ -39,6 +41,8 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
     verdicts = list(result.standard_verdicts)
     if scenario.by_invariants and not scenario.keeps_standard_checks:
         verdicts = [verdict for verdict in verdicts if verdict.name not in (TimelineCheck.name, Convergence.name)]
+    elif scenario.by_invariants and scenario.components:
+        verdicts = [_unless_only_moved(verdict, result) for verdict in verdicts]
     if scenario.by_invariants or scenario.components or strict:
         verdicts += _invariants_verdict(result, verdicts)
     if result.has_crash_point:
@@ -53,6 +57,16 @@ def final_verdicts(result: FinishedRun, strict: bool = False) -> list[Verdict]:
     return [verdict for verdict in verdicts if not is_excused(verdict, result)]
 
 
+def _unless_only_moved(verdict: Verdict, result: FinishedRun) -> Verdict:
+    """Pass *convergence* if it was late only for an orchestrator's own moves, whose limits the invariants check."""
+    if verdict.name != Convergence.name or verdict.state is not FAIL or not verdict.violations:
+        return verdict
+    final = RunSnapshot(result)
+    if not all(is_own_disturbance(problem, final) for problem in verdict.violations):
+        return verdict
+    return Verdict(verdict.name, PASS, "converged again after a component had moved tasks", always=True)
+
+
 def pinned_verdicts(result: FinishedRun) -> list[Verdict]:
     """Return the failures that a pin does not excuse, or else the one verdict of a skipped run."""
     scenario = result.scenario
@@ -64,7 +78,7 @@ def unless_still_open(verdict: Verdict, result: FinishedRun) -> Verdict:
     """Return the verdict of a run that a violation ended early, but UNKNOWN for an expectation that was still open."""
     e = next((e for e in result.scenario.expect if (e.text, e.line) == (verdict.name, verdict.line)), None)
     if e is None or verdict.violates:
-        return verdict
+        return replace(verdict, is_cut_short=verdict.state is UNKNOWN)
     has_failed = verdict.certain_at is not None and verdict.certain_at < result.ended_at
     has_passed = verdict.passed and (e.until is not None or e.within is not None)
     if has_failed or has_passed:

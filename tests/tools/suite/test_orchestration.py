@@ -96,6 +96,14 @@ class PausesForFiveMinutes(Orchestrator):
 class PausesForSevenMinutes(PausesForFiveMinutes):
     pause = "7m"
 
+class MovesOnce(Orchestrator):
+    def begin(self, out):
+        out.start(self.run(out))
+
+    def run(self, out):
+        yield out.sleep("40s")
+        yield from self.move(next(iter(self.store.tasks.values())), out)
+
 class Waiving(RestartSupervisor):
     waives = ["restart-too-soon"]
 
@@ -332,6 +340,13 @@ def test_a_run_waits_six_minutes_for_a_node_that_a_component_withholds(component
     write("a.yaml", checks="all")
 
     assert swarmsim.run("a.yaml", components=[f"choices:{component}"]).state == state
+
+
+@pytest.mark.parametrize(("checks", "state"), [("all", "PASS"), ("standard", "FAIL")])
+def test_a_late_move_passes_only_if_the_invariants_watch_it(checks: str, state: str) -> None:
+    write("a.yaml", checks=checks, duration="90s")
+
+    assert swarmsim.run("a.yaml", components=["choices:MovesOnce"]).state == state
 
 
 def test_a_task_that_is_lost_while_it_waits_gets_the_delay_of_a_component_twice() -> None:
