@@ -19,8 +19,12 @@ SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 QUICK_FOLDERS := api swarm world trace scenario runner everyday analysis/checks analysis/history analysis/judging \
 	smoke project releases
 
+TIMINGS := --durations=50 --junitxml=build/junit.xml
+# The days since 1970 in UTC, times SEEDS_PER_NIGHT of tests/support/nightly.py.
+FIRST_CASE = $(or $(SWARMSIM_FIRST_CASE),$(shell echo $$(($$(date +%s) / 86400 * 1000))))
+
 ifdef ALL
-SELECTION := -m 'not nightly'
+SELECTION := -m 'not nightly' $(TESTS) $(TIMINGS)
 LEFT_OUT := nightly tests (make nightly)
 else
 SELECTION := -m 'not slow and not nightly' $(addprefix tests/,$(QUICK_FOLDERS))
@@ -37,7 +41,9 @@ help:
 	@echo 'make test ALL=1 the same with all the tests of CI (needs Node, chromium and the docker CLI)'
 	@echo 'make lint       only lint, types and import contracts'
 	@echo 'make test-fast  only the quick tests'
-	@echo 'make nightly    all tests, with the long searches in full; TESTS=FOLDER runs only those'
+	@echo 'make nightly    all tests, with a different tenth of each long list every day; TESTS=FOLDER runs only those'
+	@echo 'make nightly SWARMSIM_FIRST_CASE=N  the same with the cases of the run that printed this number'
+	@echo 'make nightly SWARMSIM_FULL_LISTS=1  the same with the whole lists, for a release'
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make windows    install the wheel under Wine, and run the portable tests (needs wine and micromamba)'
@@ -70,8 +76,10 @@ lint: $(VENV)/.installed-test
 test-fast: $(VENV)/.installed-test $(if $(ALL),node_modules/.package-lock.json)
 	$(BIN)/python -m pytest $(SELECTION) --dist worksteal $(PYTEST_ARGS)
 
+# make prints this command, and with it the number that repeats the night.
 nightly: $(VENV)/.installed-test node_modules/.package-lock.json
-	SWARMSIM_NIGHTLY=1 $(BIN)/python -m pytest $(TESTS) --dist worksteal $(PYTEST_ARGS)
+	SWARMSIM_NIGHTLY=1 SWARMSIM_FIRST_CASE=$(FIRST_CASE) \
+		$(BIN)/python -m pytest $(TESTS) $(TIMINGS) --dist worksteal $(PYTEST_ARGS)
 
 frontend: node_modules/.package-lock.json
 	node_modules/.bin/biome ci --error-on-warnings

@@ -1,5 +1,7 @@
 """Shared test setup: a way to run a command, golden files, and Hypothesis examples that are the same in every run.
 
+Only the searches that `nightly.size` enlarges try new examples each night.
+
 `pytest --rewrite` writes the current output into the golden files. Review the diff carefully afterwards.
 """
 
@@ -7,6 +9,7 @@ from __future__ import annotations
 
 import gc
 import os
+import re
 import shlex
 import signal
 import time
@@ -15,10 +18,10 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from hypothesis import HealthCheck, settings
+from hypothesis import HealthCheck, is_hypothesis_test, seed, settings
 
 from swarmsim.cli import app
-from tests.support import skips
+from tests.support import nightly, skips
 from tests.support.command import Command, Ran
 from tests.support.repeatable import hide_literals
 
@@ -50,14 +53,26 @@ def pytest_collection_finish() -> None:
 def pytest_runtest_call(item: pytest.Item) -> None:
     if uses_hypothesis(item.path):
         hide_literals()
+        seed_nightly_search(item)
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     report = yield
     if os.environ.get("CI") == "true":
         skips.fail_unless_listed(report)
+    if report.failed and nightly.first_case() is not None:
+        report.sections.append(("repeat", nightly.repeat_command(item.nodeid)))
     return report
+
+
+def seed_nightly_search(item: pytest.Item) -> None:
+    """Give this night's seed to a Hypothesis test in a file that uses `nightly.size`. It overrides `derandomize`."""
+    first_case, test = nightly.size(None, nightly.first_case()), getattr(item, "function", None)
+    if not first_case or not is_hypothesis_test(test):
+        return
+    if re.search(r"nightly(\.| import )size\b", item.path.read_text(encoding="utf-8")):
+        seed(first_case)(test)
 
 
 @cache

@@ -19,6 +19,16 @@ jobs:
   ci:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        # The last job has all the other folders, so a new one needs no line here.
+        part:
+          - checks
+          - tests tests/advice
+          - tests tests/analysis
+          - tests tests/tools tests/lab
+          - tests tests --ignore tests/advice --ignore tests/analysis --ignore tests/tools --ignore tests/lab
     # .ci/run installs Chromium, the docker CLI and Node from Debian, but only as root. The runner's own user is not
     # root; the user of this container is. --init reaps the processes that the tests kill.
     container:
@@ -28,7 +38,13 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: junit-ci-${{ strategy.job-index }}
+          path: build/junit.xml
+          if-no-files-found: ignore
 
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -50,6 +66,12 @@ jobs:
         with:
           persist-credentials: false
       - run: .ci/run nightly ${{ matrix.folders }}
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: junit-nightly-${{ strategy.job-index }}
+          path: build/junit.xml
+          if-no-files-found: ignore
 
   newest-python:
     runs-on: ubuntu-latest

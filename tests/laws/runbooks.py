@@ -5,7 +5,6 @@ Except for the service `loop`, every swarm comes to rest: no container is restar
 
 from __future__ import annotations
 
-import os
 from random import Random
 from typing import Any
 
@@ -18,9 +17,8 @@ SERVICES = ("web", "db", "agent")
 
 
 def seeds(count: int) -> range:
-    """Return the seeds of a law's cases. To try new cases, set SWARMSIM_FIRST_CASE to a large number."""
-    first = int(os.environ.get("SWARMSIM_FIRST_CASE", "0"))
-    return range(first, first + count)
+    """Return the seeds of a law's cases. `nightly.first` and `nightly.sample` move them on each night."""
+    return range(count)
 
 
 def run(data: Data, **keys: Any) -> swarmsim.Result:

@@ -23,6 +23,8 @@ from .runbooks import Data
 CASES = runbooks.seeds(300)
 #: With this size, the cases in CI include `after`, `when`, `recover` and a runbook.
 SAMPLE_SIZE = 7
+#: The limit of 98% needs all the cases each night, and the other tests share its runs.
+NUMBERS = nightly.sample(SAMPLE_SIZE, CASES, keep_whole=True)
 #: Further seeds are this far from the run's own, so that they are not among those with which the cause was tested.
 FURTHER_SEEDS = range(1001, 1006)
 
@@ -167,7 +169,7 @@ def case_of(number: int) -> Case:
     return Case(failing_scenario(number))
 
 
-@pytest.mark.parametrize("number", nightly.sample(SAMPLE_SIZE, CASES))
+@pytest.mark.parametrize("number", NUMBERS)
 def test_every_sole_culprit_is_named(number: int) -> None:
     case = case_of(number)
 
@@ -179,9 +181,10 @@ def test_every_sole_culprit_is_named(number: int) -> None:
 
 @pytest.mark.parametrize("count", nightly.first(1, [SAMPLE_SIZE, len(CASES)]))
 def test_98_percent_of_the_stated_removals_hold_with_further_seeds(count: int) -> None:
+    numbers = nightly.evenly_spaced(count, CASES) if count == SAMPLE_SIZE else nightly.moved(CASES)
     removals = [
         (number, statement.verdict, names)
-        for number in nightly.evenly_spaced(count, CASES)
+        for number in numbers
         for statement in case_of(number).statements
         for names in statement.reliable
     ]
@@ -194,7 +197,7 @@ def test_98_percent_of_the_stated_removals_hold_with_further_seeds(count: int) -
     assert len(wrong) <= 0.02 * len(removals), wrong
 
 
-@pytest.mark.parametrize("number", nightly.sample(SAMPLE_SIZE, CASES))
+@pytest.mark.parametrize("number", NUMBERS)
 def test_no_entry_is_named_that_began_after_the_verdict_was_certain(number: int) -> None:
     """There is one exception: if the condition broke twice, it passes only without an early and a late entry."""
     case = case_of(number)

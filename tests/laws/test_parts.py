@@ -24,6 +24,8 @@ MIN_GAIN = 0.5
 SHARES = (0.25, 0.75)
 #: The cases in which, with the median seed, the pull ends just as the node is marked DOWN.
 TIES = (19, 30)
+#: The cases among which all ties are listed. Any case of a later night may be a tie.
+KNOWN_CASES = range(200)
 #: A line of the table "Where the time went". A part's further settings have lines without the time and the phrase.
 ROW = re.compile(r" +(?:(?P<seconds>[\d.]+) s  \S.*?(?:  +|$))?(?P<key>[\w.-]*)(?:: (?P<value>.*))?")
 
@@ -117,7 +119,12 @@ def changed(data: dict[str, Any], key: str, value: str, share: float) -> dict[st
     return data
 
 
-@pytest.mark.parametrize("seed", nightly.first(8, range(200)))
+def shortens(data: dict[str, Any], key: str, value: str, before: list[swarmsim.Result]) -> bool:
+    others = ([run(changed(data, key, value, share), each) for each in SEEDS] for share in SHARES)
+    return any(longest_outage(other) < longest_outage(before) - MIN_GAIN for other in others)
+
+
+@pytest.mark.parametrize("seed", nightly.first(8, KNOWN_CASES))
 def test_a_change_of_a_setting_that_the_report_names_shortens_the_outage(seed: int) -> None:
     data = scenario(generate(seed))
     results = [run(data, each) for each in SEEDS]
@@ -125,12 +132,13 @@ def test_a_change_of_a_setting_that_the_report_names_shortens_the_outage(seed: i
 
     for key, value in sum(printed, Counter()):
         if median(each[key, value] for each in printed) > MIN_PART:
+            helps = shortens(data, key, value, results)
             # A pull runs while a lost node is being noticed. If both end together, neither setting helps alone.
-            base = deepcopy(data)
-            if key == "x-sim.pull" and seed in TIES:
+            if not helps and key == "x-sim.pull" and (seed in TIES or seed not in KNOWN_CASES):
+                base = deepcopy(data)
                 base["cluster"]["swarm"]["dispatcher_heartbeat"] = "1s"
-            others = ([run(changed(base, key, value, share), each) for each in SEEDS] for share in SHARES)
-            assert any(longest_outage(other) < longest_outage(results) - MIN_GAIN for other in others), (key, data)
+                helps = shortens(base, key, value, [run(base, each) for each in SEEDS])
+            assert helps, (key, data)
 
 
 def test_the_generated_reports_name_settings_of_every_kind() -> None:

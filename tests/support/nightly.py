@@ -2,27 +2,44 @@
 
 `first` and `sample` mark the cases that CI leaves out. `size` is for a search that is a single test, such as one of
 Hypothesis, and so has no cases to mark.
+
+CI's sample never changes. The other cases depend on SWARMSIM_FIRST_CASE, which `make nightly` derives from the date:
+
+- A list with at most `MAX_SHORT` other cases stays whole.
+- A longer `range` holds generated seeds. SWARMSIM_FIRST_CASE is added to them, and the first tenth runs.
+- Any other long list is fixed. Each night runs its next tenth, so any ten nights in a row cover the list.
+
+With SWARMSIM_FULL_LISTS=1, the seeds move but no list is cut. Without SWARMSIM_FIRST_CASE, all lists are as written.
 """
 
 from __future__ import annotations
 
+import math
 import os
-from collections.abc import Collection, Container, Iterable, Sequence
+import shlex
+from collections.abc import Collection, Container, Sequence
 from typing import TypeVar
 
 import pytest
 
 T = TypeVar("T")
 
+MAX_SHORT = 20
+#: The number of nights that cover a fixed list.
+NIGHTS = 10
+#: SWARMSIM_FIRST_CASE grows by this much each day (see the Makefile).
+SEEDS_PER_NIGHT = 1000
+VARIABLES = ("SWARMSIM_NIGHTLY", "SWARMSIM_FIRST_CASE", "SWARMSIM_FULL_LISTS")
 
-def first(count: int, cases: Iterable[object]) -> list[object]:
-    """Return all cases as test parameters. Those after the first `count` are marked `nightly`."""
+
+def first(count: int, cases: Collection[object]) -> list[object]:
+    """Return the cases as test parameters. Those after the first `count` are marked `nightly`."""
     return _marked_except(range(count), cases)
 
 
-def sample(count: int, cases: Collection[object]) -> list[object]:
-    """Return all cases as test parameters. They are marked `nightly`, except for `count` evenly spaced ones."""
-    return _marked_except(evenly_spaced(count, range(len(cases))), cases)
+def sample(count: int, cases: Collection[object], *, keep_whole: bool = False) -> list[object]:
+    """Return the cases as test parameters. They are marked `nightly`, except for `count` evenly spaced ones."""
+    return _marked_except(evenly_spaced(count, range(len(cases))), cases, keep_whole)
 
 
 def evenly_spaced(count: int, cases: Sequence[T]) -> list[T]:
@@ -35,8 +52,39 @@ def size(usual: T, nightly: T) -> T:
     return nightly if os.environ.get("SWARMSIM_NIGHTLY") == "1" else usual
 
 
-def _marked_except(positions: Container[int], cases: Iterable[object]) -> list[object]:
+def first_case() -> int | None:
+    """Return the number that selects this night's cases, or None if the lists are to run as they are written."""
+    text = os.environ.get("SWARMSIM_FIRST_CASE")
+    return int(text) if text else None
+
+
+def moved(seeds: range) -> range:
+    """Return as many seeds, but this night's."""
+    offset = first_case() or 0
+    return range(seeds.start + offset, seeds.stop + offset, seeds.step)
+
+
+def repeat_command(test: str) -> str:
+    """Return the command that runs a test again, with this night's cases."""
+    variables = [f"{name}={shlex.quote(os.environ[name])}" for name in VARIABLES if os.environ.get(name)]
+    return " ".join([*variables, ".venv/bin/pytest", shlex.quote(test)])
+
+
+def _marked_except(in_ci: Container[int], cases: Collection[object], keep_whole: bool = False) -> list[object]:
+    others = {position: case for position, case in enumerate(cases) if position not in in_ci}
+    offset = first_case()
+    if offset is not None and len(others) > MAX_SHORT:
+        positions = list(others)
+        if isinstance(cases, range):
+            others = {position: moved(cases)[position] for position in positions}
+            # Keep consecutive seeds, because some generators choose the kind of a case by the seed's remainder.
+            tenth = positions[: math.ceil(len(positions) / NIGHTS)]
+        else:
+            tenth = positions[offset // SEEDS_PER_NIGHT % NIGHTS :: NIGHTS]
+        if not keep_whole and os.environ.get("SWARMSIM_FULL_LISTS") != "1":
+            others = {position: others[position] for position in tenth}
     return [
-        case if position in positions else pytest.param(case, marks=pytest.mark.nightly)
+        case if position in in_ci else pytest.param(others[position], marks=pytest.mark.nightly)
         for position, case in enumerate(cases)
+        if position in in_ci or position in others
     ]

@@ -26,6 +26,6 @@ The times unreachable are not compared if a route may return after the end of th
 compared if it depends on something that only the trace records: which of two entries caused an outage, which requests
 were lost, or an assumed route.
 
-CI runs 16 seeds, and `make nightly` about a thousand. `python -m tests.witness.compare 1..2000` takes about half an
+CI runs 16 seeds, and `make nightly` about 100 new ones. `python -m tests.witness.compare 1..2000` takes about half an
 hour, and prints each disagreement with the command that repeats it.
 """

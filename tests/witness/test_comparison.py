@@ -24,7 +24,7 @@ from .scenarios import scenario
 from .variations import varied_scenario
 
 #: tests/smoke/test_witness.py has the seeds before these.
-MORE_SEEDS = [range(5, 17), range(17, 53), *(range(first, first + 48) for first in range(53, 1013, 48))]
+MORE_SEEDS = [range(5, 17), range(17, 53), *(nightly.moved(range(first, first + 48)) for first in range(53, 1013, 48))]
 
 
 @pytest.mark.slow
