@@ -8,8 +8,6 @@ the client. Never tune the model on `recordings/unseen`, because the README's fi
 
 - 16: after a power cut of 5 s, two nodes stay unreachable. A surviving node still gossips their old names, which
   displace the new ones. In swarmsim the newer start always wins.
-- 16: a manager that was demoted 3 s before that power cut rejoins. This is probably the limitation
-  `demoted-manager-rejoins`, which none of the 30 seeds has.
 - 26 and 32: routes return later than with any seed, probably because of unlucky partners in the periodic syncs. Each
   was seen once.
 - 47: a manager is briefly DOWN when the quorum returns, probably because the old leader's last write is committed late.

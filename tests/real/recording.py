@@ -10,7 +10,9 @@ from itertools import pairwise
 from typing import Any
 
 from swarmsim.analysis.history import View
+from swarmsim.analysis.history.members import CONFIGURATION_EVENTS, LatestMembership
 from swarmsim.analysis.history.step_function import StepFunction, joint_spans
+from swarmsim.api.states import NodeRole
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import ContainerExited, NodeChanged
@@ -195,21 +197,46 @@ def _entries(result: Result, recording: Recording) -> None:
 
 
 def _nodes(result: Result, recording: Recording) -> None:
-    """Record the node states. A host that has rejoined is shown as its newest node."""
-    hosts = {
-        host.name: node_state("ready", host.role == "manager", host.availability) for host in result.scenario.hosts
-    }
-    nodes = {
-        name: {name: hosts[name]} if name in hosts else {} for name in result.scenario.known.names if name != CLIENT
-    }
-    for name in nodes:
-        recording.put(f"node {name}", 0, hosts.get(name, ABSENT))
-    for recorded in result.trace.of(NodeChanged):
-        event: NodeChanged = recorded.event
-        if event.hostname in nodes:
-            own = nodes[event.hostname]
-            is_manager = event.role.name == "MANAGER"
-            own[event.id] = node_state(event.state.name.lower(), is_manager, event.availability.name.lower())
-            if event.action == "REMOVE":
+    """Record the node states. A host that has rejoined is shown as its newest node.
+
+    A manager is a member of the Raft group, like a node with a `ManagerStatus` in observer.py. The node's role can
+    differ: a demoted manager that joins the group again keeps the role of a worker.
+    """
+    names = [name for name in result.scenario.known.names if name != CLIENT]
+    # The state and the availability of each host's nodes, by ID, with the newest last.
+    nodes: dict[str, dict[str, tuple[str, str]]] = {name: {} for name in names}
+    nodes |= {host.name: {host.name: ("ready", host.availability)} for host in result.scenario.hosts}
+    # The IDs of each host's nodes that are members, and of all nodes that should be workers.
+    members: dict[str, list[str]] = {}
+    demoted: set[str] = set()
+    # The ID of each host's newest node. That node can become a member before it reports its hostname.
+    created = {name: name for name in nodes}
+    membership = LatestMembership()
+
+    def record(at: float) -> None:
+        for name in names:
+            value = ABSENT
+            if newest := next(reversed(nodes[name]), None):
+                state, availability = nodes[name][newest]
+                value = node_state(state, newest in members.get(name, []), availability)
+            recording.put(f"node {name}", at, value)
+
+    record(0)
+    for _, at, _, event in result.trace.of(NodeChanged, *CONFIGURATION_EVENTS):
+        if isinstance(event, NodeChanged):
+            own = nodes.setdefault(event.hostname, {})
+            own[event.id] = (event.state.name.lower(), event.availability.name.lower())
+            (demoted.add if event.desired_role is NodeRole.WORKER else demoted.discard)(event.id)
+            if event.action == "CREATE":
+                created[event.id.partition("~")[0]] = event.id
+            elif event.action == "REMOVE":
                 del own[event.id]
-            recording.put(f"node {event.hostname}", recorded.at / 1e6, next(reversed(own.values()), ABSENT))
+        else:
+            # The events name hosts. A member that joins is the host's newest node, and a demoted one leaves first.
+            removed, added = membership.apply(event)
+            for name in removed:
+                if ids := members.get(name):
+                    ids.remove(next((each for each in ids if each in demoted), ids[0]))
+            for name in added:
+                members.setdefault(name, []).append(created[name])
+        record(at / 1e6)

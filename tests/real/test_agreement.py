@@ -41,7 +41,7 @@ MIN_TYPICAL = 0.7
 #: The limit in seconds for the median range of the seeds, so that wide ranges cannot reach that fraction. The goal is
 #: 10, and the model has 10.29.
 MAX_MEDIAN_RANGE = 10.3
-#: A demoted manager rejoined, and two nodes stayed unreachable (see agreement.py).
+#: Two nodes stayed unreachable (see agreement.py).
 UNEXPLAINED = {"generated-16.1"}
 #: The number of a folder's scenarios whose durations CI compares.
 SAMPLE_SIZE = 2

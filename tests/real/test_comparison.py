@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+from pathlib import Path
 
 import pytest
 
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.run_spec import load
 from .comparison import side_by_side
 from .observer import Observer, is_leader
 from .recording import Recording, simulated
@@ -106,3 +108,23 @@ def test_rejoined_host_is_shown_as_its_newest_node() -> None:
     )
 
     assert [changes[-1][1] for changes in observer.recording.series.values()] == ["ready manager, drain", "absent"]
+
+
+def test_a_demoted_manager_that_rejoined_the_raft_group_is_a_manager_on_both_sides() -> None:
+    scenario = load(Path(__file__).parents[2] / "scenarios/limitations/demoted-manager-rejoins.yaml")
+    observer = Observer(recording({}), ["m2"], [])
+    node = {"Description": {"Hostname": "m2"}, "CreatedAt": "1", "Status": {"State": "ready"}}
+
+    observer.read_nodes([{**node, "Spec": {"Role": "worker", "Availability": "active"}, "ManagerStatus": {}}])
+    changes = simulated(run(scenario.but(duration="300s"))).series["node m2"]
+
+    assert "down worker" in [state for _, state in changes]
+    assert changes[-1][1] == observer.recording.series["node m2"][-1][1] == "ready manager"
+
+
+@pytest.mark.parametrize("role", ["manager", "worker"])
+def test_a_host_that_joins_again_is_a_manager_only_if_its_new_node_is_a_member(role: str) -> None:
+    timeline = [{"at": "5s", "leave": "m3", "force": True}, {"at": "10s", "join": "m3", "as": role}]
+    scenario = Scenario(cluster={"managers": 3, "workers": 0}, timeline=timeline, duration="30s")
+
+    assert simulated(run(scenario)).series["node m3"][-1][1] == f"ready {role}"
