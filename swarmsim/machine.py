@@ -279,6 +279,10 @@ class Outbox:
         """Return whether this manager's messages to the manager on `node` time out before their answers arrive."""
         return False
 
+    def is_one_way(self, node: str) -> bool:
+        """Return whether this manager can connect to the manager on `node`, which cannot connect to this one."""
+        return False
+
     def accept(self, sender: int, receiver: int) -> None:
         """Let a call between two Raft members succeed. Its empty answer is not simulated as a packet."""
 

@@ -4,7 +4,7 @@
 
     python -m tests.releases.interface
 
-A new attribute is recorded only if the manual names it, because each recorded line is a promise to keep it.
+Every member without an underscore is recorded, for all classes of the Python reference.
 
 The module imports nothing from the tests, so it also runs with an earlier release on the path.
 """
@@ -14,10 +14,9 @@ from __future__ import annotations
 import inspect
 import json
 import os
-import re
 import subprocess
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
@@ -27,7 +26,6 @@ from typing import Any
 import swarmsim
 
 RELEASED = Path(__file__).with_name("released.txt")
-MANUAL = Path(__file__).parents[2] / "docs"
 
 #: The modules whose classes are public, by paths that work in every release. A release may lack some of them.
 _MODULES = ("swarmsim", "swarmsim.components", "swarmsim.trace.events", "swarmsim.lab.raft", "swarmsim.lab.reconciler")
@@ -78,23 +76,15 @@ def attributes() -> Iterator[str]:
         yield from (f"attribute {path}.{name}" for name in names if not name.startswith(("_", "model_")))
 
 
-def documented(lines: Iterable[str], manual: Path = MANUAL) -> set[str]:
-    """Return the lines of those attributes that a page shows as code, if that page also names their class."""
-    found: set[str] = set()
-    paths = {line: line.partition(":")[2].split(".") for line in lines}
-    for page in manual.rglob("*.md"):
-        text = page.read_text(encoding="utf-8")
-        code = " ".join(re.findall(r"```.*?```|`[^`]+`", text, re.DOTALL))
-        words, names = set(re.findall(r"\w+", text.lower())), set(re.findall(r"\w+", code))
-        found |= {line for line, (owner, name) in paths.items() if owner.lower() in words and name in names}
-    return found
-
-
 def _public_classes() -> Iterator[tuple[str, type]]:
-    for path in (*_MODULES, *_OTHER_CLASSES):
+    listed = dict(_OTHER_CLASSES)
+    with suppress(ImportError):  # early releases have no such list
+        for path, text in import_module("swarmsim._public").NAMES.items():
+            listed[path] = "" if path in _MODULES else f"{listed.get(path, '')} {text}"
+    for path in dict.fromkeys((*_MODULES, *listed)):
         with suppress(ImportError):
             module = import_module(path)
-            names = _OTHER_CLASSES.get(path, "").split() or getattr(module, "__all__", None)
+            names = listed.get(path, "").split() or getattr(module, "__all__", None)
             for name in names or [name for name in vars(module) if _is_defined_in(module, name)]:
                 if isinstance(value := getattr(module, name, None), type):
                     yield f"{path}:{name}", value
@@ -154,5 +144,5 @@ def released() -> set[str]:
 
 
 if __name__ == "__main__":
-    lines = released() | {*documented(attributes()), *options(), *json_keys()}
+    lines = released() | {*attributes(), *options(), *json_keys()}
     RELEASED.write_text("".join(f"{line}\n" for line in sorted(lines)), encoding="utf-8")

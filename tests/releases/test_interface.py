@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from importlib import import_module
-from pathlib import Path
 
 import pytest
 
@@ -29,13 +28,17 @@ def test_every_released_attribute_exists() -> None:
     assert missing == set()
 
 
-def test_a_release_records_only_the_attributes_that_the_manual_names(tmp_path: Path) -> None:
-    page = "A `Result` has `passed`, and may be excused.\n```python\nresult.digest\n```\n"
-    (tmp_path / "page.md").write_text(page, encoding="utf-8")
-    named = {"attribute swarmsim:Result.passed", "attribute swarmsim:Result.digest"}
-    others = {"attribute swarmsim:Result.excused", "attribute swarmsim:Cluster.digest"}
+def test_the_record_has_the_members_that_the_manual_does_not_name() -> None:
+    assert "attribute swarmsim.components:Outbox.is_one_way" in released("attribute")
 
-    assert interface.documented(named | others, tmp_path) == named
+
+def test_a_component_can_ask_whether_a_connection_works_in_one_direction_only() -> None:
+    timeline = [{"at": "1s", "partition": "m2", "peers": "m1", "direction": "out", "port": 2377}]
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3}, timeline=timeline, duration="2s"))
+
+    out = result.cluster.nodes["m1"].host.drivers["raft"].out
+
+    assert (out.is_one_way("m2"), out.is_one_way("m3")) == (True, False)
 
 
 def test_every_released_option_exists() -> None:
