@@ -71,6 +71,9 @@ class Application(NamedTuple):
     #: By service: each time at which its spec was written, with the entry points' ports and routes that the spec has.
     addresses: Mapping[str, list[tuple[Micros, list[str]]]] = {}
     guessed_needs: Mapping[str, str] = {}  # by caller: the value of `needs` that confirms its guesses, as YAML
+    stores: tuple[str, ...] = ()  # the databases and caches
+    standbys: tuple[str, ...] = ()  # the stores that only copy from another
 
     def with_unnamed_stores(self, path: RequestPath) -> RequestPath:
-        return path._replace(steps=(*path.steps, *self.unnamed_stores))
+        """Add the stores that the path may need. A store's own port needs no other store."""
+        return path if path.service in self.stores else path._replace(steps=(*path.steps, *self.unnamed_stores))

@@ -39,7 +39,10 @@ class Obstacle(Enum):
     ESP_BLOCKED = "ESP between {client} and {node} was blocked, which stops the traffic of an encrypted network"
     OLD_ADDRESS = "the overlay network still used {detail}"
     GOSSIP_BLOCKED = "the gossip between {client} and {node} was blocked, so they had no routes to each other"
-    DROPPED = "gossip between {client} and {node} had failed, which deletes the routes between them until a later sync"
+    DROPPED = (
+        "gossip between {client} and {node} had failed, which deletes the routes between them until a later sync "
+        "(not simulated: on Docker, they can stay away for hours)"
+    )
     NOT_SYNCED = "after a restart or a join, {client} and {node} had not yet exchanged their routes by gossip"
     NOT_ANNOUNCED = "gossip packets were lost, so {client} did not know of the task on {node} until a later sync"
 

@@ -221,6 +221,23 @@ def test_a_misplaced_key_is_told_where_it_belongs(text: str, places: list[str]) 
 
 
 @pytest.mark.parametrize(
+    ("keys", "offered"),
+    [
+        ("networks: {default: {driver: overlay}}", "top-level networks"),
+        ("deploy: {restart_policy: {retries: 3}}", "max_attempts"),
+        ("deploy: {placement: {hostname: a}}", "node.hostname"),
+        ("deploy: {update_config: {timeout: 3s}}", "monitor"),
+        ("healthcheck: {command: [a]}", "test"),
+    ],
+)
+def test_a_key_that_means_something_else_at_another_place_does_not_belong_there(keys: str, offered: str) -> None:
+    [problem] = problems_of(in_service(keys))
+
+    assert offered in str(problem)
+    assert not re.search("belongs (directly )?under the service", str(problem))
+
+
+@pytest.mark.parametrize(
     ("keys", "advice"), [("deploy: {constraints: []}", "`deploy.placement`"), ("x-sim: {startup: 9s}", "listen: 9s")]
 )
 def test_a_stack_file_gets_the_same_advice(

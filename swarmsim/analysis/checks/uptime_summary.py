@@ -58,7 +58,7 @@ def describe_lowest(history: History) -> str:
     if lowest and isinstance(lowest[0], RequestPath):
         if with_stores := _with_stores_if_lower(history, lowest[0], lowest[1]):
             text += f", or {with_stores}"
-        text += _describe_ignored(history, lowest[1])
+        text += _describe_ignored(history, lowest[0], lowest[1])
     still_down = _down_at_the_end(history)
     return f"{text}, {join_and(still_down, 2)} down at the end" if still_down else text
 
@@ -68,10 +68,10 @@ def _with_stores_if_lower(history: History, path: RequestPath, uptime: Uptime) -
     return describe_with_stores(history, other) if other and _reads_lower(other, uptime) else ""
 
 
-def _describe_ignored(history: History, uptime: Uptime) -> str:
-    """Return a clause on the worst service that no figure counts, if it was down for longer than the entry point."""
+def _describe_ignored(history: History, path: RequestPath, uptime: Uptime) -> str:
+    """Return a clause on the worst service that the entry point may need, if it was down for longer than that."""
     stores = {name for step in history.application.unnamed_stores for name in step.services}
-    for name in _ignored(history):
+    for name in () if path.service in history.application.stores else _ignored(history):
         if name not in stores and (own := measured_uptime(history, name)) and _reads_lower(own, uptime):
             return f", ignoring {history.application.short_names.get(name, name)} at {format_uptime(own.percent)}"
     return ""
@@ -82,8 +82,10 @@ def _reads_lower(uptime: Uptime, other: Uptime) -> bool:
 
 
 def _ignored(history: History) -> list[str]:
-    """Return the services that were down and are behind no entry point, worst first."""
-    counted = {name for path in history.application.entry_points for name in path.services}
+    """Return the services that were down and are behind no entry point, worst first. A store's own port is none."""
+    application = history.application
+    paths = (path for path in application.entry_points if path.service not in application.stores)
+    counted = {*application.standbys, *(name for path in paths for name in path.services)}
     return [name for name in services_by_downtime(history) if name not in counted and history.downtime[name].down]
 
 
@@ -106,7 +108,7 @@ def describe_uptime(history: History, subject: Subject, with_degraded: bool = Tr
     if isinstance(subject, RequestPath):
         if with_stores := _with_stores_if_lower(history, subject, uptime):
             parts[0] = f"{with_stores}, otherwise {parts[0]}"
-        parts[0] += _describe_ignored(history, uptime)
+        parts[0] += _describe_ignored(history, subject, uptime)
     if uptime.down:
         state = "no leader" if subject == LEADER else "down"
         parts.append(f"{state} {count_of(len(uptime.down_periods), 'time')}, {format_rough(uptime.down)} in total")
@@ -155,10 +157,10 @@ def assumptions(history: History) -> Iterator[str]:
         yield f"Stand-in values for {join_and(application.stand_ins)} decide what runs where; set yours with --env."
     if guesses := describe_guesses(history, application.entry_points):
         yield f"The entry points' uptimes hold {guesses}."
-    if application.entry_points and (uncounted := _ignored(history)):
+    sites = [path.name for path in application.entry_points if path.service not in application.stores]
+    if sites and (uncounted := _ignored(history)):
         advice = "To count a dependency, list it under `x-sim: {needs: […]}` with its caller's other needs."
-        entry_points = join_and([path.name for path in application.entry_points], 2)
-        yield f"The uptime of {entry_points} ignores {join_and(uncounted, 4)}. {advice}"
+        yield f"The uptime of {join_and(sites, 2)} ignores {join_and(uncounted, 4)}. {advice}"
     if any(path.has_outside_proxy for path in application.entry_points):
         yield "A proxy outside the stack is assumed to be up; add its file with --with-stack."
     yield from _assumptions_about_clients(history)

@@ -36,6 +36,8 @@ def request_lines(history: History) -> list[Line]:
 
 def _assumptions(history: History) -> Iterator[str]:
     """Yield the reasons why a real client could get other results."""
+    if any(client.idle_limit and client.lost for client in history.clients):
+        yield "not simulated: a program's own keepalive setting; give its time as the `keepalive` of `request`"
     for event in (client.event for client in history.clients):
         if event.is_route_assumed:
             yield f"the route from {event.source} to {event.service} depends on Traefik's version, which is assumed"

@@ -18,7 +18,7 @@ from typing import Any
 from swarmsim.api.behaviour import SETTINGS, is_misspelled_x_sim
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import is_number
-from swarmsim.text import closest_match, key_without_value, misspelled_names
+from swarmsim.text import closest_match, format_names, key_without_value, misspelled_names
 from . import short_forms, units
 from .reader import KeyPath, ProblemCallback
 
@@ -296,17 +296,41 @@ class _SchemaChecker:
         is_service = isinstance(child, Mapping) and ("image" in child or isinstance(child.get("build"), str))
         if rule is FILE and is_service:
             return "write services: above the services, and indent them"
-        is_in_service = path[:1] == ("services",)
-        if is_in_service and key in _SERVICE_KEY_HINTS and (rule is SERVICE or not service_places(key)):
-            return _SERVICE_KEY_HINTS[key]
-        if (is_in_service or rule is FILE) and (places := service_places(key, path[2:])):
-            return f"it belongs {' or '.join(places)}"
-        if is_in_service and key in FILE.keys:
-            return "it belongs at the top level"
+        if hint := _misplaced_key_hint(rule, key, child, path):
+            return hint
         close = [name for name in known if name.startswith(key)] or [closest_match(key, known, cutoff=0.7)]
         return (
             f"did you mean {' or '.join(close[:3])}?" if close[0] else "docker stack does not support it, so remove it"
         )
+
+
+def _misplaced_key_hint(rule: Fields, key: str, child: Any, path: KeyPath) -> str:
+    """Say where else the key can stand, or return ""."""
+    is_in_service = path[:1] == ("services",)
+    if is_in_service and key in _SERVICE_KEY_HINTS and (rule is SERVICE or not service_places(key)):
+        return _SERVICE_KEY_HINTS[key]
+    if is_in_service and path[2:3] == ("networks",) and key in _NETWORK.keys:
+        return "it belongs in the network's definition, under the top-level networks"
+    if is_in_service and (hint := _NESTED_KEY_HINTS.get((str(path[-1]), key))):
+        return hint
+    if (is_in_service or rule is FILE) and (places := service_places(key, path[2:])):
+        if _is_only_indented_wrongly(key, child, path[2:]):
+            return f"it belongs {' or '.join(places)}"
+        return f"the keys here are {format_names(list(rule.keys))}; a key of this name exists {' and '.join(places)}"
+    if is_in_service and key in FILE.keys:
+        return "it belongs at the top level"
+    return ""
+
+
+def _is_only_indented_wrongly(key: str, value: Any, here: KeyPath) -> bool:
+    """Return whether the key of a service means the same at a place below `here`, or as a whole section above it."""
+    if len(here) == 0 or here == ("deploy",):
+        return key not in _NETWORK.keys
+    for *parents, name in _key_paths(SERVICE):
+        is_below, is_above = tuple(parents[: len(here)]) == here, tuple(parents) == here[: len(parents)]
+        if name == key and (is_below or (is_above and isinstance(value, Mapping))):
+            return True
+    return False
 
 
 def service_places(key: str, here: KeyPath = ()) -> list[str]:
@@ -723,6 +747,11 @@ FILE = Fields(
 _TOP_LEVEL_HINTS = {
     "name": "remove this line, which `docker compose config` adds; set the stack's name with --stack NAME",
     "include": "remove it, and pass each file with -c FILE",
+}
+#: By the key's parent and the key.
+_NESTED_KEY_HINTS = {
+    ("restart_policy", "retries"): "did you mean max_attempts?",
+    ("placement", "hostname"): "write constraints: [node.hostname == …]",
 }
 _SERVICE_KEY_HINTS = {
     "scale": "write deploy: {replicas: …}",

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import NamedTuple
 
-from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.world.sim.registry import repository
 from ..compose.findings import WorkloadRole
 from ..loader import Scenario
@@ -77,6 +77,7 @@ def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
         if spec.name in dependency.services or not _is_plausible(scenario, spec, dependency):
             continue
         others = tuple(name for name in dependency.services if role[name].role is not WorkloadRole.JOB)
+        others = tuple(name for name in others if scenario.services[name].mode != Replicated(0))
         if others and not any(name in known.services for name in others for known in result):
             result.append(dependency._replace(services=others))
     return result

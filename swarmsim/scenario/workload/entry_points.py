@@ -94,7 +94,8 @@ class RequestPaths:
             return []
         named = {name for client in scenario.services for step in self.behind(client) for name in step.services}
         named |= {name for name, spec in scenario.services.items() if "prometheus" in spec.task.container.image}
-        return [name for name in scenario.services if role[name].store and name not in named]
+        running = (name for name, spec in scenario.services.items() if spec.mode != Replicated(0))
+        return [name for name in running if role[name].store and not role[name].is_standby and name not in named]
 
     def may_be_apart(self, service: str, path: Sequence[PathStep]) -> bool:
         """Return whether some service of the path can run on another node than `service`."""

@@ -10,7 +10,8 @@ catalogue, and only add evidence: a service that matches no rule is `unknown`.
 - `singleton`: a scheduler's name, command or `CRON` variable, a fixed ID or host name, the Docker socket, or
   `replicas: 1` with `stop-first`. Its short outages are reported, with manual fixes, only if it has a port or a route,
   or if a host name is the only evidence.
-- `stateful`: it writes to a volume, is a database or cache, or embeds a database.
+- `stateful`: it writes to a volume, is a database or cache, or embeds a database. A store's image whose command
+  replaces the server is a store only if its data folder is mounted.
 - `member`: three or more services of one image that name each other; the replicas or numbered services of a clustered
   store or of Redis Sentinel; a primary and its standbys with automatic failover (Patroni, repmgr, three sentinels).
 - `job`: its mode; a name such as `migrate` with a restart policy that lets it end; `replicas: 0` with
@@ -34,7 +35,8 @@ from ..compose.findings import WorkloadRole
 from ..compose.loader import Stack
 from ..loader import Scenario
 from .facts import LONG_DELAY, ServiceFacts, under_another_stack_name
-from .images import known_image
+from .images import known_image, program_folder
+from .storage import mount_at
 
 #: What each role means for a service, as docs/reference/findings.md#roles shows it.
 DESCRIPTIONS = {
@@ -101,7 +103,7 @@ _FAILOVER = _any_of("patroni, spilo, repmgr, pg auto failover, pg autoctl, stolo
 #: A setting that names the cluster that a member belongs to.
 _CLUSTER_NAME = re.compile(r"(?:\b(?:PATRONI_)?SCOPE=|_REPLICA_SET_NAME=|--replSet[= ])[\"']?([\w.-]+)")
 #: A setting with which a Redis replica names its primary.
-_REPLICA_OF = re.compile(r"(?:\b(?:replicaof|slaveof) +|_(?:MASTER|PRIMARY)_HOST=)[\"']?([\w.-]+)")
+_REPLICA_OF = re.compile(r"(?:\b(?:replicaof|slaveof) +|(?<![A-Z])(?:MASTER|PRIMARY)_HOST=)[\"']?([\w.-]+)")
 _STANDBY = _any_of("slaves?, (?<!level=)replicas?, (?<!hot_)standbys?, secondary, followers?, pg basebackup")
 #: The parts in which the names of a primary and its standby differ.
 _REPLICA_NAME_PARTS = re.compile(r"master|primary|leader|slave|replica|standby|secondary|follower|arbiter|[-_.\d]")
@@ -134,11 +136,6 @@ _ONLY_FORWARDS = re.compile(r"(?<!\S)node\.roles=(\[ ?\])?(?!\S)")
 _SETUP_NAME = re.compile(r"(init|setup)[-_.].+|.+[-_.](init|setup)")
 _ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, createbuckets?")
 _ONE_OFF_COMMAND = re.compile(r"(?<![\w-])(migrate|chown|collectstatic|db:(seed|setup|prepare)|upgrade head)(?![\w-])")
-#: Commands that end by themselves. A script whose last command is one of them ends too.
-_ENDING_COMMAND = re.compile(
-    r"exit( 0| \$\S+)?$|(\S*/)?(true|echo|mkdir|chmod|cp|touch|sysctl|curl|wget|mc|aws|psql|mysql|mongosh|"
-    r"[\w-]+-(cli|topics))(\.sh)?( |$)"
-)
 _LONG_RUNNING = _any_of("api, service, server, ui, web, worker, node")
 _SCHEDULER = _any_of(
     r"(celery)?beat, \w*crond?, crontab, cronjobs?, supercronic, \w*scheduler, schedule (run|work), clock(work)?, "
@@ -150,9 +147,15 @@ _SERVER_IMAGE = _any_of(
     f"{_PLAIN_SERVERS}, traefik, caddy, varnish, kibana, adminer, phpmyadmin, exporter, visualizer, oauth2 proxy, "
     "socket proxy"
 )
-_SERVER_COMMAND = _any_of(
-    "gunicorn, uvicorn, daphne, uwsgi, puma, rails s(erver)?, php fpm, worker, sidekiq, queue work, messenger consume"
+_SERVER_PROGRAMS = "gunicorn, uvicorn, daphne, uwsgi, puma, rails s(erver)?, php fpm, sidekiq"
+_SERVER_PROGRAM = _any_of(_SERVER_PROGRAMS)
+_SERVER_COMMAND = _any_of(f"{_SERVER_PROGRAMS}, worker, queue work, messenger consume")
+#: What may stand before the program of a shell command.
+_WRAPPERS = re.compile(
+    r"(?:(?:\S*/)?(?:(?:ba|a)?sh(?: -\w+)*|exec|tini(?: --)?|gosu \S+|\S*entrypoint\S*|\w+=\S*)\s+)*"
 )
+#: Programs that have the name of a store, but are its client.
+_CLIENT_PROGRAMS = ("mysql", "mariadb", "mongo", "influx")
 #: A variable that identifies one instance, such as KAFKA_BROKER_ID.
 _ID_VARIABLE = re.compile(r"(?:\w*_)?(?:NODE|BROKER|SERVER|MEMBER|MY|INSTANCE|WORKER|SHARD)[_.]?ID", re.IGNORECASE)
 _PEERS = _any_of("peers?, cluster, seeds?, join, quorum, voters, ensemble, raft, members, replset, replica set")
@@ -187,7 +190,9 @@ class ServiceRole(NamedTuple):
     runs_alone: bool = False  # for a singleton: it has no standby on purpose
     only_overlaps: bool = False  # for a stateless service: two containers are known to be safe only during an update
     keeps_data: bool = False  # a new version may convert data, so that the old version can no longer read it
-    seems_to_end: bool = False  # its name or command suggests a one-off task, whatever its restart policy
+    seems_to_end: bool = False  # its name suggests a one-off task, whatever its restart policy
+    keeps_running: bool = False  # it is known to be no one-off task
+    is_standby: bool = False  # a store that copies from another service, outside a cluster
 
     @property
     def may_run_twice(self) -> bool:
@@ -217,7 +222,7 @@ def roles(scenario: Scenario) -> Mapping[str, ServiceRole]:
         services = [_Evidence(scenario, name) for name in scenario.services]
         clusters = {service.name: (members, reason) for members, reason in _clusters(services) for service in members}
         by_name = {s.name: s.role(*clusters.get(s.name, ())) for s in services}
-        _role_cache[scenario.stack] = {s.name: s.with_consequences(by_name[s.name]) for s in services}
+        _role_cache[scenario.stack] = {s.name: s.with_consequences(by_name[s.name], services) for s in services}
     return _role_cache[scenario.stack]
 
 
@@ -247,6 +252,7 @@ class _Evidence(ServiceFacts):
             locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
             may_replicate=bool(self.store and (self.has_peers or _STANDBY.search(f"{self.short_name} {self.command}"))),
             seems_to_end=self.seems_to_end and not members,
+            keeps_running=self.keeps_running,
             # A declared singleton runs alone on purpose. Other roles ignore this field.
             runs_alone=bool(self.declared or (must_be_single and not self._serves)),
         )
@@ -275,8 +281,10 @@ class _Evidence(ServiceFacts):
             return base._replace(role=WorkloadRole.STATELESS, reason=self.server_reason, probable=True)
         return base
 
-    def with_consequences(self, role: ServiceRole) -> ServiceRole:
-        """Fill in the fields that depend on the role."""
+    def with_consequences(self, role: ServiceRole, services: Sequence[_Evidence]) -> ServiceRole:
+        """Fill in the fields that depend on the role, or on the other services."""
+        if self.store and not role.group:
+            role = role._replace(is_standby=any(map(self._is_standby_of, services)))
         if role.may_run_twice:
             # `start-first` often comes from an anchor that all services share. It suggests that more replicas are safe
             # only for a server, and only if the file does not ask for exactly one.
@@ -322,7 +330,42 @@ class _Evidence(ServiceFacts):
 
     @cached_property
     def store(self) -> str:
-        """The kind of data store that the service runs: "database", "cache", or "" if it runs none."""
+        """The kind of data store that the service runs: "database", "cache", or "" if it is not known to run one."""
+        if not self._store_of_image or self._runs_own_server:
+            return self._store_of_image
+        folder = program_folder(self.container, is_database=True)
+        has_data = mount_at(self.container.mounts, folder.path) if folder else self.has_volume
+        return self._store_of_image if has_data else ""
+
+    @cached_property
+    def _runs_own_server(self) -> bool:
+        """False if `command` or `entrypoint` replaces the image's server, and does not name it."""
+        commands = [_WRAPPERS.sub("", part.strip(" \"'"), count=1) for part in re.split(r"[&;|\n]", self.command)]
+        if not self.command or re.match(r"-|(server?|start[\w-]*|agent)(?!\S)", commands[0]):
+            return True  # options or a subcommand for the image's entry point
+        programs = (command.split()[0].rpartition("/")[2] for command in commands if command.split())
+        return any(map(self._is_own_server, programs))
+
+    def _is_own_server(self, program: str) -> bool:
+        stem = re.sub(r"(-server.*|d(_safe)?)$", "", program)  # as in `redis-server` and `mysqld`
+        if program in _CLIENT_PROGRAMS:
+            return False
+        return program == self.image or any(_STORE_WORD.fullmatch(name) for name in (program, stem, f"{stem}db"))
+
+    @property
+    def keeps_running(self) -> bool:
+        """True if it is known to be a server. A health check is no evidence, because a script can inherit one."""
+        if self._serves or self.declared not in (None, WorkloadRole.JOB, WorkloadRole.UNKNOWN):
+            return True
+        is_known = self._store_of_image or self.known.repository or self.embeds_database or self._is_server_image
+        return bool((is_known and self._runs_own_server) or _SERVER_PROGRAM.match(self.command))
+
+    def _is_standby_of(self, other: _Evidence) -> bool:
+        is_named = _STANDBY.search(self.short_name) and not _STANDBY.search(other.short_name)
+        return bool(other.store and ((is_named and other.repository == self.repository) or self.is_replica_of(other)))
+
+    @cached_property
+    def _store_of_image(self) -> str:
         runs_a_tool = any(_CLIENT.search(text) for text in (self.short_name, self.command[:120]))
         if runs_a_tool and not re.search(r"-server\b|entrypoint", self.command):
             return ""
@@ -346,7 +389,7 @@ class _Evidence(ServiceFacts):
     @property
     def _prepares_a_store(self) -> bool:
         """True if the service only uses a store's image for its tools: it has no volume and no clients."""
-        if not (_SETUP_NAME.fullmatch(self.short_name) and self.store and self.replicas == 1):
+        if not (_SETUP_NAME.fullmatch(self.short_name) and self._store_of_image and self.replicas == 1):
             return False
         others = [_Evidence(self.scenario, name) for name in self.scenario.services if name != self.name]
         is_used = self.has_volume or self.data_reason or self._serves or any(other.refers_to(self) for other in others)
@@ -380,14 +423,10 @@ class _Evidence(ServiceFacts):
 
     @property
     def seems_to_end(self) -> bool:
-        """True if it looks like a one-off task. This is too weak for the role `job`, whose outages are not judged."""
+        """True if it is named like a one-off task. That is too weak for the role `job`, which is not judged."""
         if self.declared or self._serves or self.has_healthcheck:
             return self.declared is WorkloadRole.JOB
-        script = re.sub(r"^(\S*/)?(ba|a)?sh( -\w+)+ ", "", self.command).strip("; \n")
-        last_command = re.split(r"&&|\|\||[;\n]", script)[-1].strip()
-        is_named = _ONE_OFF.search(self.short_name) and not (_LONG_RUNNING.search(self.short_name) or self.store)
-        is_tool = self.command and not self.store and _ENDING_COMMAND.fullmatch(self.image)
-        return bool(is_named or is_tool or _ENDING_COMMAND.match(last_command) or _ONE_OFF_COMMAND.search(last_command))
+        return bool(_ONE_OFF.search(self.short_name)) and not (_LONG_RUNNING.search(self.short_name) or self.store)
 
     @property
     def _serves(self) -> bool:

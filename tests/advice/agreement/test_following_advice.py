@@ -63,32 +63,53 @@ def write_override(services: Services, file: str) -> str:
 
 
 @pytest.mark.parametrize(
-    ("name", "keys", "ends"),
+    ("keys", "is_known"),
     [
-        ("app", SCRIPT, True),
-        ("app", {"command": ["sh", "-c", "until ping db; do sleep 1; done\nload\nexit 0;\n"]}, True),
-        ("app", {"command": "sh -ec 'sleep 5 && /usr/bin/mc mb s/files || true'"}, True),
-        ("app", {"command": "python manage.py migrate"}, True),
-        ("app", {"image": "minio/mc", "command": "mb s/files"}, True),
-        ("db-seed", {}, True),
-        ("app", {"command": "sh -c 'python manage.py migrate && gunicorn app'"}, False),
-        ("app", {"command": "sh -c 'serve || exit 1'"}, False),
-        ("app", {"command": "sh -c 'while true; do curl api; done'"}, False),
-        ("app", {"image": "mysql:8", "command": "--skip-name-resolve"}, False),
-        ("app", SCRIPT | PORT, False),
-        ("app", SCRIPT | {"x-sim": {"role": "stateless"}}, False),
+        (SCRIPT, False),
+        (SCRIPT | {"healthcheck": {"test": ["CMD", "true"]}}, False),
+        (SCRIPT | {"deploy": {"replicas": 3}}, False),
+        (SCRIPT | {"x-sim": {"role": "unknown"}}, False),
+        ({"command": "sh -c 'while true; do curl api; done'"}, False),
+        ({"image": "nginx", "command": "sh -c 'cp -r /a /b'"}, False),
+        ({"image": "mysql:8", "command": "mysql -h mysqld"}, False),
+        ({"image": "mysql:8", "command": "--skip-name-resolve"}, True),
+        ({"image": "nginx", "command": "sh -c \"envsubst <a >b && exec nginx -g 'daemon off;'\""}, True),
+        ({"image": "nginx"}, True),
+        ({"command": "gunicorn app"}, True),
+        (SCRIPT | PORT, True),
+        (SCRIPT | {"x-sim": {"role": "stateless"}}, True),
     ],
 )
-def test_a_name_or_last_command_shows_that_a_task_ends(name: str, keys: dict[str, Any], ends: bool) -> None:
-    scenario = RunSpec(write_stack({name: keys})).load()
+def test_only_a_server_is_known_to_keep_running(keys: dict[str, Any], is_known: bool) -> None:
+    scenario = RunSpec(write_stack({"app": keys})).load()
 
-    assert roles(scenario)[f"site_{name}"].seems_to_end == ends
+    assert roles(scenario)["site_app"].keeps_running == is_known
+
+
+@pytest.mark.parametrize(
+    ("keys", "role"),
+    [
+        ({"command": "bash /grants.sh"}, "unknown"),
+        ({"entrypoint": ["sh", "-c", "sleep 5; ./load -U postgres"]}, "unknown"),
+        ({"command": "bash /start.sh", "volumes": ["./sql:/sql:ro"]}, "unknown"),
+        ({"command": "bash /start.sh", "volumes": ["store:/var/lib/postgresql/data"]}, "stateful"),
+        ({"command": "-c fsync=off"}, "stateful"),
+        ({"command": "postgres -c fsync=off"}, "stateful"),
+        ({"entrypoint": ["sh", "-c", "prepare && exec docker-entrypoint.sh postgres"]}, "stateful"),
+        ({"image": "mongo:7", "command": "mongod --quiet"}, "stateful"),
+    ],
+)
+def test_a_database_image_whose_server_is_replaced_has_an_unknown_role(keys: dict[str, Any], role: str) -> None:
+    scenario = RunSpec(write_stack({"app": {"image": "postgres:16"} | keys})).load()
+
+    assert roles(scenario)["site_app"].role == role
 
 
 @pytest.mark.parametrize(
     "keys",
     [
         SCRIPT,
+        {"image": "alpine:3.20", "command": ["sh", "-c", "cp -r /src/. /data || exit 1"]},
         SCRIPT | {"deploy": {"update_config": {"failure_action": "rollback", "monitor": "1s"}}},
         {"deploy": {"restart_policy": {"condition": "none"}}},
     ],
@@ -114,12 +135,12 @@ def test_the_override_does_not_withdraw_a_good_release_of_a_one_off_task(
 def test_the_hint_for_a_script_that_is_restarted_makes_it_run_once(survive: Survive, command: Command) -> None:
     options = f"{ONE_NODE} --failure update"
     pattern = r"set restart_policy.condition: (\S+) and x-sim: \{role: (\w+)\}"
-    [(condition, role)] = re.findall(pattern, survive({"task": SCRIPT}, options).text)
+    [(condition, role)] = re.findall(pattern, survive({"seed": SCRIPT}, options).text)
     task = SCRIPT | {"deploy": {"restart_policy": {"condition": condition}}, "x-sim": {"role": role, "run": "3s"}}
 
-    assert not re.search(pattern, survive({"task": task}, options).text)
-    assert "task.1" in (trace := command("run site.yml --set duration=1m --out= --all").text)
-    assert "a new task.1" not in trace
+    assert not re.search(pattern, survive({"seed": task}, options).text)
+    assert "seed.1" in (trace := command("run site.yml --set duration=1m --out= --all").text)
+    assert "a new seed.1" not in trace
 
 
 @pytest.mark.parametrize("stack", nightly.first(0, ALL_STACKS))

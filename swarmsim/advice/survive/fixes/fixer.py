@@ -16,6 +16,7 @@ from swarmsim.machine import SECOND
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.entry_points import routes_of
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and
@@ -64,6 +65,15 @@ class ServiceFixer:
         ends = self.behaviour.run is not None or self.role.seems_to_end
         return rarely_restarted or ends or self.role.role is WorkloadRole.JOB
 
+    @property
+    def keeps_running(self) -> bool:
+        """True if the service is known to be a server. Otherwise, a fix that would harm a one-off task is manual."""
+        return self.role.keeps_running or any(routes_of(self.original.spec))
+
+    def if_it_keeps_running(self, fix: Candidate) -> Candidate:
+        conditions = filter(None, ("it is not a one-off task", fix.confirm))
+        return fix if self.keeps_running else as_manual(fix, ", and that ".join(conditions))
+
     def _second_container(self, fix: Candidate) -> Iterator[Candidate]:
         """Yield a fix that adds a container. It is written if that is known to be safe, and manual if it may be."""
         role = self.role
@@ -72,7 +82,7 @@ class ServiceFixer:
         if role.may_run_twice:
             # The second container goes to another node, which rejects it if a path is missing.
             paths = self.current.assumed_host_paths if self.original.replicas == 1 else []
-            yield as_manual(fix, f"every node has {join_and(paths, 2)}") if paths else fix
+            yield self.if_it_keeps_running(as_manual(fix, f"every node has {join_and(paths, 2)}") if paths else fix)
         elif role.role in (WorkloadRole.STATELESS, WorkloadRole.UNKNOWN):
             yield as_manual(replace(fix, trade_off=""), "two can run at once. If so, write x-sim: {role: stateless}")
         elif role.role is WorkloadRole.SINGLETON and not role.declared:
@@ -138,7 +148,8 @@ class ServiceFixer:
         policy = self.current.restart
         delay = 5 * SECOND if policy.delay is None else policy.delay
         if delay > SECOND and not policy.max_attempts and not self.may_be_one_off:
-            yield self.set_restart_policy("delay", "1s", "a crashing container is restarted more often")
+            fix = self.set_restart_policy("delay", "1s", "a crashing container is restarted more often")
+            yield self.if_it_keeps_running(fix)
 
     @property
     def safe_start_period(self) -> int:
@@ -153,7 +164,8 @@ class ServiceFixer:
             start_period = f"{max(self.behaviour.listen) // SECOND + 10}s"
             check = {"test": ["CMD", "probe"], "interval": "5s", "start_period": start_period}
             experiment = FixExperiment(settings=(((*self.path, "healthcheck"), check),))
-            yield Candidate("add a healthcheck", self.locate("healthcheck"), (), experiment)
+            confirm = "start_period covers the program's start, or no replica ever becomes healthy"
+            yield Candidate("add a healthcheck", self.locate("healthcheck"), (), experiment, confirm=confirm)
 
     def set_restart_policy(self, key: str, value: Any, trade_off: str, introduces: tuple[Cause, ...] = ()) -> Candidate:
         """Set a key of `restart_policy`. This replaces the service's `restart:`, so keep the condition as well."""

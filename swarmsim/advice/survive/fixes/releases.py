@@ -38,7 +38,7 @@ def _may_convert_data(fixer: ServiceFixer) -> bool:
 def _conditions_for_rollback(fixer: ServiceFixer) -> list[str]:
     """Return what the user must confirm before Swarm may roll back more releases than it does now."""
     conditions = [_READS_NEW_DATA] if _may_convert_data(fixer) else []
-    if fixer.may_be_one_off and not fixer.current.has_ports:
+    if not fixer.keeps_running or (fixer.may_be_one_off and not fixer.current.has_ports):
         conditions.append(_KEEPS_RUNNING)
     return conditions
 
@@ -80,7 +80,7 @@ def slow_rollback(fixer: ServiceFixer) -> Iterator[Candidate]:
     yield from fixer.add_replicas(2)
     if fixer.current.update.order is UpdateOrder.START_FIRST:
         if fixer.role.may_run_twice and fixer.current.rollback.order is UpdateOrder.STOP_FIRST:
-            yield fixer.set_key("deploy.rollback_config.order", "start-first")
+            yield fixer.if_it_keeps_running(fixer.set_key("deploy.rollback_config.order", "start-first"))
         yield from fixer.add_healthcheck()
     yield fixer.advice("no setting avoids this outage; test images before you deploy them")
 

@@ -34,9 +34,7 @@ def restart_policy(fixer: ServiceFixer) -> Iterator[Candidate]:
         fixes.append(fixer.set_restart_policy("max_attempts", 0, "it is retried without limit", _HIDDEN_CAUSES))
     if policy.condition is RestartCondition.ON_FAILURE and not fixer.may_be_one_off:
         fixes.append(fixer.set_restart_policy("condition", "any", _AFTER_EXIT_0, _HIDDEN_CAUSES))
-    is_server = fixer.role.may_run_twice or fixer.role.store or fixer.role.group or fixer.current.has_ports
-    # Anything but a server may be meant to run only once, so the user must first confirm that it is not.
-    yield from (fix if is_server else as_manual(fix, "it is not a one-off task") for fix in fixes)
+    yield from map(fixer.if_it_keeps_running, fixes)
     text = "use condition: any, or declare a one-off task with x-sim: {run: 10s}"
     yield fixer.advice(text, "deploy.restart_policy")
 
@@ -44,8 +42,7 @@ def restart_policy(fixer: ServiceFixer) -> Iterator[Candidate]:
 def clean_exit(fixer: ServiceFixer) -> Iterator[Candidate]:
     """Propose `condition: any`. Several replicas do not prove that it is safe, because batch workers exit too."""
     fix = fixer.set_restart_policy("condition", "any", _AFTER_EXIT_0, _HIDDEN_CAUSES)
-    is_server = fixer.role.store or fixer.current.has_healthcheck or fixer.current.has_ports
-    yield fix if is_server and not fixer.may_be_one_off else as_manual(fix, "it is not meant to finish")
+    yield fix if fixer.keeps_running and not fixer.may_be_one_off else as_manual(fix, "it is not meant to finish")
 
 
 def restart_delay(fixer: ServiceFixer) -> Iterator[Candidate]:
