@@ -98,7 +98,7 @@ A PASS does not cover:
 Each group of points with the same effect gets a scenario in `out/`. Its `after_write` names the write by its object and
 its new values, so the point follows it to any time. If that write no longer occurs, the run is UNKNOWN.
 
-A point that 0.6.0 saved has only a time. It gets a warning if no write happens at that time any more.
+A point without `after_write` has only a time. It gets a warning if no write happens at that time any more.
 
 ## From pytest
 

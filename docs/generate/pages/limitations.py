@@ -34,8 +34,7 @@ These are faults of swarmsim itself, and not of Docker.
 - **Crash points.** Some points of the example `scale-down-keeps-removed-task` leave the service down, and are reported
   as a violation although only SwarmKit acts. A job that runs twice counts as a difference.
 - **A program's clock.** Some clocks are real, and [no warning says so](clocks.md#real-clocks-without-a-warning).
-- **Saved tests.** A failure of a test that 0.6.0 saved quotes the line as it is now read, and not as it is written.
-  A saved test passes if you add a global service that matches no node.
+- **Saved tests.** A saved test passes if you add a global service that matches no node.
 - **Labs.** In the browser, a short range of seeds has no directed cases. Use `swarmsim lab check` before you submit."""
 
 

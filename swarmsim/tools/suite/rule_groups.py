@@ -71,11 +71,11 @@ def broken_rules(reports: Sequence[FileReport]) -> list[BrokenRule]:
         rule, smallest = min(pairs, key=preference)
         groups.append(BrokenRule(rule, smallest, list(dict.fromkeys(failure.report.file for _, failure in pairs))))
 
-    def rank(group: BrokenRule) -> tuple[bool, float, int, int]:
+    def rank(group: BrokenRule) -> tuple[bool, float, int, int, int]:
         rule = group.rule
         failed = len(set(files_by_part[rule.part]))
         share = failed if rule.is_invariant else failed / max(failed, files_in_folder[rule.part])
-        return not rule.is_invariant, -share, list(KINDS_BY_PART).index(rule.part), -len(group.files)
+        return not rule.is_invariant, -share, -failed, list(KINDS_BY_PART).index(rule.part), -len(group.files)
 
     return sorted(groups, key=rank)
 

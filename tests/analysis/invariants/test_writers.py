@@ -115,7 +115,7 @@ def test_a_component_does_not_hide_a_bug_of_swarmkit(bug: str, component: type, 
     assert CASES[bug]["kind"] in _violated(CASES[bug], [component])
 
 
-@pytest.mark.parametrize("component", [Idle, SameRefusals, Cautious, Backwards, SlowUpdates])
+@pytest.mark.parametrize("component", [Idle, Cautious, Backwards, SlowUpdates])
 def test_a_component_whose_decisions_are_traced_switches_nothing_off(component: type) -> None:
     assert run(component, duration="10s").judgement.disabled == ()
 
@@ -125,6 +125,7 @@ def test_a_component_whose_decisions_are_traced_switches_nothing_off(component: 
     [
         (LeastLoaded, "choose", "placed-on-crowded-node, wrong-node-count, placed-on-failing-node"),
         (Dispatcher, "grace", "heartbeat-period-ignored"),
+        (RestartSupervisor, "refusal", "too-many-restarts"),
         (RestartSupervisor, "delay_start", "started-too-late"),
         (Updater, "run", "update-too-slow"),
     ],

@@ -1,0 +1,13 @@
+# Question: what happens?
+# Saved by swarmsim 0.11.0: session. Result PASS. Digest 79536f788617.
+name: mine
+stack:
+  file: [mine.yml]
+  name: mine
+  stand_in: false
+cluster: {managers: [m1, m2, m3], workers: [w1, w2, w3], nodes: {}}
+timeline:
+  - {at: 20s, partition: w2, for: 40s, live: true}
+  - {at: 90s, crash: m1, for: 30s, live: true}
+duration: 220s
+seed: 1
