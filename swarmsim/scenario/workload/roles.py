@@ -152,7 +152,7 @@ _SERVER_PROGRAM = _any_of(_SERVER_PROGRAMS)
 _SERVER_COMMAND = _any_of(f"{_SERVER_PROGRAMS}, worker, queue work, messenger consume")
 #: What may stand before the program of a shell command.
 _WRAPPERS = re.compile(
-    r"(?:(?:\S*/)?(?:(?:ba|a)?sh(?: -\w+)*|exec|tini(?: --)?|gosu \S+|\S*entrypoint\S*|\w+=\S*)\s+)*"
+    r"(?:(?:\S*/)?(?:(?:ba|a)?sh(?: -[\w-]+)*|exec|tini(?: --)?|gosu \S+|\S*entrypoint\S*|\w+=\S*)\s+)*"
 )
 #: Programs that have the name of a store, but are its client.
 _CLIENT_PROGRAMS = ("mysql", "mariadb", "mongo", "influx")
@@ -357,7 +357,8 @@ class _Evidence(ServiceFacts):
         """True if it is known to be a server. A health check is no evidence, because a script can inherit one."""
         if self._serves or self.declared not in (None, WorkloadRole.JOB, WorkloadRole.UNKNOWN):
             return True
-        is_known = self._store_of_image or self.known.repository or self.embeds_database or self._is_server_image
+        is_known = self._store_of_image or self.known.repository or self.embeds_database
+        is_known = is_known or _SERVER_IMAGE.fullmatch(self.image)
         return bool((is_known and self._runs_own_server) or _SERVER_PROGRAM.match(self.command))
 
     def _is_standby_of(self, other: _Evidence) -> bool:

@@ -71,6 +71,8 @@ def write_override(services: Services, file: str) -> str:
         (SCRIPT | {"x-sim": {"role": "unknown"}}, False),
         ({"command": "sh -c 'while true; do curl api; done'"}, False),
         ({"image": "nginx", "command": "sh -c 'cp -r /a /b'"}, False),
+        ({"image": "nginx", "command": "bash --login /copy.sh"}, False),
+        ({"image": "shop/report-exporter:1"}, False),
         ({"image": "mysql:8", "command": "mysql -h mysqld"}, False),
         ({"image": "mysql:8", "command": "--skip-name-resolve"}, True),
         ({"image": "nginx", "command": "sh -c \"envsubst <a >b && exec nginx -g 'daemon off;'\""}, True),
