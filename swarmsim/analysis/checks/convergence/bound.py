@@ -330,6 +330,10 @@ class ConvergenceBound:
         return max(self._component_grace, detection_time(self.heartbeat + MARGIN, self.affects_manager))
 
     @property
+    def withheld_time(self) -> Micros:
+        return MAX_COMPONENT_WAIT if self._withheld else 0
+
+    @property
     def quiet_time(self) -> Micros:
         """The time for which convergence must last: the detection time plus 0.5 s after a fault, otherwise 1 s."""
         if not self.has_fault:
@@ -360,8 +364,8 @@ class ConvergenceBound:
             parts.append(("leader", ELECTION_TIMEOUTS * self.election_tick * SECOND))
         if self.affects_node and (self._has_agents or self.services):
             parts += [("detection", self.detection), ("registration", REGISTRATION_TIME)]
-        if self._withheld:
-            parts.append(("withheld node", MAX_COMPONENT_WAIT))
+        if self.withheld_time:
+            parts.append(("withheld node", self.withheld_time))
         if self.changes_role and self._longest_fault:  # a node that was cut off for long has a long backoff
             parts.append(("role", min(2 * self._longest_fault, MAX_RENEWAL_BACKOFF)))
         return parts

@@ -86,6 +86,11 @@ class Convergence:
         return None if self.expectation is None else self.expectation.bound
 
     @property
+    def _outage_limit(self) -> Micros:
+        """The longest outage that a component's command may cause. It includes the time for a withheld node."""
+        return max(MAX_COMPONENT_WAIT, self.own_bound or self.bound.total - self.bound.withheld_time)
+
+    @property
     def limit(self) -> Micros:
         return self.bound.total if self.own_bound is None else self.own_bound
 
@@ -222,7 +227,7 @@ class Convergence:
         cause = self._outage_cause
         if cause is None or self.converged_since is not None or last_disturbance != self._commands[-1].at:
             self._outage_cause = None  # the outage is over, or a timeline entry may have prolonged it
-        elif command.event.nodes and command.at - cause.at > (limit := max(MAX_COMPONENT_WAIT, self.limit)):
+        elif command.event.nodes and command.at - cause.at > (limit := self._outage_limit):
             self._late.append(texts.long_outage(cause, command.at, limit))
             self._outage_cause = None
 
