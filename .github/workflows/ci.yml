@@ -25,10 +25,12 @@ jobs:
         # The last job has all the other folders, so a new one needs no line here.
         part:
           - checks
-          - tests tests/advice
+          - tests tests/advice tests/cli tests/lab
           - tests tests/analysis
-          - tests tests/tools tests/lab
-          - tests tests --ignore tests/advice --ignore tests/analysis --ignore tests/tools --ignore tests/lab
+          - tests tests/tools
+          - >-
+            tests tests --ignore tests/advice --ignore tests/cli --ignore tests/lab --ignore tests/analysis
+            --ignore tests/tools
     # .ci/run installs Chromium, the docker CLI and Node from Debian, but only as root. The runner's own user is not
     # root; the user of this container is. --init reaps the processes that the tests kill.
     container:

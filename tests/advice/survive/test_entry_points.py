@@ -214,7 +214,7 @@ def test_a_host_port_that_moves_is_a_warning(mode: str, deploy: dict[str, str], 
     assert out.code == 0
 
 
-@pytest.mark.parametrize(("keys", "is_written"), [(CHECK, True), ({}, False)])
+@pytest.mark.parametrize(("keys", "is_written"), [({"image": "nginx"}, True), (CHECK, False), ({}, False)])
 def test_a_clean_exit_is_tried_under_on_failure(keys: dict[str, Any], is_written: bool, survive: Survive) -> None:
     """A program that may be meant to finish must not be restarted forever."""
     deploy = {"replicas": 2, "restart_policy": {"condition": "on-failure"}}

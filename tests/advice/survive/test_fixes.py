@@ -30,8 +30,13 @@ STACKS = [
     [
         (STATELESS, "gone", "one-replica", "replicas: 2"),
         (STATELESS, "update", "stop-first", "update_config.order: start-first"),
-        ({"deploy": {"replicas": 2}}, "missing-image", "no-rollback", "failure_action: rollback"),
-        ({"deploy": {"update_config": {"failure_action": "rollback"}}}, "late-crash", "short-monitor", "monitor: 90s"),
+        ({**STATELESS, "deploy": {"replicas": 2}}, "missing-image", "no-rollback", "failure_action: rollback"),
+        (
+            {**STATELESS, "deploy": {"update_config": {"failure_action": "rollback"}}},
+            "late-crash",
+            "short-monitor",
+            "monitor: 90s",
+        ),
         (
             {**STATELESS, "deploy": {"restart_policy": {"max_attempts": 1}}},
             "registry",

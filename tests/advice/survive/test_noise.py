@@ -29,7 +29,8 @@ def test_the_short_outage_of_a_scheduler_is_a_finding_only_if_it_fails(
 
 
 def test_a_short_monitor_warns_only_with_a_rollback_and_is_fixed_with_it(survive: Survive) -> None:
-    stack = {"plain": {}, "careful": {"deploy": {"update_config": {"failure_action": "rollback"}}}}
+    server = {"image": "nginx"}
+    stack = {"plain": server, "careful": server | {"deploy": {"update_config": {"failure_action": "rollback"}}}}
 
     out = survive(stack, "--managers 1 --workers 0 --fix fix.yml")
 
@@ -111,7 +112,10 @@ def test_a_fix_is_not_blamed_for_another_kind_of_failure(survive: Survive) -> No
 
 def test_a_change_that_only_another_change_needs_is_explained(survive: Survive) -> None:
     # `monitor` matters only once the override has added a rollback.
-    out = survive({"app": {}}, "--managers 1 --workers 0 --failure broken-image --failure late-crash --fix fix.yml")
+    out = survive(
+        {"app": {"image": "nginx"}},
+        "--managers 1 --workers 0 --failure broken-image --failure late-crash --fix fix.yml",
+    )
 
     reason = "monitor: 90s for app (otherwise: no rollback after monitor ends)"
     assert reason in out.text

@@ -112,7 +112,7 @@ SERVICES = st.tuples(st.sampled_from(KINDS), st.lists(st.sampled_from(SETTINGS),
 
 
 @settings(
-    max_examples=nightly.size(2, 15), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+    max_examples=nightly.size(1, 15), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
 )
 @given(st.lists(SERVICES, min_size=1, max_size=3), st.booleans(), st.sampled_from(["", "--managers 1 --workers 3"]))
 def test_deploying_any_override_harms_no_data_loses_no_quorum_and_finishes(

@@ -120,7 +120,7 @@ def test_start_first_alone_does_not_justify_a_second_replica(
 def test_no_rollback_is_written_for_a_service_with_data(
     cause: Cause, service: dict[str, Any], is_written: bool
 ) -> None:
-    fix = first_fix(cause, service)
+    fix = first_fix(cause, service | {"ports": ["80:80"]})
 
     assert (fix.is_written, "the old version can read" in fix.confirm) == (is_written, not is_written)
 

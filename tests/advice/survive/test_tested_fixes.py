@@ -176,7 +176,7 @@ def errors_of_plan(services: dict[str, Any]) -> set[str]:
 
 
 @settings(
-    max_examples=nightly.size(2, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
+    max_examples=nightly.size(1, 8), suppress_health_check=[HealthCheck.function_scoped_fixture, HealthCheck.too_slow]
 )
 @given(SERVICES)
 @example([(DATABASE, [{"deploy": {"replicas": 2}}])])

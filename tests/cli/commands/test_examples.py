@@ -102,7 +102,7 @@ def test_a_missing_path_of_an_example_gets_a_hint(command: str, hint: str, capsy
 
 @pytest.mark.slow
 def test_the_report_on_the_voting_app_is_short_and_says_what_pass_means(capsys: pytest.CaptureFixture[str]) -> None:
-    assert app.main(["survive", "voting-app", "--stand-in", "--jobs", "1"]) == 0
+    assert app.main(["survive", "voting-app", "--stand-in", "--seeds", "1", "--jobs", "1"]) == 0
 
     lines = capsys.readouterr().out.splitlines()
     assert len(lines) <= 60

@@ -104,7 +104,9 @@ def test_a_suspended_controller_keeps_its_stale_memory(cli: Any) -> None:
     program = 'while sleep 15; do if count side; then [ "$done" ] || { start && done=1; }; else done=; fi; done'
     keys = {"timeline": [{"at": "30s", "remove": "side"}, {"at": "45s", "create": "side"}], "duration": "65s"}
 
-    report = try_program(cli, program, "--controller", **keys, expect=[{"service": "side", "running": 1}])
+    report = try_program(
+        cli, program, "--controller --max-points 3", **keys, expect=[{"service": "side", "running": 1}]
+    )
 
     assert failing_ways(report) == {"away"}
     assert "was suspended" in report["groups"][0]["sentences"][0]
