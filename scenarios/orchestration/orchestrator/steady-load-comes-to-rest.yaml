@@ -1,7 +1,7 @@
 # Rule:   Under a constant load, a service comes to rest and keeps serving, also after the operator has scaled it.
 # Source: SwarmKit manager/orchestrator/replicated/services.go, reconcile
 checks: all
-cluster: {managers: 1}
+cluster: {managers: 1, workers: 1}
 services:
   www: {image: app:1, ports: ["8080:80"], deploy: {replicas: 2}}
 timeline:

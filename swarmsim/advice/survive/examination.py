@@ -153,8 +153,9 @@ class Examination:
         remedies = (remedy for own, key in keys for remedy in own.repair.remedies.get(key, ()))
         first = [fix for remedy in remedies if remedy.after and remedy.is_written for fix in remedy.fixes]
         rejected = {identity for search in self._searches for identity in search.rejected}
+        promised = {key for key, own in main.repair.remedies.items() if any(r.is_written and r.removes for r in own)}
         try:
-            repair = OverrideSearch(bench, [other for _, other in others], first, rejected).run()
+            repair = OverrideSearch(bench, [other for _, other in others], first, rejected, promised).run()
             surveys = [repair.after, *(repair.after and other.survey(repair.written, None) for _, other in others)]
         except SwarmsimError as error:
             raise SwarmsimError(f"--fix: the stack cannot be loaded with the fixes: {error}") from None

@@ -42,12 +42,20 @@ class Repair:
 
 
 class OverrideSearch:
-    """The search on `bench`. It starts from the fixes in `first`, and never applies those in `rejected`."""
+    """The search on `bench`. It starts from the fixes in `first`, and never applies those in `rejected`.
+
+    `promised` has the symptoms for which the report shows a fix that is not manual.
+    """
 
     def __init__(
-        self, bench: Bench, others: Sequence[Bench], first: Sequence[Candidate], rejected: Collection[tuple[str, str]]
+        self,
+        bench: Bench,
+        others: Sequence[Bench],
+        first: Sequence[Candidate],
+        rejected: Collection[tuple[str, str]],
+        promised: Collection[SymptomKey] = (),
     ) -> None:
-        self.bench, self.others = bench, others
+        self.bench, self.others, self.promised = bench, others, promised
         self.before = bench.before
         self.known = dict(self.before.symptoms)  # the symptoms that no fix has caused
         self.uncovered: set[SymptomKey] = set()  # latent symptoms that the fixes revealed; they get fixed too
@@ -157,8 +165,8 @@ class OverrideSearch:
         for symptom in (symptom for key, symptom in self.latest.symptoms.items() if key in to_fix):
             for fix in self._proposals(symptom.problem):
                 if not fix.is_written:
-                    if symptom.key in self.known:  # the report offers this manual fix instead
-                        break
+                    if symptom.key in self.known and symptom.key not in self.promised:
+                        break  # the report offers this manual fix instead
                     continue
                 identity = fix.identity
                 if identity not in self.tried:

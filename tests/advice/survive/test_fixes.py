@@ -56,6 +56,15 @@ def test_a_fix_is_written_and_removes_its_finding(
     assert (fix["changes"][0]["change"], fix["written"], fix["removes"]) == (change, True, True)
 
 
+def test_a_manual_fix_that_does_not_help_keeps_no_later_fix_out_of_the_override(survive: Survive) -> None:
+    app = {"deploy": {"replicas": 2, "update_config": {"failure_action": "rollback"}}}
+
+    out = survive({"app": app}, "--managers 1 --workers 0 --failure broken-image --seeds 1..5 --fix fix.yml")
+
+    assert out.findings["slow-rollback", "app"]["fixes"][0]["written"]
+    assert "delay: 10s" in Path("fix.yml").read_text()
+
+
 def test_a_fix_names_the_file_and_line_that_sets_the_key(survive: Survive) -> None:
     Path("base.yml").write_text("services:\n  app:\n    image: nginx\n    deploy:\n      replicas: 3\n")
     Path("prod.yml").write_text("services:\n  app:\n    deploy:\n\n      mode: replicated\n      replicas: 1\n")
