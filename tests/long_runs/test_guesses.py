@@ -80,3 +80,13 @@ def test_a_lost_idle_connection_says_that_a_programs_own_keepalive_is_not_simula
     history = swarmsim.run(scenario(services, timeline=timeline, duration="1h"), gossip=False).history
 
     assert any("own keepalive" in line.text for line in request_lines(history)) == is_said
+
+
+def test_routes_that_gossip_deleted_are_said_to_last_longer_on_docker() -> None:
+    services = {"web": {"image": "web:1"}, "api": {"image": "api:1", "deploy": ON_W1}}
+    timeline = [{"at": "30s", "partition": "w1", "port": 7946, "for": "20s"}]
+
+    history = swarmsim.run(scenario(services, timeline=timeline, duration="3m")).history
+
+    details = {status.detail for task in history.replicas.of("api").tasks for status in task.status.values if status}
+    assert any("not simulated" in detail for detail in details)
