@@ -88,8 +88,7 @@ class Overtime:
             awaits_gossip = state_of(e, history, now) is FAIL
         if e.property == "reachability":
             deadlines += (delayed_change(recorded) + NOTICE_TIME for recorded in history.trace.of(*DELAYED_EVENTS))
-        parts = [batch for _, batch in e.batches] or [e]
-        for part in parts:
+        for part in e.parts():
             if part.restored_within is None or part.missing:
                 continue
             if part.property != REACHABLE_WITHIN:
@@ -144,8 +143,7 @@ class Overtime:
     ) -> Iterator[Micros]:
         """Yield the times to wait for a state that must last: until containers exit, or start to serve."""
         assert e.within is not None
-        anchors = [batch.after for _, batch in e.batches] or [e.after]
-        deadline = max(after or 0 for after in anchors) + e.within[1]
+        deadline = max(part.after or 0 for part in e.parts()) + e.within[1]
         for container in self._awaited_containers(names, history):
             if container.started <= deadline:
                 yield container.exits_by + GRACE_TIME

@@ -74,7 +74,7 @@ def _expectation_row(verdict: Verdict, e: BoundExpectation, history: History) ->
     judged: list[Period] = []
     deadlines = set() if verdict.deadline is None else {verdict.deadline}
     has_failed: dict[Gap, bool] = {}
-    for part in [batch.expectation for batch in e.batches] or [e]:
+    for part in e.parts():
         if part.missing:
             continue
         judge = judge_of(part)

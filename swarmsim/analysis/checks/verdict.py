@@ -202,6 +202,10 @@ class BoundExpectation:
     is_moment: bool = False  # for `at`: only the state at `after` counts, and `within` is zero
     seen_by: tuple[str, ...] | None = None  # if set, only the beliefs of these nodes count for `gossip`
 
+    def parts(self) -> list[BoundExpectation]:
+        """Return the expectation of each batch or repetition. Without batches, return this expectation alone."""
+        return [batch.expectation for batch in self.batches] or [self]
+
 
 class Batch(NamedTuple):
     """An expectation whose `after` is one batch or repetition of a timeline entry."""

@@ -50,7 +50,7 @@ class _Counter:
     def __init__(self, history: History) -> None:
         self.tallies: dict[str, list[Tally]] = {}
         listed = (peer for recorded in history.trace.of(ev.PeersListed) for peer in recorded.event.peers)
-        founders = {name for name, node in history.nodes.by_name.items() if node.state.at(-1)}
+        founders = history.nodes.founders()
         #: The nodes that joined during the run, if the trace shows when each of the others heard of them.
         self.newcomers = dict.fromkeys(peer for peer in listed if peer not in founders)
         self._freezes = stalls_by_node(history, with_disks=False)

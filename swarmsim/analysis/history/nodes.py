@@ -161,6 +161,10 @@ class NodeHistories:
             events.ContainerExited: self._container_handler(-1),
         }
 
+    def founders(self) -> set[str]:
+        """Return the names of the nodes that were in the swarm at the start."""
+        return {name for name, node in self.by_name.items() if node.state.at(-1)}
+
     def hosts(self, at: Micros) -> list[str]:
         """Return the names of the hosts that exist at that time, whether they are on or off."""
         return [name for name, node in self.by_name.items() if node.since <= at]

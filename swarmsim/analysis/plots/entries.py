@@ -217,7 +217,7 @@ def entries(
     until = plot_end(history, end)
     windows = entry_windows(history, until)
     axes = axes or ax
-    width = style.WIDTH - style.LEFT - style.RIGHT if axes is None else style.width_of(axes)
+    width = style.AXIS_WIDTH if axes is None else style.width_of(axes)
     axes = style.panel_axes(axes, max(ROW_HEIGHT, strip_height(windows, until, width)))
     draw_strip(axes, windows, until)
     draw_time_axis(axes, history, until, labels)

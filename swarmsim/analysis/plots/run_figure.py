@@ -27,6 +27,7 @@ from .replicas import draw_services, replicas_height
 from .stages import HEIGHT as STAGES_HEIGHT
 from .stages import created_task, find_task, stages
 from .style import (
+    AXIS_WIDTH,
     DPI,
     INK,
     LARGE,
@@ -47,7 +48,7 @@ from .tasks_by_node import build_rows, tasks_by_node, tasks_height
 from .time_axis import plot_end
 from .topology import HEIGHT as TOPOLOGY_HEIGHT
 from .topology import topology
-from .verdicts import AXIS_WIDTH, STATE_COLORS, draw_verdicts, verdicts_height
+from .verdicts import STATE_COLORS, draw_verdicts, verdicts_height
 
 #: In inches. `HEADER_HEIGHT` is the space above each panel, and `FOOTER_HEIGHT` the space below the last one.
 HEADER_HEIGHT, FOOTER_HEIGHT, MARGIN, INDENT = 0.44, 0.42, 0.12, 0.2

@@ -39,8 +39,8 @@ FAULT = LegendKey("fault or command", SOFT, edge="none")
 MAX_ROWS = 12
 #: The bars are above the line of a deadline, which would hide its own outage.
 BAR: Props = {"linewidth": 1.6, "clip_on": False, "snap": False, "zorder": 2.9}
-#: In inches: the heights of a line of text, of a band and of the gap below it, and the width of a band.
-LINE, BAND, GAP, BAND_WIDTH = 0.16, 0.36, 0.12, style.WIDTH - style.LEFT - style.RIGHT
+#: In inches: the heights of a line of text, of a band and of the gap below it.
+LINE, BAND, GAP = 0.16, 0.36, 0.12
 #: The lengths of an outage that have a grid line.
 SCALE = {"1 min": UNITS["m"], "1 h": UNITS["h"]}
 
@@ -86,7 +86,8 @@ def _bands(history: History) -> Iterator[tuple[list[str], Sequence[Subject]]]:
             paths = [subject for subject in subjects if isinstance(subject, RequestPath)]
             uptime = f": {describe_uptime(history, subjects[0])}" if len(subjects) == 1 else ""
             guess = " · rests on a guessed dependency" if describe_guesses(history, paths) else ""
-            yield wrap_text(text + uptime + guess, BAND_WIDTH, inf, weight="bold" if paths else "normal"), subjects
+            weight = "bold" if paths else "normal"
+            yield wrap_text(text + uptime + guess, style.AXIS_WIDTH, inf, weight=weight), subjects
 
 
 def _lifetime(history: History, subject: Subject, until: Micros) -> list[Period]:

@@ -44,6 +44,7 @@ MEASURING_SIZE = 100.0  # text is measured at this size, and the result is scale
 
 #: The width and margins of a figure, in inches. All panels have the same margins, so their time axes line up.
 WIDTH, LEFT, RIGHT = 8.0, 1.0, 0.2
+AXIS_WIDTH = WIDTH - LEFT - RIGHT
 #: The figure fills half of a screen that is 1,920 dots wide. Its smallest font is then 11 dots high.
 DPI = 120
 

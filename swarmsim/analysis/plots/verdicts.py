@@ -15,11 +15,11 @@ from ..checks.rows import VerdictRow
 from ..checks.story import Story
 from ..history.step_function import Period, merge_periods, subtract_periods
 from . import style
-from .style import GREEN, INK, NORMAL, ORANGE, SMALL, VERMILLION, YELLOW, LegendKey
+from .style import AXIS_WIDTH, GREEN, INK, NORMAL, ORANGE, SMALL, VERMILLION, YELLOW, LegendKey
 
 STATE_COLORS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to read on white
-#: In inches: the heights of a line of text and of a bar, and the width of the time axis.
-LINE, BAR, AXIS_WIDTH = 0.15, 0.25, style.WIDTH - style.LEFT - style.RIGHT
+#: In inches: the heights of a line of text and of a bar.
+LINE, BAR = 0.15, 0.25
 #: With more rows, each has only one line of text.
 MAX_ROWS_IN_FULL = 8
 MAX_LABELS = 4  # in a row

@@ -36,7 +36,7 @@ EXPECTATION = "expectation"
 
 def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
     """Return the verdict on one expectation about services, nodes or the leader, for a run that ended at `end`."""
-    parts = [batch.expectation for batch in e.batches] or [e]
+    parts = e.parts()
     answers = [_judge(part, history, end) for part in parts]
     if failed := [index for index, answer in enumerate(answers) if answer.state is FAIL]:
         part, answer = parts[failed[0]], answers[failed[0]]
@@ -49,7 +49,7 @@ def evaluate(e: BoundExpectation, history: History, end: Micros) -> Verdict:
 
 def state_of(e: BoundExpectation, history: History, end: Micros) -> State:
     """Return the state of that verdict, and save the time of explaining a FAIL."""
-    answers = [_judge(part, history, end) for part in [batch.expectation for batch in e.batches] or [e]]
+    answers = [_judge(part, history, end) for part in e.parts()]
     return FAIL if any(answer.state is FAIL for answer in answers) else _without_failure(e, answers, history).state
 
 

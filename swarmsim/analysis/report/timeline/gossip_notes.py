@@ -58,7 +58,7 @@ def gossip_notes(history: History) -> list[Note[Any]]:
 
 def _joins(history: History) -> Iterator[Step]:
     """Yield the moment at which all others know a node that was not in the swarm at the start."""
-    views, known = history.node_views, {name for name, node in history.nodes.by_name.items() if node.state.at(-1)}
+    views, known = history.node_views, history.nodes.founders()
     started = {r.event.node: r.at for r in reversed(list(history.trace.of(ev.GossipStarted)))}
     for recorded in history.trace.of(ev.PeersListed):
         for peer in (peer for peer in recorded.event.peers if peer not in known and peer in started):
