@@ -84,7 +84,7 @@ def broken_invariant(result: Result) -> Rule | None:
 
 
 def _blamed_part(problem: Violation, result: Result) -> str:
-    kind = next(kind for kind in result.scenario.components if name_of(kind) in problem.component)
+    kind = next(kind for kind in result.scenario.components if name_of(kind) in problem.component.split(", "))
     return _PART_OF_BASE.get(base_of(kind).__name__, "orchestrator")
 
 

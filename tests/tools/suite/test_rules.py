@@ -5,18 +5,21 @@ from __future__ import annotations
 import json
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 from swarmsim.analysis.judging.catalog import invariant_groups
+from swarmsim.components import Dispatcher
+from swarmsim.components.loader import name_of
 from swarmsim.runner import causes
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.orchestrator.update import Updater
 from swarmsim.tools.suite.results import FileReport, SuiteRun
 from swarmsim.tools.suite.rule_groups import broken_rules, shown_in_full
-from swarmsim.tools.suite.rules import PART_OF_KIND, Rule
+from swarmsim.tools.suite.rules import PART_OF_KIND, Rule, _blamed_part
 from swarmsim.tools.suite.runs import run_one
 from tests.support.command import Command
 from tests.support.slips import Slip
@@ -165,3 +168,20 @@ def test_causes_are_tested_only_for_the_failures_that_are_shown() -> None:
 
 def test_every_invariant_belongs_to_a_part() -> None:
     assert {kind for group in invariant_groups().values() for kind in group.kinds} <= PART_OF_KIND.keys()
+
+
+class Quick(Updater):
+    pass
+
+
+class QuickGrace(Dispatcher):
+    pass
+
+
+@pytest.mark.parametrize(
+    ("blamed", "part"), [([Quick], "updater"), ([QuickGrace], "dispatcher"), ([Quick, QuickGrace], "updater")]
+)
+def test_the_part_is_that_of_the_component_whose_whole_name_is_blamed(blamed: list[type], part: str) -> None:
+    problem: Any = SimpleNamespace(component=", ".join(map(name_of, blamed)))
+    result: Any = SimpleNamespace(scenario=SimpleNamespace(components=(Quick, QuickGrace)))
+    assert _blamed_part(problem, result) == part
