@@ -117,8 +117,7 @@ class PendingWork:
             return
         container = self._cluster.engines[e.node].containers[e.task].spec.spec.container
         run = container.behaviour.run
-        is_harmful = bool(container.behaviour.exit) or spec.condition != "any"
-        if run is not None and is_harmful and (e.name, container.image, run[1]) not in self._watched:
+        if run is not None and (e.name, container.image, run[1]) not in self._watched:
             self._watched.add((e.name, container.image, run[1]))
             self._exits[e.service, run[1]] = recorded.at + run[1]  # the longest time that it may run
 

@@ -178,9 +178,9 @@ def test_a_release_that_crashes_after_monitor_fails_the_run() -> None:
     assert "only for `monitor` (5s)" in verdict(result).seen
 
 
-def test_release_that_is_rolled_back_or_exits_cleanly_passes() -> None:
+def test_release_passes_if_it_is_rolled_back_but_not_if_it_keeps_exiting_cleanly() -> None:
     assert release({"failure_action": "rollback", "monitor": "1m"}, "4m", run="40s", exit=1).passed
-    assert release({}, "3m", run="40s", exit=0).passed
+    assert release({}, "3m", run="40s", exit=0).state == "FAIL"
 
 
 def test_a_run_that_ends_before_the_release_exits_is_unknown() -> None:

@@ -21,8 +21,13 @@ Data = dict[str, Any]
 NODES = ["m1", "w1", "w2", "w3"]
 CLIENT_START, CLIENT_END = 8, 98
 #: For each kind of harm, the property that limits it and the words with which the last line names it.
-PROPERTY = {"replicas": "running", "data": "starts_without_data", "requests": "lost"}
-WORDS = {"replicas": "replica|never came back", "data": "without (its|their) data", "requests": "request"}
+PROPERTY = {"replicas": "running", "data": "starts_without_data", "requests": "lost", "completions": "completed"}
+WORDS = {
+    "replicas": "replica|never came back",
+    "data": "without (its|their) data",
+    "requests": "request",
+    "completions": "completion",
+}
 
 
 def generate(seed: int) -> Data:
@@ -48,6 +53,14 @@ def generate(seed: int) -> Data:
         expect += [{"service": "api", "lost": "..500"}] if rng.random() < 0.3 else []
     if "db" in services and rng.random() < 0.2:
         expect.append({"service": "db", "starts_without_data": "..3"})
+    if rng.random() < 0.3:
+        mode, policy = rng.choice(["replicated-job", "global-job"]), rng.choice(policies[1:3])
+        x_sim = {"run": "2s", "exit": rng.choice([0, 1, 1])}
+        services["job"] = {"image": "job:1", "deploy": {"mode": mode, "restart_policy": policy}, "x-sim": x_sim}
+    if rng.random() < 0.2:
+        services["queue"] = {"image": "queue:1", "deploy": {"replicas": 2}}
+        release = {"image": "queue:2", "x-sim": {"run": rng.choice(["2s", "20s", "90s"]), "exit": 0}}
+        timeline.append({"at": "30s", "update": "queue", **release})
     data = {"seed": seed, "cluster": {"managers": 1, "workers": 3}, "services": services, "volumes": {"data": {}}}
     return data | {"timeline": timeline, "expect": expect}
 
@@ -69,6 +82,11 @@ def harm_in_trace(data: Data, result: swarmsim.Result) -> set[tuple[str, str]]:
             if api_gone_at is not None and has_client and min(recorded.at / 1e6, CLIENT_END) - api_gone_at > 1:
                 harm.add(("requests", "api"))
             api_gone_at = None if any(c.service == "api" for c in running.values()) else recorded.at / 1e6
+    exits = [recorded.event for recorded in result.trace.of(ContainerExited) if recorded.event.why == "exited"]
+    if "job" in data["services"] and not any(e.service == "job" and e.code == 0 for e in exits):
+        harm.add(("completions", "job"))
+    if any(e.service == "queue" for e in exits):
+        harm.add(("exits", "queue"))
     if len(db_nodes) > 1:
         harm.add(("data", "db"))
     faults = (recorded.event for recorded in result.trace.of(FaultStarted))
@@ -80,13 +98,16 @@ def harm_in_trace(data: Data, result: swarmsim.Result) -> set[tuple[str, str]]:
     return harm
 
 
-@pytest.mark.parametrize("seed", nightly.first(12, range(300)))
+@pytest.mark.parametrize("seed", nightly.first(12, range(20, 320)))
 def test_a_pass_hides_no_harm(seed: int) -> None:
     data = generate(seed)
     result = swarmsim.run(swarmsim.Scenario(**data))
     lines = [line.text for line in report_lines(result)]
 
     for kind, name in harm_in_trace(data, result):
+        if kind == "exits":
+            assert not result.passed
+            continue
         is_covered = any(e["service"] == name and PROPERTY[kind] in e for e in data["expect"])
         is_named = re.search(rf"\b{name}\b[^·;]*({WORDS[kind]})", lines[-1])
         assert not result.passed or is_covered or is_named, (kind, name, lines[-1])
@@ -98,8 +119,9 @@ def test_a_pass_hides_no_harm(seed: int) -> None:
 
 
 def test_the_cases_of_ci_have_every_kind_of_harm_in_a_run_that_passes() -> None:
-    runs = ((data, swarmsim.run(swarmsim.Scenario(**data))) for data in map(generate, range(12)))
+    runs = [(data, swarmsim.run(swarmsim.Scenario(**data))) for data in map(generate, range(20, 32))]
 
     kinds = {kind for data, result in runs if result.passed for kind, _ in harm_in_trace(data, result)}
 
     assert kinds == set(PROPERTY)
+    assert any(("exits", "queue") in harm_in_trace(data, result) for data, result in runs)

@@ -12,7 +12,7 @@ import pytest
 
 from swarmsim.analysis.checks import related
 from swarmsim.analysis.checks.expectations import recoveries, restored
-from swarmsim.analysis.history import History, View, leaderless, replicas
+from swarmsim.analysis.history import History, View, endings, leaderless
 from swarmsim.analysis.history.crash_loops import CrashLoops
 from swarmsim.analysis.history.routes import ClientRoutes
 from swarmsim.trace.routes import Routes
@@ -154,7 +154,7 @@ def always_disturbed(history: History, _relation: Any, _since: int, change: int)
         (recoveries, "view_of", lambda _: View.AVAILABLE, 23),
         (restored.RestoredWithin, "judge", lambda _, *arguments: restored._judge(*arguments), 25),
         (recoveries, "deadline_of", lambda recovery, e: max(recovery.since, e.from_) + e.restored_within, 7),
-        (replicas, "MIN_PERIODIC_DELAY", 0, 32),
+        (endings, "MIN_PERIODIC_DELAY", 0, 32),
     ],
     ids=[
         "no entry is related",

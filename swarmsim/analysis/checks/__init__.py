@@ -26,6 +26,7 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     explanations, heading         a verdict that did not pass in whole sentences, and the text above the figure
     rows, story                   each verdict as a row on a time axis, and the panels that the figure needs
     verdict, violation, outcome   the results, as plain data
+    consent                       the bad last state of a service that an expectation accepts
     warnings, harm                input that had no effect, and harm that the file does not ask about
     reservations                  what the summary of a PASS must mention
 

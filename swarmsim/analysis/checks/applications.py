@@ -55,8 +55,9 @@ class Release:
     A version that ends just as the service's first one does is tracked only if the Engine API created the service.
     """
 
-    def __init__(self, event: events.ServiceChanged) -> None:
+    def __init__(self, event: events.ServiceChanged, must_keep_running: bool) -> None:
         self.event = event
+        self.must_keep_running = must_keep_running  # if so, an exit with code 0 that is restarted is a crash too
         self.is_first = event.action == "CREATE"
         self.started: dict[str, Micros] = {}  # by task
         self.exits = 0
@@ -92,7 +93,8 @@ class Applications:
     - a container still fails its requests, or waits to be replaced for one of these reasons;
     - a restart policy has given up on such a task; or
     - the deployed version crashes, and no update is in progress or was paused by the crashes. Scaling the service or
-      rolling back to that version is no excuse, unless it ends with zero replicas.
+      rolling back to that version is no excuse, unless it ends with zero replicas. Exit code 0 is a crash too, if an
+      earlier version kept running and the restart condition is `any`.
 
     If the scenario expects the update to be paused, its new tasks may end in any way.
 
@@ -196,7 +198,8 @@ class Applications:
         elif not e.ends_alone:
             self._long_running.add(e.service)
         elif (ends_differently or self._should_keep_running(e.service)) and not e.mode.endswith("job"):
-            self._releases[e.service] = self._versions.setdefault((e.id, e.template), Release(e))
+            release = Release(e, must_keep_running=ends_differently and e.service in self._long_running)
+            self._releases[e.service] = self._versions.setdefault((e.id, e.template), release)
             self._releases[e.service].on_service_changed(e)
 
     def _should_keep_running(self, service: str) -> bool:
@@ -229,7 +232,8 @@ class Applications:
         release = self._release_of.get(e.task)
         if release is not None and e.task in release.started and e.why == "exited":
             release.exits += 1
-            if e.code and e.task not in self.excused_tasks:
+            keeps_exiting = release.must_keep_running and release.event.condition == "any"
+            if (e.code or keeps_exiting) and e.task not in self.excused_tasks:
                 release.crashes.append(recorded)
 
     # -- the verdict --
@@ -332,6 +336,7 @@ def _crash_violation(release: Release) -> Violation:
     elif e.update is None:
         why = "the service was changed again, and no update is watching its tasks"
     times = "once" if len(release.crashes) == 1 else f"{len(release.crashes)} times"
-    template = "the new version of {service} crashed {times}, {ran} after its start, and is not rolled back: {why}"
-    facts = {"times": times, "ran": format_seconds(run_time), "why": why}
+    ended = f"crashed {times}" if first.event.code else f"exited {times} with code 0"
+    template = "the new version of {service} {ended}, {ran} after its start, and is not rolled back: {why}"
+    facts = {"times": times, "ended": ended, "ran": format_seconds(run_time), "why": why}
     return violation("release-crashes", template, service=e.service, at=first.at, cause=first.seq, **facts)

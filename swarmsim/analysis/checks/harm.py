@@ -13,18 +13,25 @@ from swarmsim.api.grouping import group_by
 from swarmsim.api.states import TaskState
 from swarmsim.text import count_of, join_and
 from ..history import History, View
+from ..history.endings import is_meant_to_finish, work_at_end
 from ..history.missing import describe_missing, shortfall
 from ..history.reasons import Reason
 from ..history.requests import losses_by_service
 from ..history.settings import restart_limit
 from ..history.step_function import FOREVER, StepFunction
+from .consent import LastState, services_accepted
 from .expectations.binding import ScenarioBinding
 from .expectations.cause_texts import shorten_error
 from .result import RunResult
 from .verdict import BoundExpectation
-from .warnings import DATA, REPLICAS, REQUESTS, Unused
+from .warnings import COMPLETIONS, DATA, REPLICAS, REQUESTS, Unused
 
-_OF_SEVERAL = {REPLICAS: "end with too few replicas", DATA: "started without their data", REQUESTS: "lost requests"}
+_OF_SEVERAL = {
+    REPLICAS: "end with too few replicas",
+    COMPLETIONS: "end with too few completions",
+    DATA: "started without their data",
+    REQUESTS: "lost requests",
+}
 
 
 class Harm(NamedTuple):
@@ -63,11 +70,17 @@ def find_harm(result: RunResult) -> Iterator[Harm]:
         return [e for e in bound() if e.names == (service,) and e.property in properties and not e.missing]
 
     for name, service in history.services.by_name.items():
-        count, desired = replicas_at_end(history, name), service.desired.now
-        if count < desired and not _is_reported(result, name):
-            if not any(_accepts(e, count) for e in expectations(name, "running", "serving")):
-                fact = f"ends with {count} of {count_of(desired, 'replica')}"
-                yield harm(REPLICAS, name, fact, _why_missing(history, name), _failing_condition(history, name))
+        work = work_at_end(history, name)
+        if not work.is_short or _is_reported(result, name):
+            continue
+        if name in services_accepted(history, bound(), LastState.SHORT):
+            continue
+        if service.is_job:
+            fact = f"ends with {work.done} of {count_of(work.needed, 'completion')}"
+            yield harm(COMPLETIONS, name, fact, _why_incomplete(history, name), f"completed: {work.needed}")
+        else:
+            fact = f"ends with {work.done} of {count_of(work.needed, 'replica')}"
+            yield harm(REPLICAS, name, fact, _why_missing(history, name), _failing_condition(history, name))
     for name, times in history.application.starts_without_data.items():
         periods = [(e.from_, e.until or FOREVER) for e in expectations(name, "starts_without_data")]
         if not all(any(since <= at < until for since, until in periods) for at in times):
@@ -79,46 +92,26 @@ def find_harm(result: RunResult) -> Iterator[Harm]:
             yield harm(REQUESTS, name, f"lost {lost} of {count_of(sent, 'request')}", "", "lost: 0")
 
 
-def replicas_at_end(history: History, name: str) -> int:
-    """Count the available replicas. One that has finished for good counts only if its service was meant to finish."""
-    service = history.services.by_name[name]
-    available = history.replicas.of(name).counts[View.AVAILABLE].at(history.end)
-    if service.event is None or service.event.condition == "any" or service.running.now >= service.desired.now:
-        return available
-    if has_finished(history, name):
-        return service.desired.now
-    return min(available, service.running.now) if service.used_to_keep_running else available
-
-
-def has_finished(history: History, name: str) -> bool:
-    """Return whether a one-off task has done its work. Without a `run` time, it is enough that it has started."""
-    service = history.services.by_name[name]
-    if service.event is None or service.event.condition == "any" or name not in history.application.jobs:
-        return False
-    if service.event.ends_alone:
-        return history.downtime[name].recovered
-    return all(task.has_answered for task in history.replicas.of(name).tasks[-service.desired.now :])
-
-
 def _is_reported(result: RunResult, name: str) -> bool:
     """Return whether a waiver covers the service, a verdict is about its last outage, or a check did not pass."""
     if any(e.waived and (e.target is None or name in e.target) for e in result.scenario.expect):
         return True
-    expectations = {e.text for e in result.scenario.expect}
+    expectations = {e.text: e.property for e in result.scenario.expect}
     for verdict in result.verdicts:
         own = [problem for problem in verdict.violations if problem.service == name]
         if verdict.name not in expectations and (own or not verdict.passed):  # `own` may be expected with `violates`
             return True
-        if any(problem.facts.get("lacks_replicas") for problem in own):
+        if any(problem.facts.get("lacks_replicas") or expectations[verdict.name] == "completed" for problem in own):
             return True
     return False
 
 
-def _accepts(e: BoundExpectation, count: int) -> bool:
-    """Return whether the expectation limits the replicas at the end, and its lower limit allows this number."""
-    reaches_end = e.until is None and e.must_last and not e.is_moment and e.nodes is None and not e.per
-    low, high = e.expected
-    return reaches_end and low <= count and (low > 0 or high in (0, None))
+def _why_incomplete(history: History, name: str) -> str:
+    spec = history.services.by_name[name].event
+    assert spec is not None
+    if spec.condition == "none":
+        return ", as `condition: none` allows no restart"
+    return f", as `max_attempts: {spec.max_attempts}` is used up" if spec.max_attempts else ""
 
 
 def _why_missing(history: History, name: str) -> str:
@@ -135,8 +128,7 @@ def _failing_condition(history: History, name: str) -> str:
     """Return a condition that fails now, and that would hold if the service had come to no harm."""
     service = history.services.by_name[name]
     desired = service.desired.now
-    is_one_off = service.event is not None and service.event.condition != "any" and not service.used_to_keep_running
-    if is_one_off and service.tasks_in.get(TaskState.COMPLETE, StepFunction(0)).now < desired:
+    if is_meant_to_finish(service) and service.tasks_in.get(TaskState.COMPLETE, StepFunction(0)).now < desired:
         return f"tasks: {desired}.., state: complete"
     if service.running.now < desired:
         return f"running: {desired}"

@@ -7,10 +7,15 @@ from swarmsim.text import count_of, join_and
 from .harm import summarize_harm
 from .outcome import Outcome
 from .result import RunResult
-from .warnings import DATA, REPLICAS, REQUESTS
+from .warnings import COMPLETIONS, DATA, REPLICAS, REQUESTS
 
 CAVEAT, ROLLBACK, PAUSE, WARNING = "a caveat", "a rolled-back update", "a paused update", "a warning"
-HARM_NAMES = {REPLICAS: "missing replicas", DATA: "starts without data", REQUESTS: "lost requests"}
+HARM_NAMES = {
+    REPLICAS: "missing replicas",
+    COMPLETIONS: "a failed job",
+    DATA: "starts without data",
+    REQUESTS: "lost requests",
+}
 _ROLLED_BACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED)
 
 

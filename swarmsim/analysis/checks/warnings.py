@@ -15,7 +15,7 @@ FILE, REPEATED, NO_WAIT, ROLLOUT, UNIT = "file", "repeated", "no-wait", "rollout
 #: The subject of these is the whole warning: about the file, the nodes' memory, and the run of the user's program.
 SCENARIO, MEMORY, PROGRAM = "scenario", "memory", "program"
 #: The subject of these is a service, and the reason is the whole warning.
-HARM = REPLICAS, DATA, REQUESTS = "replicas", "data", "requests"
+HARM = REPLICAS, COMPLETIONS, DATA, REQUESTS = "replicas", "completions", "data", "requests"
 #: The kinds that matter even if only one seed has them.
 _WITH_ANY_SEED = (MEMORY, PROGRAM, UNIT)
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.

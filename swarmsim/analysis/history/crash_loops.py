@@ -28,8 +28,8 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, ContainerFailing, ContainerStarted, FaultEnded, OutOfMemory
 from swarmsim.trace.recorder import Recorded, Trace
 from .downtime import outage_periods
+from .endings import finishes_with_code_0
 from .reasons import View
-from .replicas import finishes_with_code_0
 from .step_function import FOREVER, Period, merge_periods
 
 if TYPE_CHECKING:

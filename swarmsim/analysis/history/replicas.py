@@ -34,6 +34,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.recorder import Recorded
+from .endings import finishes_with_code_0
 from .reasons import ON_A_LOST_NODE, Reason, Status, TaskRecord, View, why_no_answer
 from .routes import ClientRoutes, Destination
 from .services import CountChange, should_run
@@ -45,16 +46,9 @@ if TYPE_CHECKING:
 
 #: The time that the managers need to replace a task, in addition to the restart delay, the pull and the start.
 RESTART_MARGIN: Micros = 1_000_000
-MIN_PERIODIC_DELAY: Micros = 60_000_000
 _AVAILABLE: tuple[Reason, ...] = View.AVAILABLE.value
 _SERVING: tuple[Reason, ...] = View.SERVING.value
 _REPLICA_VIEWS = {view: view.value for view in (View.AVAILABLE, View.REACHABLE)}  # each with the reasons that count
-
-
-def finishes_with_code_0(spec: ev.ServiceChanged) -> bool:
-    """Return whether a container of this version has done its work when it exits by itself with code 0."""
-    rests = spec.condition != "any" or spec.restart_delay >= MIN_PERIODIC_DELAY
-    return spec.mode.endswith("job") or (rests and not spec.ports and not spec.has_host_port)
 
 
 def _allows_another_task(spec: ev.ServiceChanged, last: ev.TaskChanged) -> bool:

@@ -7,7 +7,8 @@ from dataclasses import replace
 from itertools import pairwise
 
 from swarmsim.text import format_seconds
-from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
+from ..checks import FAIL, PASS, UNKNOWN, Convergence, ScenarioBinding, TimelineCheck, Verdict
+from ..checks.consent import LastState, services_accepted
 from ..checks.convergence.problems import first_reasons
 from ..checks.expectations.cause_texts import because_of
 from ..checks.expectations.caveats import UNDECIDED, UNREACHABLE
@@ -16,11 +17,11 @@ from ..checks.verdict import INVARIANTS, PINS, STRICT, Broken
 from ..checks.violation import Violation, violation
 from ..checks.warnings import MISSED, NORMAL_IF_GENERATED
 from ..history import History, View
+from ..history.endings import Ending, work_at_end
 from ..history.entries import TimelineAction
 from ..history.missing import describe_missing
 from ..history.outage_causes import entry_of_loss
 from ..history.replicas import Loss
-from ..history.services import ServiceHistory
 from ..invariants.interference import is_own_disturbance
 from ..invariants.pins import is_excused_by_pin
 from ..invariants.result import FinishedRun
@@ -109,12 +110,12 @@ def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[t
 def _services_left_down(result: FinishedRun) -> Iterator[Violation]:
     """Yield the services that a fault or command left without any replica, unless the scenario allows that."""
     history = result.history
-    counts = [e for e in result.scenario.expect if e.subject == "service" and e.property in ("running", "serving")]
-    allowed = {e.target for e in counts if e.counts in ((0, 0), (0, None)) and e.must_last and not (e.until or e.nodes)}
+    allowed = services_accepted(history, ScenarioBinding(result.scenario, history).expectations(), LastState.SHORT)
     for name, downtime in history.downtime.items():
         if name in allowed:
             continue
-        if _has_exited_for_good(history.services.by_name[name]) and downtime.recovered:
+        work, is_job = work_at_end(history, name), history.services.by_name[name].is_job
+        if work.ending is Ending.ENDED and not work.done and downtime.recovered and not is_job:
             text = f"{name} used to keep running, but all containers of its last version have exited with code 0"
             yield violation(LEFT_DOWN, "{text}", text=text, service=name, at=result.ended_at)
         if not downtime.ends_down:
@@ -137,13 +138,6 @@ def _entry_of_release(history: History, name: str, loss: Loss) -> TimelineAction
         if task and old.event.template != new.event.template == task.last.template:
             return history.entry_behind(new.seq)
     return None
-
-
-def _has_exited_for_good(service: ServiceHistory) -> bool:
-    """Return whether a service that once kept running has no container, and restarts none that has finished."""
-    if service.event is None or service.event.condition == "any" or service.running.now or not service.desired.now:
-        return False
-    return service.used_to_keep_running
 
 
 def _invariants_verdict(result: FinishedRun, others: list[Verdict]) -> list[Verdict]:

@@ -5,11 +5,12 @@ from __future__ import annotations
 from swarmsim.machine import SECOND
 from swarmsim.text import count_of, format_length, join_and
 from swarmsim.trace.events import FaultStarted, HostCrashed
-from ..checks.harm import has_finished, summarize_harm
+from ..checks.harm import summarize_harm
 from ..checks.result import RunResult
 from ..checks.verdict import FAIL, PASS, UNKNOWN, Verdict
-from ..checks.warnings import REPLICAS
+from ..checks.warnings import COMPLETIONS, REPLICAS
 from ..history import View
+from ..history.endings import Ending, work_at_end
 from ..history.long_runs import is_long
 from .columns import wrap_each
 from .phrases import with_short_digests
@@ -80,9 +81,9 @@ def sum_up(result: RunResult) -> str:
 
 def accounted_for(result: RunResult) -> set[str]:
     """Return the services whose missing replicas need no further mention: they have a warning, or have finished."""
-    short = (name for name, s in result.history.services.by_name.items() if s.running.now < s.desired.now)
-    warned = {harm.service for harm in result.harms if harm.kind == REPLICAS}
-    return warned | {name for name in short if has_finished(result.history, name)}
+    history = result.history
+    warned = {harm.service for harm in result.harms if harm.kind in (REPLICAS, COMPLETIONS)}
+    return warned | {name for name in history.services.by_name if work_at_end(history, name).ending is Ending.FINISHED}
 
 
 def describe_not_back(result: RunResult) -> str:

@@ -11,6 +11,7 @@ from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import UpdateState
 from swarmsim.text import join_and
 from ..history import History, View
+from ..history.endings import Ending, work_at_end
 from ..history.services import ServiceHistory
 from .phrases import with_short_digests
 
@@ -51,16 +52,12 @@ def _problems(
 
 
 def describe_finished(history: History, name: str) -> str:
-    """Say how few containers run at the end, if the others count as available because they have finished for good.
-
-    That is the purpose of a one-off task, so a service that had no outage and never ran for long gets "".
-    """
+    """Say how few containers run at the end, if the others have exited for good and still count as available."""
     service = history.services.by_name[name]
     running, desired = service.running.now, service.desired.now
-    if service.event is None or service.event.condition == "any" or running >= desired:
+    if service.is_job or work_at_end(history, name).ending is not Ending.ENDED:
         return ""
-    is_one_off = all(write.event.ends_alone for write in service.events) and not history.downtime[name].outages
-    if is_one_off or history.replicas.of(name).counts[View.AVAILABLE].now < desired:
+    if history.replicas.of(name).counts[View.AVAILABLE].now < desired:
         return ""
     return f"only {running} of {desired} containers run" if running else "no container runs"
 

@@ -10,7 +10,9 @@ from swarmsim.blocks import WIDTH, Excerpt, block_lines, join_sections, margin_o
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.swarm.ablation import RULES
 from swarmsim.text import capitalize_first, join_and
+from ..checks.consent import LastState, services_accepted
 from ..checks.convergence.check import Convergence
+from ..checks.expectations.binding import ScenarioBinding
 from ..checks.expectations.outage_texts import Wait
 from ..checks.explanations import explain_all
 from ..checks.outcome import Finding, Outcome
@@ -138,9 +140,9 @@ def _describe_findings(findings: Sequence[Finding], explanation: Explanation) ->
 
 def _advise_waiver(result: RunResult, verdict: Verdict) -> Iterator[str]:
     """Name the waiver if only *convergence* failed, and only for a last state that the scenario expects."""
-    at_end = (e for e in result.scenario.expect if not (e.after or e.from_ or e.until or e.restored_within))
-    expected = {e.target for e in at_end if e.subject == "service"}
     if verdict.name == Convergence.name and all(other.passed for other in result.verdicts if other is not verdict):
+        expectations = ScenarioBinding(result.scenario, result.history).expectations()
+        expected = services_accepted(result.history, expectations, *LastState)
         if verdict.violations and all(problem.service in expected for problem in verdict.violations):
             yield "If that is the state that you expect, add `{convergence: waived}`; its key `services` limits it."
         elif not result.history.nodes.leader.now and any(e.target == "none" for e in result.scenario.expect):

@@ -19,6 +19,7 @@ API = {"image": "api:1", "ports": ["80:80"], "deploy": {"replicas": 2, "restart_
 KILLS = [{"at": "10s", "kill": "api.1"}, {"at": "30s", "kill": "api.1"}]
 DB = {"image": "postgres:16", "volumes": ["data:/var/lib/postgresql/data"], "x-sim": {"starts_on": "w1"}}
 CRASH = {"at": "10s", "crash": "w1"}
+ON_MANAGERS = {"constraints": ["node.role == manager"]}
 NEVER_RESTARTED = {"restart_policy": {"condition": "none"}}
 
 
@@ -159,3 +160,61 @@ def test_the_harm_of_any_seed_is_kept_once_for_each_service() -> None:
     first, again, other = Unused("data", "db", "once"), Unused("data", "db", "twice"), Unused("data", "cache", "once")
 
     assert unused_in_all([(), (first,), None, (again, other), ()]) == (first, other)
+
+
+def job(mode: str = "replicated-job", exit: int = 1, **deploy: Any) -> Keys:
+    deploy = {"mode": mode, "restart_policy": {"condition": "on-failure", "max_attempts": 1}, **deploy}
+    return {"migrate": {"image": "migrate:1", "deploy": deploy, "x-sim": {"run": "3s", "exit": exit}}}
+
+
+@pytest.mark.parametrize(
+    "services", [job(), job(**NEVER_RESTARTED), job("global-job", placement=ON_MANAGERS, **NEVER_RESTARTED)]
+)
+def test_a_job_that_cannot_reach_its_completions_is_harm(services: Keys) -> None:
+    result = run(services)
+
+    assert harm_of(result) == [("completions", "migrate")]
+    assert result.harms[0].expectation == "{service: migrate, completed: 1}"
+    stricter = run(services, expect=[{"service": "migrate", "completed": 1}])
+    assert (stricter.state, harm_of(stricter)) == ("FAIL", [])
+
+
+@pytest.mark.parametrize(("first", "second", "is_warned"), [(0, 1, True), (1, 0, False), (0, 0, False)])
+def test_only_the_last_iteration_of_a_job_can_be_harm(first: int, second: int, is_warned: bool) -> None:
+    update = {"at": "40s", "update": "migrate", "image": "migrate:2", "x-sim": {"exit": second}}
+
+    assert bool(harm_of(run(job(exit=first), update))) == is_warned
+
+
+@pytest.mark.parametrize(("limit", "is_warned"), [(0, False), ("0..", False), ("..1", True)])
+def test_a_file_can_accept_a_failed_job(limit: int | str, is_warned: bool) -> None:
+    assert bool(harm_of(run(job(), expect=[{"service": "migrate", "completed": limit}]))) == is_warned
+
+
+@pytest.mark.parametrize("keys", [{}, {"duration": "95s"}, {"duration": "100s"}, {"duration": "105s"}])
+@pytest.mark.parametrize("ports", [[], ["80:80"]])
+def test_a_release_that_keeps_exiting_with_0_fails_whenever_the_run_ends(ports: list[str], keys: Keys) -> None:
+    update = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "20s", "exit": 0}}
+
+    result = run({"web": {"image": "web:1", "ports": ports}}, update, **keys)
+
+    assert [violation.kind for violation in result.violations] == ["release-crashes"]
+
+
+def test_a_release_may_exit_with_0_if_no_version_kept_running() -> None:
+    update = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "20s"}}
+
+    assert run({"web": {"image": "web:1", "x-sim": {"run": "30s"}}}, update, duration="100s").passed
+
+
+@pytest.mark.parametrize(
+    ("keys", "is_accepted"),
+    [({}, True), ({"per": "node"}, False), ({"nodes": "w1"}, False), ({"at": "40s"}, False)],
+)
+def test_a_strict_run_and_the_warning_agree_on_what_a_file_accepts(keys: Keys, is_accepted: bool) -> None:
+    services = {"web": {"image": "web:1", "deploy": NEVER_RESTARTED}}
+    expect = [{"service": "web", "running": "0..", **keys}]
+
+    lenient, strict = (run(services, {"at": "10s", "kill": "web"}, expect=expect, strict=s) for s in (False, True))
+
+    assert (not harm_of(lenient), strict.passed) == (is_accepted, is_accepted)

@@ -23,6 +23,7 @@ from swarmsim.api.states import UPDATE_PAUSED, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, RestartRefused, StepSent, TaskChanged
 from swarmsim.trace.recorder import Recorded
+from ..consent import LastState, services_accepted
 from ..verdict import BoundExpectation
 from ..violation import Violation, violation
 from .slots import BROKEN_RELEASE, LEFT_EMPTY, NOT_RUNNING
@@ -33,11 +34,8 @@ _NOT_FAILING = (*View.AVAILABLE.value, Reason.PENDING, Reason.NO_ADDRESS)
 
 def expected_pauses(history: History, expectations: Sequence[BoundExpectation]) -> set[str]:
     """Return the services whose update is paused at the end of the run, as the scenario expects."""
-    return {
-        service.name
-        for service in _paused_services(history)
-        if any(_expects_last_pause(e, service) for e in expectations if service.name in e.names)
-    }
+    accepted = services_accepted(history, expectations, LastState.PAUSED)
+    return accepted & {service.name for service in _paused_services(history)}
 
 
 def new_tasks(history: History, name: str) -> list[TaskRecord]:
@@ -95,18 +93,3 @@ def _is_only_attempt(history: History, service: ServiceHistory, task: TaskRecord
 def _state(task: TaskRecord) -> TaskState:
     assert task.stored is not None, f"task {task.id} is not in the store"
     return task.stored.now
-
-
-def _expects_last_pause(e: BoundExpectation, service: ServiceHistory) -> bool:
-    """Return whether the expectation is about the last pause, and no earlier pause began in its period."""
-    if e.property != "update" or e.expected not in ("paused", "rollback_paused"):
-        return False
-    if e.at_end:
-        return True
-    if e.batches:
-        e = e.batches[-1].expectation
-    start = e.from_ if e.after is None else e.after
-    deadline = e.until if e.within is None else start + e.within[1]
-    changes = zip(service.update.times, service.update.values, strict=True)
-    *earlier, last = (at for at, state in changes if state in UPDATE_PAUSED)
-    return all(at < start for at in earlier) and (deadline is None or last <= deadline)

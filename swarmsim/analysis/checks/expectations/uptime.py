@@ -14,11 +14,11 @@ from functools import partial
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.down_causes import unmet_needs
 from swarmsim.analysis.history.downtime import MIN_UPTIME
+from swarmsim.analysis.history.endings import finishes_with_code_0
 from swarmsim.analysis.history.long_runs import services_by_downtime
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.paths import path_down, service_down
 from swarmsim.analysis.history.reasons import Reason
-from swarmsim.analysis.history.replicas import finishes_with_code_0
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, merge_periods
 from swarmsim.analysis.history.uptime import (
     LEADER,
