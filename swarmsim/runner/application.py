@@ -7,7 +7,7 @@ from itertools import chain
 
 from swarmsim.analysis.checks.result import RunResult
 from swarmsim.analysis.history.long_runs import is_long
-from swarmsim.analysis.report.lost_data import starts_without_data
+from swarmsim.analysis.report.lost_data import all_starts_without_data, starts_without_data
 from swarmsim.api.specs import PublishMode, ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
@@ -59,11 +59,13 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
             steps = dict.fromkeys((PathStep((name,)), *paths[name].steps))
             entry_points[label, name] = paths[name]._replace(name=label, steps=tuple(steps), ports=(address,))
     options = scenario.origin.overrides
+    important_starts = starts_without_data(result)
     return Application(
         entry_points=tuple(with_unique_names(list(entry_points.values()))),
         paths=paths,
         quorums=quorums,
-        starts_without_data=starts_without_data(result),
+        starts_without_data=important_starts,
+        all_starts_without_data=all_starts_without_data(result, important_starts),
         entry_names={entry.label: _name(entry) for entry in scenario.timeline},
         unnamed_stores=tuple(dict.fromkeys(stores)),
         stores=tuple(name for name, role in roles(scenario).items() if role.store),

@@ -413,7 +413,7 @@ class Result:
     @property
     def starts_without_data(self) -> dict[str, int]:
         """How often each service started without its data, if it ever did. An uptime counts that time as up."""
-        counts = {name: len(times) for name, times in self.history.application.starts_without_data.items()}
+        counts = {name: len(times) for name, times in self.history.application.all_starts_without_data.items()}
         return ByService(counts, self.scenario.known.aliases)
 
     @property

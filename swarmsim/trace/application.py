@@ -60,7 +60,7 @@ class Application(NamedTuple):
     entry_points: tuple[RequestPath, ...] = ()
     paths: Mapping[str, RequestPath] = {}  # by service: its proxies, itself and its dependencies
     quorums: Mapping[str, tuple[int, int]] = {}  # if replicas form a cluster: its largest size, and that quorum
-    starts_without_data: Mapping[str, list[Micros]] = {}  # by service
+    starts_without_data: Mapping[str, list[Micros]] = {}  # by service: those whose data matters
     entry_names: Mapping[str, str] = {}  # by the label of each entry or repetition: the entry's name in the file
     short_names: Mapping[str, str] = {}  # of the services, as `needs` takes them
     on_all_replicas: tuple[str, ...] = ()  # the names of the faults that hit every replica, however many there are
@@ -73,6 +73,7 @@ class Application(NamedTuple):
     guessed_needs: Mapping[str, str] = {}  # by caller: the value of `needs` that confirms its guesses, as YAML
     stores: tuple[str, ...] = ()  # the databases and caches
     standbys: tuple[str, ...] = ()  # the stores that only copy from another
+    all_starts_without_data: Mapping[str, list[Micros]] = {}  # by service, however little the data matters
 
     def with_unnamed_stores(self, path: RequestPath) -> RequestPath:
         """Add the stores that the path may need. A store's own port needs no other store."""

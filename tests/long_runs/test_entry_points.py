@@ -133,14 +133,28 @@ def test_a_service_has_a_caveat_only_if_its_clients_miss_the_limit(services: Dat
 def test_a_start_without_data_that_matters_is_a_caveat(db: Data, count: int) -> None:
     result = run({"db": db}, MOVE, workers=4, expect=[{"service": "db", "uptime": "50%"}], strict=True)
 
-    assert result.starts_without_data.get("db", 0) == count
+    assert len(result.history.application.starts_without_data.get("db", ())) == count
     assert (result.verdicts[0].state, result.passed) == ("PASS", not count)
+
+
+def test_every_command_counts_the_starts_whose_data_does_not_matter(command: Command) -> None:
+    services = {"web": SITE["web"] | on("m1"), "db": MOVING | {"x-sim": {"accept": "empty-volume"}}}
+    Path("s.yaml").write_text(json.dumps(keys_of(services, {"crash": "workers", "mtbf": "6h", "for": "5m"})))
+    count = len(swarmsim.run("s.yaml").history.data.left_behind)
+
+    lines = "run s.yaml --figure ''", "sweep s.yaml --seeds 1 -j 1 --figure ''"
+    texts, (ran, swept) = zip(*(output(command, line) for line in lines), strict=True)
+
+    assert count > 0
+    assert ran["downtime"]["db"]["starts_without_data"] == ran["entry_points"][0]["starts_without_data"] == count
+    assert swept["variants"][0]["uptime"]["db"]["starts_without_data"] == count
+    assert not any("without its data" in text or "data is lost" in text for text in texts)
 
 
 def test_a_cluster_loses_its_data_if_most_members_move_at_once() -> None:
     result = run({"db": ETCD | {"deploy": ONE_PER_WORKER}}, MOVE, crash("node running db.2"), workers=5)
 
-    assert result.starts_without_data == {"db": 2}
+    assert len(result.history.application.starts_without_data["db"]) == 2
 
 
 def test_every_command_gives_the_same_uptime_and_the_starts_without_data(command: Command) -> None:

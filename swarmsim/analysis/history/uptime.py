@@ -91,7 +91,12 @@ def services_of(subject: Subject) -> list[str]:
 
 
 def count_starts_without_data(history: History, subject: Subject) -> int:
+    """Count only the starts whose data matters, as warnings and caveats do."""
     return sum(len(history.application.starts_without_data.get(name, ())) for name in services_of(subject))
+
+
+def count_all_starts_without_data(history: History, subject: Subject) -> int:
+    return sum(len(history.application.all_starts_without_data.get(name, ())) for name in services_of(subject))
 
 
 def format_uptime(percent: float) -> str:

@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.specs import ContainerSpec, Mount
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.scenario.compose.findings import Category, Cause
@@ -20,6 +21,7 @@ from swarmsim.scenario.workload.storage import Worth, driver_options, label_of
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 from swarmsim.trace.recorder import Recorded
 from ..checks.result import RunResult
+from ..history.traffic import service_of
 
 if TYPE_CHECKING:
     from swarmsim.scenario.workload.data_risks import DataRisk
@@ -93,6 +95,15 @@ def starts_without_data(result: RunResult) -> dict[str, list[Micros]]:
         if not judge.is_harmless(start.event.service, risks[start.seq], tasks):
             by_service.setdefault(start.event.service, []).append(start.at)
     return by_service
+
+
+def all_starts_without_data(result: RunResult, important: Mapping[str, list[Micros]]) -> dict[str, list[Micros]]:
+    """Return the times of the starts that the timeline shows without their data, and of the `important` ones."""
+    starts = {(data.recorded.at, data.name) for data in result.history.data.left_behind}
+    starts |= {(data.recorded.at, data.name) for data in find_missing_data(result)}
+    shown: Counter[tuple[str, Micros]] = Counter((service_of(name), at) for at, name in starts)
+    others = Counter((service, at) for service, times in important.items() for at in times)
+    return dict(group_pairs(sorted((shown | others).elements())))
 
 
 def _successions(result: RunResult, starts: list[Recorded]) -> Iterator[tuple[ContainerStarted, Recorded]]:

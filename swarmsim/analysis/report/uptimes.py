@@ -11,7 +11,7 @@ from ..checks.uptime_summary import assumptions, describe_outage, describe_uptim
 from ..history import History
 from ..history.down_causes import causes_in, shares, time_by_entry
 from ..history.long_runs import entry_points_by_downtime, is_long, measured_uptime, services_by_downtime
-from ..history.uptime import LEADER, Subject, count_starts_without_data, down_periods
+from ..history.uptime import LEADER, Subject, count_all_starts_without_data, down_periods
 from .columns import wrap_each
 
 #: Longer names get a line of their own, above their text.
@@ -80,7 +80,7 @@ def entry_points_to_json(history: History, short_name: Callable[[str], str]) -> 
             "uptime": uptime.percent if uptime else None,
             "longest_down": max(lengths, default=0.0) if uptime else None,
             "total_down": uptime.down / 1e6 if uptime else None,
-            "starts_without_data": count_starts_without_data(history, path),
+            "starts_without_data": count_all_starts_without_data(history, path),
             "causes_by_entry": shares_by_entry(history, path),
             **assumed,
         }

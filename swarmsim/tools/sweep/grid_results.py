@@ -422,7 +422,9 @@ class SweepGrid:
 
     def uptime_data(self, name: str, n: int) -> dict[str, Any]:
         more = {"difference": self.differences[name][n], "rare_outage": self.variants[n].rare_outage(name)}
-        return self.all_uptimes[name][n]._asdict() | more
+        data = self.all_uptimes[name][n]._asdict() | more
+        del data["important_starts"]
+        return data
 
     def plot(self, path: str | None = None) -> Picture:
         """Draw the figure, and save it to `path` if given. Measures that are always zero are omitted.

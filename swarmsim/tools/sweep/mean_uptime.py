@@ -47,11 +47,12 @@ class MeanUptime(NamedTuple):
     causes_by_entry: dict[str, float]
     starts_without_data: int
     seeds_needed: int | None
+    important_starts: int  # those of `starts_without_data` whose data matters
     planned_per_year: float
 
     @property
     def lost_data(self) -> str:
-        return count_of(self.starts_without_data, "time") if self.starts_without_data else ""
+        return count_of(self.important_starts, "time") if self.important_starts else ""
 
     @property
     def observed(self) -> str:
@@ -60,7 +61,7 @@ class MeanUptime(NamedTuple):
         text = f"{format_time(self.down_per_year.value)} in {count} outage{'' if count == '1' else 's'}"
         if not self.outages:
             text = "not measured" if self.not_measured else "no outage seen"
-        return f"{text} (data is lost)" if self.starts_without_data else text
+        return f"{text} (data is lost)" if self.important_starts else text
 
     @property
     def text(self) -> str:
@@ -174,7 +175,9 @@ def mean_uptime(runs: Sequence[RunDowntime], unseen: float, z: float = Z) -> Mea
         not_measured=sample.not_measured,
         ended_down=sum(run.ends_down for run in runs),
         causes_by_entry=_shares(run.causes_by_entry for run in runs),
-        starts_without_data=sum(run.starts_without_data for run in runs),
+        # A run from the log of an earlier release has only the starts whose data matters.
+        starts_without_data=sum(run.all_starts_without_data or run.starts_without_data for run in runs),
+        important_starts=sum(run.starts_without_data for run in runs),
         seeds_needed=sample.seeds_needed(z, _is_narrow) if outages and not sample.not_measured else None,
         planned_per_year=sum(run.planned for run in runs) / (sample.years or nan),
     )

@@ -15,6 +15,7 @@ from swarmsim.analysis.history.uptime import (
     LEADER,
     Subject,
     Uptime,
+    count_all_starts_without_data,
     count_starts_without_data,
     uptime_of,
 )
@@ -38,8 +39,9 @@ class RunDowntime(NamedTuple):
     causes: dict[str, float]  # the time down for each cause
     planned: float = 0  # the time down through entries that `is_planned`
     causes_by_entry: Mapping[str, float] = {}
-    starts_without_data: int = 0
+    starts_without_data: int = 0  # those whose data matters
     planned_outages: int = 0
+    all_starts_without_data: int = 0
 
     @property
     def total(self) -> float:
@@ -101,6 +103,7 @@ def _read_downtime(result: Result, subject: Subject, uptime: Uptime) -> RunDownt
         planned_outages=len(uptime.down_periods) - len(by_chance),
         causes_by_entry={name: time / 1e6 for name, time in time_by_entry(history, parts).items()},
         starts_without_data=count_starts_without_data(history, subject),
+        all_starts_without_data=count_all_starts_without_data(history, subject),
     )
 
 

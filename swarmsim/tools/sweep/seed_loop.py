@@ -203,8 +203,8 @@ class _SweepWorker:
         """Return the caveats of the verdicts. Lost data is one too if the report shows an uptime."""
         caveats = tuple(verdict_line(verdict) for verdict in result.verdicts if verdict.caveat)
         has_uptime = self.has_rates or (UPTIME in self.measures and list(self.measures) != default_measures(False))
-        if has_uptime and not caveats and result.starts_without_data:
-            return (describe_lost_data(result.history, result.starts_without_data),)
+        if has_uptime and not caveats and (services := result.history.application.starts_without_data):
+            return (describe_lost_data(result.history, services),)
         return caveats
 
 

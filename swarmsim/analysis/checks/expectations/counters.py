@@ -37,7 +37,7 @@ class EventCount(Property):
 
 class StartsWithoutData(EventCount):
     def times(self, e: BoundExpectation, history: History) -> list[Micros]:
-        return history.application.starts_without_data.get(e.names[0], [])
+        return history.application.all_starts_without_data.get(e.names[0], [])
 
 
 class LeaderChanges(EventCount):
