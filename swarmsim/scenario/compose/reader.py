@@ -4,6 +4,7 @@ ruamel.yaml scans and parses, but we resolve scalars ourselves to match Docker (
 and false are booleans, `0440` and `0o440` are octal, `22:22` is a string, and `1_000` is a number. Scenario files
 contain Compose keys, so they follow the same rules, with two exceptions. A second document is an error, whereas Docker
 ignores it, and a date stays a string, whereas Docker makes it a timestamp.
+A scenario's proposed Raft values are not Compose keys, and keep their spelling: `1.10` is not `1.1`.
 
 A file is UTF-8, or UTF-16 with a byte order mark, which `>` in Windows PowerShell writes. `-` is the standard input.
 
@@ -65,6 +66,8 @@ STANDARD_INPUT = "-"
 MAX_DEPTH = 64
 #: The maximum number of nodes that aliases may add.
 MAX_ALIASED = 50_000
+#: The keys of a scenario that list proposed Raft values.
+VALUE_LISTS = ("log", "committed")
 
 _TOO_DEEP = f"nested more than {MAX_DEPTH} levels deep; reduce the nesting"
 _SCALAR, _LIST, _MAP = range(3)
@@ -76,12 +79,13 @@ _NO_KEY = object()  # a mapping's next node is a key, not a value
 class _Node:
     """A node of the document. `value` is a scalar, a list of (line, node), or a list of (key, line, node)."""
 
-    __slots__ = ("key_lines", "kind", "line", "value")
+    __slots__ = ("key_lines", "kind", "line", "spelling", "value")
 
-    def __init__(self, kind: int, line: int, value: Any) -> None:
+    def __init__(self, kind: int, line: int, value: Any, spelling: str = "") -> None:
         self.kind = kind
         self.line = line
         self.value = value
+        self.spelling = spelling  # for an unquoted scalar other than null
         self.key_lines: dict[Any, int] | None = None  # for a mapping, to detect duplicate keys
 
 
@@ -277,7 +281,7 @@ class _Reader:
         # `value is text` means that `resolve` left it a string.
         if self.is_stack_file and value is text and DATE.fullmatch(text):
             value = _format_date(text)
-        return _Node(_SCALAR, line, value)
+        return _Node(_SCALAR, line, value, "" if value is None else text)
 
     def _check_tag(self, event: Any, known: tuple[str, ...]) -> None:
         tag = event.tag
@@ -295,41 +299,38 @@ class _Reader:
         """Convert a node to plain data, copying aliases, resolving merge keys and filling `lines`."""
         if depth > MAX_DEPTH:
             self._fail(node.line, _TOO_DEEP)
-        if node.key_lines is not None and _MERGE in node.key_lines:
-            return self._merged(node, path, depth)
         if node.kind == _SCALAR:
             return node.value
         lines, expand = self.lines, self._expand
         if node.kind == _MAP:
             data = {}
-            for key, line, child in node.value:
+            pairs = self._merged(node, depth)
+            for key, (line, child) in pairs.items():
                 child_path = (*path, key)
                 lines[child_path] = line
                 data[key] = child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1)
+                if key == "value" and "propose" in pairs and not self.is_stack_file:
+                    data[key] = child.spelling or data[key]
             self._count(len(data))
             return data
         items = []
+        has_values = bool(path) and path[-1] in VALUE_LISTS and not self.is_stack_file
         for index, (line, child) in enumerate(node.value):
             child_path = (*path, index)
             lines[child_path] = line
-            items.append(child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1))
+            item = child.value if child.kind == _SCALAR else expand(child, child_path, depth + 1)
+            items.append(child.spelling if has_values and child.spelling else item)
         self._count(len(items))
         return items
 
-    def _merged(self, node: _Node, path: KeyPath, depth: int) -> dict[Any, Any]:
-        """Expand a mapping with `<<`. Its own keys win, then those of earlier sources (yaml.v3 decode.go, `merge`)."""
+    def _merged(self, node: _Node, depth: int) -> dict[Any, tuple[int, _Node]]:
+        """Resolve a mapping's `<<`. Its own keys win, then those of earlier sources (yaml.v3 decode.go, `merge`)."""
         pairs: dict[Any, tuple[int, _Node]] = {k: (line, child) for k, line, child in node.value if k is not _MERGE}
         for key, line, child in node.value:
             if key is _MERGE:
                 for source_key, source_line, source in self._sources(child, line, depth):
                     pairs.setdefault(source_key, (source_line, source))
-        data = {}
-        for key, (line, child) in pairs.items():
-            child_path = (*path, key)
-            self.lines[child_path] = line
-            data[key] = self._expand(child, child_path, depth + 1)
-        self._count(len(data))
-        return data
+        return pairs
 
     def _sources(self, node: _Node, line: int, depth: int) -> Iterator[tuple[Any, int, _Node]]:
         """Yield the pairs that `<<` merges in, from the highest precedence to the lowest."""

@@ -153,7 +153,8 @@ _NODE_PROPERTIES = {
     "log": PropertyRow(
         PropertyKind.NODE_VIEW,
         "With `only: raft`, the exact list of proposed values on the server's disk, in order, including those in its "
-        "snapshot. Raft's own entries do not count. A `propose` without a `value` adds `entry`.",
+        "snapshot. Raft's own entries do not count. A `propose` without a `value` adds `entry`. Values are "
+        "compared as they are spelled, so `1.10` is not `1.1`.",
         value_type="values",
     ),
     "committed": PropertyRow(

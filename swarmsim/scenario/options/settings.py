@@ -18,7 +18,7 @@ from swarmsim.api.values import plain_value
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.text import closest_match, shell_quote
 from ..compose.edits import TEXT_MAPS, edited, keys_of, paths_in
-from ..compose.reader import KeyPath, parse_yaml
+from ..compose.reader import VALUE_LISTS, KeyPath, parse_yaml
 from ..compose.source import LineLookup
 from ..files.file_kinds import TOP_KEYS
 from ..files.hidden_values import hide, hide_environment, with_placeholders
@@ -122,10 +122,13 @@ class Setting(NamedTuple):
         *parents, last = self.keys
         # Some values stay text: TAG=1.10 must not become 1.1, and Compose requires `cpus` to be a string.
         is_text = any(key in TEXT_MAPS for key in parents) or (last == "cpus" and "resources" in parents)
+        if self.keys[0] in ("timeline", "expect") and parents:  # so does a proposed value
+            is_text = is_text or last == "value" or parents[-1] in VALUE_LISTS
         is_alphanumeric = self.text.replace(".", "").lstrip("+-").isalnum()
         has_yaml_syntax = self.text.startswith(("[", "{", '"', "'")) or self.text == "null"
         if has_yaml_syntax or (is_alphanumeric and not is_text):
-            value = parse_yaml(f"value: {self.text}", file="--set")[0]["value"]
+            key = last if last in VALUE_LISTS else "value"
+            value = parse_yaml(f"{key}: {self.text}", file="--set")[0][key]
         if self.path in ("without", "components") and isinstance(value, str):
             return None if value == "none" else [value]
         return value
