@@ -17,7 +17,7 @@ from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from .leaderless import stalls_by_node
 from .nodes import Handler, NodeHistory, RaftRole
-from .step_function import FOREVER, StepFunction, joint_spans, period_at
+from .step_function import FOREVER, Period, StepFunction, joint_spans, period_at
 
 if TYPE_CHECKING:
     from . import History
@@ -176,20 +176,31 @@ class NodeViews:
         if SUSPECT in beliefs:
             return SUSPECT
         if not beliefs or (beliefs == {UNHEARD} and node.on.at(at)):
-            return f"not known to any {'other running node' if question.seen_by is None else 'running observer'}"
+            return f"not known to any other running {'node' if question.seen_by is None else 'observer'}"
         if ALIVE not in beliefs:
             return DEAD
         return ALIVE if beliefs == {ALIVE} else "alive for only some nodes"
 
     def gossip(self, node: NodeHistory, question: Question = _ANY_QUESTION) -> StepFunction[str]:
+        steps = StepFunction(OUTSIDE)
+        for at in self._gossip_times(node):
+            steps.put(at, self.gossip_at(node, at, question))
+        return steps
+
+    def observers(self, node: NodeHistory, period: Period, question: Question) -> set[str]:
+        """Return the nodes whose beliefs decided `gossip` in the period. While some suspect the node, only those do."""
+        observers: set[str] = set()
+        for at in (period.since, *(at for at in self._gossip_times(node) if period.since < at < period.until)):
+            beliefs = self.beliefs(node.name, at, question)
+            observers.update([name for name, belief in beliefs.items() if belief == SUSPECT] or beliefs)
+        return observers
+
+    def _gossip_times(self, node: NodeHistory) -> list[Micros]:
         inputs: list[StepFunction[Any]] = [node.on, *self._listings[node.name].values()]
         inputs += self._suspicions[node.name].values()
         for name, other in self._history.nodes.by_name.items():
             inputs += [other.state, self._own_role[name], self._gossip_start[name]]
-        steps = StepFunction(OUTSIDE)
-        for at in self._times(*inputs):
-            steps.put(at, self.gossip_at(node, at, question))
-        return steps
+        return self._times(*inputs)
 
     def due_index(self, at: Micros) -> int:
         """Return the index that a manager must have applied. The entries from before the run are due at once."""

@@ -245,7 +245,11 @@ class AllServices(PeriodKeys):
 
 class _NodeKeys(TimingKeys):
     node: NodesField = Field(description="One or several nodes. Each is judged separately and must pass.")
-    seen_by: NodesField = Field(None, description="For `gossip`: only the beliefs of these nodes count.")
+    seen_by: NodesField = Field(
+        None,
+        description="For `gossip`: only the beliefs of these nodes count, while they run. A node does not observe "
+        "itself, so a single observer is left out of `node`. No value holds for a node without a running observer.",
+    )
 
 
 class _LeaderKeys(TimingKeys):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -103,6 +104,47 @@ def test_only_the_observers_of_seen_by_count() -> None:
     result = swarm([partition], dead | {"seen_by": ["w2", "w3"]}, dead | {"seen_by": "m1"}, dead)
 
     assert [verdict.state for verdict in result.verdicts[:3]] == ["PASS", "FAIL", "FAIL"]
+
+
+def named_observers(text: str) -> set[str]:
+    return set(re.findall(r"\b[mw]\d\b", text.partition("as seen by")[2].partition(", but")[0]))
+
+
+def test_a_suspicion_is_reported_with_the_observers_that_had_it() -> None:
+    partition = {"at": "10s", "partition": [["w1", "w2"], ["m1", "w3", "w4"]], "for": "40s"}
+    suspect = {"gossip": "suspect", "seen_by": ["w2", "w3"], "reached_within": "10s", "after": "partition"}
+
+    result = swarm([partition], suspect | {"node": "w1"}, cluster={"managers": 1, "workers": 4})
+
+    assert result.verdicts[0].state == "PASS"
+    assert named_observers(result.verdicts[0].sentence) == {"w3"}
+
+
+@pytest.mark.parametrize("timing", [{"within": "20s", "after": "crash"}, {"at": "29s"}, {"from": "29s"}, {}])
+def test_a_verdict_names_neither_the_node_itself_nor_an_observer_that_is_off(timing: Data) -> None:
+    dead = {"node": "w1", "gossip": "dead", "seen_by": "nodes", **timing}
+
+    result = swarm([{"at": "10s", "crash": ["w1", "w2"]}], dead, dead | {"gossip": "alive"}, duration="40s")
+
+    passed, failed = result.verdicts[:2]
+    assert (passed.state, failed.state) == ("PASS", "FAIL")
+    assert named_observers(passed.sentence) == named_observers(failed.explanation.headline) == {"m1", "w3"}
+
+
+@pytest.mark.parametrize(
+    ("node", "seen_by", "state"),
+    [
+        ("nodes", "m1", "PASS"),
+        ("nodes", ["m1", "w2"], "PASS"),
+        ("m1", "m1", "FAIL"),
+        ("nodes", "w1", "FAIL"),
+        ("m1", ["m1", "w1"], "FAIL"),
+    ],
+)
+def test_a_node_needs_a_running_observer_other_than_itself(node: str, seen_by: Any, state: str) -> None:
+    alive = {"node": node, "gossip": "alive", "seen_by": seen_by, "at": "10s"}
+
+    assert swarm([{"at": "10s", "crash": "w1"}], alive).verdicts[0].state == state
 
 
 def test_a_node_that_joins_gets_a_row_only_if_the_file_asks_about_gossip() -> None:

@@ -95,6 +95,8 @@ class ScenarioBinding:
         names = self._resolve_names(source, batch, missing)
         nodes = None if source.nodes is None else self._resolve_nodes(source.nodes, batch, missing)
         seen_by = None if source.seen_by is None else self._resolve_nodes(source.seen_by, batch, missing)
+        # A node does not observe itself, so the only observer is judged only if no other node is named. It then fails.
+        names = tuple(name for name in names if seen_by != (name,)) or names
         after = self._resolve_time(anchor, missing)
         duration = self.scenario.anchors.duration
         if source.is_moment and after is not None and duration is not None and after > duration:

@@ -48,10 +48,11 @@ class _Failure(NamedTuple):
 
 def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wording, history: History) -> Explanation:
     """Explain a condition that was true too soon, did not last, or was false when it had to hold."""
-    expected = f"expected {texts.condition} {describe_timing(e)}"
+    at = min(answer.failed_at, history.end)
+    observers = describe_observers(e, {q.node: Period(at, at + 1)}, history)
+    expected = f"expected {texts.condition}{observers} {describe_timing(e)}"
     if e.is_moment:  # as for the end of the run, describe the whole period in which the condition was false
         e = replace(e, at_end=True, within=None, after=None)
-    at = min(answer.failed_at, history.end)
     start = min(at, e.from_ if e.after is None else e.after)
     if (met_at := answer.too_soon_at) is not None:
         time = "at the `after` time" if met_at == start else f"after {format_length(met_at - start)}"
@@ -81,7 +82,7 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
         remarks.append("Old tasks count too, so to check that the replicas are restored, use `restored_within`.")
     summary = ""
     if e.within is not None and span.until is not None and span.since <= answer.failed_at < span.until:
-        summary = describe_level(e, [q], span.until, history)
+        summary = describe_level(e, [q], [span.until], history)
     return Explanation(f"{expected}, but {outcome}", tuple(facts), tuple(causes), summary, tuple(remarks))
 
 
@@ -263,7 +264,7 @@ def node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wor
 
     condition = {
         "role": f"to be a {e.expected}",
-        "gossip": f"to be {e.expected} in gossip{describe_observers(e)}",
+        "gossip": f"to be {e.expected} in gossip",
         "term": f"to have a term of {format_counts(e.expected)}" if e.property == "term" else "",
         "log": f"to have the log {_list_of(e)}",
         "committed": f"to have committed {_list_of(e)}",

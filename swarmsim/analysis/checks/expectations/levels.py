@@ -74,8 +74,7 @@ class LevelProperty(Property):
         answers = [self._judge_one(e, q, history, end) for q in quantities]
         answer = _combine_answers(quantities, answers)
         if answer.state is PASS:
-            met_at = max((each.met_at for each in answers if each.met_at is not None), default=None)
-            return answer._replace(sentence=describe_level(e, quantities, met_at, history))
+            return answer._replace(sentence=describe_level(e, quantities, [each.met_at for each in answers], history))
         if answer.state is UNKNOWN:
             return answer
         if self.holds_now(e, history):

@@ -9,7 +9,7 @@ from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_run_time, join_and
 from ..verdict import BoundExpectation, format_counts
-from .answer import counts_of, describe_start, describe_timing, describe_wanted, service_in
+from .answer import counts_of, describe_start, describe_timing, describe_wanted, nodes_in, question_of, service_in
 from .quantity import Quantity
 
 #: The sentence for each property that is not a number.
@@ -19,26 +19,26 @@ _STATES = {
     "labels": "{name} had the labels {value}",
     "availability": "{name} had the availability {value}",
     "role": "{name} was a {value}",
-    "gossip": "{name} was {value} in gossip{observers}",
+    "gossip": "{name} was {value} in gossip",
     "log": "{name} had the log {value}",
     "committed": "{name} had committed {value}",
 }
 
 
-def describe_level(e: BoundExpectation, quantities: list[Quantity], met_at: Micros | None, history: History) -> str:
+def describe_level(
+    e: BoundExpectation, quantities: list[Quantity], met_times: list[Micros | None], history: History
+) -> str:
     """Return a text such as `w1 was DOWN after 14.1 s (limit 17 s)`.
 
-    `met_at` is when the condition of a `within` became true, or None if it was true already.
+    `met_times` has for each quantity when the condition of a `within` became true, or None if it was true already.
     """
-    if e.within is not None:
-        start = (e.after or 0) if met_at is None else met_at
-        stop = start + 1
-    else:
-        start, stop = history.end if e.at_end else e.from_, e.until or history.end + 1
-    values = [value for q in quantities for _, _, value in q.steps.spans(start, stop) if q.is_met(value)]
+    met_at = max((at for at in met_times if at is not None), default=None)
+    measured = _measured_period(e, met_at, history.end)
+    values = [value for q in quantities for _, _, value in q.steps.spans(*measured) if q.is_met(value)]
     if not values:  # a later entry ended the condition at `after` itself
         return ""
-    state = _describe_state(e, quantities[0], values)
+    periods = {q.node: _measured_period(e, at, history.end) for q, at in zip(quantities, met_times, strict=True)}
+    state = _describe_state(e, quantities[0], values) + describe_observers(e, periods, history)
     is_range = (type(values[0]) is int or e.property == "term") and len(set(counts_of(e))) > 1
     allowed = f"expected {format_counts(counts_of(e))}" if is_range else ""
     if e.within is None or e.is_moment:
@@ -54,6 +54,13 @@ def describe_level(e: BoundExpectation, quantities: list[Quantity], met_at: Micr
     if quantities[0].service and _is_back(e, values[0], met_at, history):
         state = f"{e.names[0]} was back at {count_of(values[0], 'replica')}"
     return f"{state} after {format_length(met_at - (e.after or 0))}{describe_start(e, history)} ({limit})"
+
+
+def _measured_period(e: BoundExpectation, met_at: Micros | None, end: Micros) -> Period:
+    if e.within is None:
+        return Period(end if e.at_end else e.from_, e.until or end + 1)
+    start = (e.after or 0) if met_at is None else met_at
+    return Period(start, start + 1)
 
 
 def describe_gap(q: Quantity, period: Period) -> str:
@@ -85,8 +92,13 @@ def _describe_state(e: BoundExpectation, q: Quantity, values: list[Any]) -> str:
     value = q.format_value(values[0])
     if e.property == "term" and min(values) < max(values):
         value = f"in terms {int(min(values))} to {int(max(values))}"
-    return _STATES.get(e.property, "{name} was {value}").format(name=name, value=value, observers=describe_observers(e))
+    return _STATES.get(e.property, "{name} was {value}").format(name=name, value=value)
 
 
-def describe_observers(e: BoundExpectation) -> str:
-    return "" if e.seen_by is None else f" as seen by {join_and(e.seen_by)}"
+def describe_observers(e: BoundExpectation, periods: dict[str, Period], history: History) -> str:
+    """Name those of `seen_by` whose beliefs counted. `periods` has the period that was measured for each node."""
+    if e.seen_by is None:
+        return ""
+    views, nodes = history.node_views, nodes_in(e, history)
+    counted = {name for node in periods for name in views.observers(nodes[node], periods[node], question_of(e))}
+    return f" as seen by {join_and([name for name in e.seen_by if name in counted])}" if counted else ""
