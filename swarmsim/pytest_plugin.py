@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
 #: The YAML files that were not collected, each with its kind.
 _UNCOLLECTED = pytest.StashKey[dict[str, str]]()
+#: The keyword by which the report of a scenario is recognised, also if an xdist worker has sent it.
+_KEYWORD = "swarmsim scenario"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -87,12 +89,17 @@ def _uncollected_lines(config: pytest.Config) -> Iterator[str]:
             yield f"swarmsim did not collect {count_of(len(files), noun)} ({hint}){file_list}"
 
 
+def _scenario_runs(reporter: Any, *states: str) -> list[pytest.TestReport]:
+    """Return the reports of the scenarios. Other tests may record properties with the same names."""
+    reports = [report for state in states for report in reporter.stats.get(state, ())] if reporter else []
+    return [report for report in reports if _KEYWORD in getattr(report, "keywords", ())]
+
+
 def pytest_sessionfinish(session: pytest.Session) -> None:
     """Fail if a component has made pytest skip every scenario, because the result is then unknown."""
     reporter: Any = session.config.pluginmanager.get_plugin("terminalreporter")
-    stats = reporter.stats if reporter else {}
-    is_pinned = any("pinned" in dict(getattr(report, "user_properties", ())) for report in stats.get("skipped", ()))
-    has_passed = any("outcome" in dict(getattr(report, "user_properties", ())) for report in stats.get("passed", ()))
+    is_pinned = any("pinned" in dict(run.user_properties) for run in _scenario_runs(reporter, "skipped"))
+    has_passed = bool(_scenario_runs(reporter, "passed"))
     if is_pinned and session.exitstatus == pytest.ExitCode.OK and not has_passed:
         reporter.write_line("\nswarmsim UNKNOWN: every file pins a choice that the component changes")
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
@@ -102,9 +109,8 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
     """Report the uncollected files, and count the outcomes, because a run can pass without having recovered."""
     for line in _uncollected_lines(terminalreporter.config):
         terminalreporter.write_line(line)
-    reports = [r for state in ("passed", "failed") for r in terminalreporter.stats.get(state, ())]
-    runs = [r for r in reports if is_yaml(r.nodeid.partition("::")[0])]
-    properties = [pair for report in runs for pair in getattr(report, "user_properties", ())]
+    runs = _scenario_runs(terminalreporter, "passed", "failed")
+    properties = [(name, str(value)) for run in runs for name, value in run.user_properties]
     if properties:
         from .analysis.checks.outcome import Outcome, OutcomeTally
         from .analysis.report.outcomes import tally_lines
@@ -176,6 +182,7 @@ class ScenarioItem(pytest.Item):
     def __init__(self, *, seed: int | None, **kwargs: Any) -> None:
         super().__init__(**kwargs)
         self.seed = seed
+        self.keywords[_KEYWORD] = True
 
     def runtest(self) -> None:
         from .scenario.run_spec import RunSpec

@@ -261,10 +261,19 @@ def test_a_pinned_file_of_many_hours_is_not_run_with_a_dispatcher(duration: str,
 
 def test_a_passing_test_that_is_no_scenario_does_not_hide_that_all_were_skipped() -> None:
     write("a.yaml", pins=["choose"])
-    Path("test_other.py").write_text("def test_other():\n    pass\n", encoding="utf-8")
+    other = "def test_other(record_property):\n    record_property('outcome', 'fine')\n"
+    Path("test_other.py").write_text(other, encoding="utf-8")
     arguments = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "--swarmsim-component", BIN_PACK]
 
     assert subprocess.run([*arguments, "a.yaml", "test_other.py"], capture_output=True, check=False).returncode == 1
+
+
+def test_a_skipped_test_that_is_no_scenario_is_not_taken_for_a_pinned_file() -> None:
+    other = "import pytest\ndef test_other(record_property):\n    record_property('pinned', 1)\n    pytest.skip()\n"
+    Path("test_other.py").write_text(other, encoding="utf-8")
+    arguments = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "test_other.py"]
+
+    assert subprocess.run(arguments, capture_output=True, check=False).returncode == 0
 
 
 def test_an_expectation_that_was_open_when_a_violation_ended_the_run_is_unknown_and_not_printed() -> None:
