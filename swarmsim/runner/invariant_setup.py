@@ -28,4 +28,8 @@ def observer_of(scenario: Scenario, cluster: Cluster) -> InvariantObserver | Non
 
 
 def limits_of(scenario: Scenario) -> TimeLimits:
-    return TimeLimits(may_never_rest=any(NEVER_RESTS in getattr(kind, "waives", ()) for kind in scenario.components))
+    raft = scenario.cluster.raft
+    return TimeLimits(
+        may_never_rest=any(NEVER_RESTS in getattr(kind, "waives", ()) for kind in scenario.components),
+        longest_election_timeout=max((times[1] for times in (raft.election, raft.candidate) if times), default=0),
+    )

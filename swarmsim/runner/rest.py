@@ -2,14 +2,15 @@
 
 The swarm is *at rest* when none of this work is under way, up to the limits below:
 
+- In a Raft-only cluster, the leader has been dropped, or a heartbeat has yet to show whether a step has unseated it.
 - An engine is starting.
 - An agent is looking for a manager, and knows one that it can reach.
 - An orchestrator has set a timer for a restart delay, or for the delay or the monitoring of an update.
 - An agent is pulling, starting or stopping a task, or a container has yet to reach the end of its `run` time.
 
 Work that repeats for ever does not count: heartbeats, elections without a quorum, the timers of a user's component, and
-the tasks of a slot that keeps being restarted. Nor does housekeeping that is hours or months away, which rotates keys,
-renews certificates, and orphans the tasks of a node that has been DOWN for a day.
+the exits and restarts of a slot that keeps being restarted. Nor does housekeeping that is hours or months away, which
+rotates keys, renews certificates, and orphans the tasks of a node that has been DOWN for a day.
 """
 
 from __future__ import annotations
@@ -22,11 +23,11 @@ from swarmsim.analysis.checks.convergence.retries import MAX_RETRIES
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.objects import Task
 from swarmsim.api.specs import RestartCondition, RestartPolicy
-from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState, TaskState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeRole, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.machine import SECOND
 from swarmsim.swarm.ca.access import handshake
-from swarmsim.trace.events import ContainerExited, ServiceChanged, SessionFailed, TaskChanged
+from swarmsim.trace.events import ContainerExited, RestartScheduled, ServiceChanged, SessionFailed, TaskChanged
 
 if TYPE_CHECKING:
     from swarmsim.analysis.checks import ConvergenceBound
@@ -60,11 +61,20 @@ class RestWatch:
         waited = now - self._since if is_waiting else 0
         if waited > MAX_WORK_TIME:
             return False
-        if not (self._is_node_returning() or self._has_work_on_services()):
+        if not (self._may_lose_leader() or self._is_node_returning() or self._has_work_on_services()):
             return False
         self._since = now - waited
         self.until = now + max(SECOND, waited // 8)  # a long wait thus needs few questions
         return True
+
+    def _may_lose_leader(self) -> bool:
+        cluster, leader = self._cluster, self._cluster.leader()
+        waited = cluster.env.now - self._bound.last_disturbance
+        if not cluster.spec.only or leader is None or not self._bound.may_elect or waited > self._bound.total:
+            return False
+        raft, swarm = cluster.nodes[leader].raft, cluster.spec.swarm
+        assert raft is not None, f"{leader} leads without a Raft member"
+        return waited < swarm.heartbeat_tick * swarm.raft.tick or leader not in raft.members()
 
     def _is_node_returning(self) -> bool:
         cluster = self._cluster
@@ -81,7 +91,8 @@ class RestWatch:
                 continue
             if agent.manager and stored[agent.node_id].status.state is NodeState.READY:
                 continue
-            known = [name] if agent.local_manager() else agent.remotes.weights
+            is_demoted = node.raft is None and stored[agent.node_id].role is NodeRole.WORKER
+            known = [name] if agent.local_manager() and not is_demoted else agent.remotes.weights
             if any(self._grants_session(manager, name, leader) for manager in known):
                 return True
         return False
@@ -100,6 +111,7 @@ class RestWatch:
     def _has_work_on_services(self) -> bool:
         tasks = list(self._tasks_in_progress())
         updating: list[str] = []
+        in_motion: set[str] = set()
         if leader := self._cluster.leader():
             store = self._cluster.store(leader)
             tasks += self._tasks_between_steps(store)
@@ -114,14 +126,30 @@ class RestWatch:
                         status = store.services[service_id].update_status
                         if status is None or status.state in UPDATE_IN_PROGRESS:
                             updating.append(store.services[service_id].spec.name)
+            in_motion = self._starting_or_stopping(tasks, store)
         if not tasks and not updating:
             return False
         changes = self._events_since(self._bound.last_disturbance, TaskChanged)
         created = Counter(e.name for e in changes if e.action == "CREATE")
         endless = {service_of(slot) for slot, count in created.items() if count > MAX_TASKS_PER_SLOT}
         ends = Counter(e.name for e in changes if e.now in _ENDS and e.was is not e.now)
-        working = [service_of(task.name) for task in tasks if not _repeats_for_ever(task, ends[task.name])]
-        return any(service not in endless for service in (*updating, *working))
+        working = [task for task in tasks if not _repeats_for_ever(task, ends[task.name], task.id in in_motion)]
+        return any(service not in endless for service in (*updating, *(service_of(task.name) for task in working)))
+
+    def _starting_or_stopping(self, tasks: list[Task], store: MemoryStore) -> set[str]:
+        """Return the IDs of the tasks that start or stop for another reason than the exit of a container."""
+        exited = {e.task for e in self._events_since(0, ContainerExited) if e.why == "exited"}
+        restarts = {e.replacement for e in self._events_since(0, RestartScheduled) if e.task in exited}
+        ids = set()
+        for task in tasks:
+            stored, node = store.tasks.get(task.id), store.nodes.get(task.node_id)
+            if stored is not None and stored.desired_state <= TaskState.COMPLETE:
+                if stored.state < TaskState.RUNNING and task.id not in restarts:
+                    ids.add(task.id)
+            elif stored is None or stored.state <= TaskState.RUNNING:
+                if node is not None and node.status.state is not NodeState.DOWN:  # otherwise it cannot be told to stop
+                    ids.add(task.id)
+        return ids
 
     def _events_since(self, since: Micros, *kinds: type) -> list[Any]:
         return [recorded.event for recorded in self._cluster.trace.of(*kinds) if recorded.at >= since]
@@ -153,8 +181,12 @@ class RestWatch:
                 yield task
 
 
-def _repeats_for_ever(task: Task, ends: int) -> bool:
-    """Return whether the slot will always get another task. `ends` counts its tasks that have ended by themselves."""
+def _repeats_for_ever(task: Task, ends: int, is_in_motion: bool) -> bool:
+    """Return whether the task's work is part of an endless series of restarts.
+
+    `ends` counts the slot's tasks that have ended by themselves. `is_in_motion` is true while the task starts or stops
+    for another reason than an exit, such as a command.
+    """
     policy, behaviour = task.spec.restart or RestartPolicy(), task.spec.container.behaviour
     if policy.condition is RestartCondition.NONE:
         return ends > 1  # a job's orchestrator fills the slot all the same
@@ -162,6 +194,6 @@ def _repeats_for_ever(task: Task, ends: int) -> bool:
     if 0 < policy.max_attempts <= MAX_RETRIES and not outlives_window:
         return ends > policy.max_attempts + 1  # the `window` has forgotten some attempts
     restarts_after_success = policy.condition is RestartCondition.ANY and task.job_iteration is None
-    if behaviour.run is not None and (behaviour.exit or restarts_after_success):
+    if behaviour.run is not None and (behaviour.exit or restarts_after_success) and not is_in_motion:
         return True
     return ends > 1

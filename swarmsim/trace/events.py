@@ -110,6 +110,7 @@ class StepSent(NamedTuple):
     #: `update` that changes nothing else; `remove` for a `label` whose first change is a removal; and otherwise "".
     variant: str = ""
     replicas: int | None = None  # for `scale`: the new number of replicas
+    timer: Micros = 0  # for `set_timer`: the time until the last of its timers expires
 
     @property
     def disturbs(self) -> Disturbs:
@@ -1291,7 +1292,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     ContainerExited: ("signalled_at",),
     ClientStarted: ("reuses_connections", "is_route_assumed"),
     ProxyListsTasks: ("virtual_ip_label",),
-    StepSent: ("declared", "variant", "replicas"),
+    StepSent: ("declared", "variant", "replicas", "timer"),
     StepAnswered: ("changes", "not_tried"),
     ClientSaid: ("action",),
     BecameCandidate: ("asked_by", "check_quorum", "dropped_requests"),

@@ -122,3 +122,60 @@ def test_a_fault_soon_after_steady_hits_a_job() -> None:
 
     assert result.judgement.name == "job-waits-for-node"
     assert result.history.services.by_name["web"].running.at(result.history.entries.steady_at) == 3
+
+
+@pytest.mark.parametrize("x_sim", [{}, {"pull": "30s"}, {"start": "20s"}, {"stop": "8s"}], ids=str)
+@pytest.mark.parametrize("replicas", [1, 4])
+def test_a_run_waits_for_the_scaling_of_a_service_with_a_run_time(replicas: int, x_sim: Data) -> None:
+    scale, expect = {"at": "60s", "scale": "web", "replicas": replicas}, [{"service": "web", "running": replicas}]
+
+    result = run({"replicas": 2}, scale, x_sim=x_sim | {"run": "1h"}, expect=expect, strict=False)
+
+    assert result.passed
+    assert result.ended_at < 120 * SECOND
+
+
+@pytest.mark.parametrize(("run_time", "at"), [("1h", "60s"), ("2m", "200s")])
+@pytest.mark.parametrize(("period", "state"), [({"from": "drain"}, "FAIL"), ({"at": "end"}, "PASS")])
+def test_a_run_waits_for_the_drain_of_a_service_with_a_run_time(
+    period: Data, state: str, run_time: str, at: str
+) -> None:
+    x_sim, expect = {"run": run_time, "start": "20s"}, [{"service": "web", "running": 4, **period}]
+
+    assert run({"replicas": 4}, {"at": at, "drain": "w1"}, x_sim=x_sim, expect=expect, strict=False).state == state
+
+
+def test_a_run_does_not_wait_for_the_exit_of_a_container_that_cannot_be_told_to_stop() -> None:
+    assert run({"replicas": 3}, {"at": "30s", "partition": "w1"}, x_sim={"run": "1h"}).ended_at < 200 * SECOND
+
+
+def test_a_run_does_not_wait_for_a_restart_that_follows_an_exit() -> None:
+    deploy, pause = {"restart_policy": {"delay": "5m"}}, {"at": "30s", "pause": "m1"}
+
+    assert run(deploy, pause, x_sim={"run": "10s"}).ended_at < 60 * SECOND
+
+
+@pytest.mark.parametrize(
+    ("raft", "step"),
+    [
+        ({}, {"change_members": "leader", "drop": "leader"}),
+        ({"heartbeat": "5s"}, {"campaign": "m3"}),
+        (
+            {"rules": "paper", "tick": "clock", "election": "8s..16s", "heartbeat": "5s"},
+            {"set_timer": "m3", "left": "2s"},
+        ),
+    ],
+    ids=str,
+)
+def test_a_run_waits_for_the_election_that_a_step_causes(raft: Data, step: Data) -> None:
+    cluster = {"only": "raft", "managers": 3, "raft": raft}
+    keys = {"cluster": cluster, "timeline": [{"at": "41s", **step}], "expect": [{"leader_changes": "1.."}]}
+
+    assert swarmsim.run(swarmsim.Scenario(**keys)).passed
+
+
+@pytest.mark.parametrize("seed", range(1, 5))
+def test_a_run_waits_for_a_demoted_leader_to_return_as_a_worker(seed: int) -> None:
+    result = run({}, {"at": "10s", "demote": "leader"}, cluster={"managers": 3, "workers": 1}, seed=seed)
+
+    assert result.outcome == "recovered"

@@ -12,6 +12,7 @@ from pydantic import Field, StrictInt, model_validator
 from swarmsim.api import messages
 from swarmsim.api.values import format_duration
 from swarmsim.trace.disturbs import Disturbs
+from swarmsim.trace.events import StepSent
 from .base import CLIENT_TIMEOUT, ApiCalls, Duration, RaftStep, RawSelector, StepContext, Text
 
 if TYPE_CHECKING:
@@ -147,6 +148,9 @@ class SetTimer(RaftStep):
 
     def detail(self, context: StepContext) -> str:
         return f"{format_duration(self.left)} left" + (f", {format_duration(self.apart)} apart" if self.apart else "")
+
+    def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
+        return super().start_event(cluster, context)._replace(timer=self.left + (len(context.targets) - 1) * self.apart)
 
     def send(self, cluster: Cluster, context: StepContext) -> ApiCalls:
         for position, name in enumerate(context.targets):

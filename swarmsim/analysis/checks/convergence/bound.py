@@ -15,6 +15,7 @@ from typing import NamedTuple
 
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.engine import KILL_TIMEOUT
+from swarmsim.api.states import NodeRole
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace import events
 from swarmsim.trace.disturbs import Disturbs, Effect
@@ -54,8 +55,10 @@ PARTS = {
         "the backoff that is left after the last fault or command and the engine's start, usually under 55s",
     ),
     "leader": Part(
-        "a fault disturbs a manager's engine or links",
-        f"{ELECTION_TIMEOUTS} × the shortest election timeout in whole seconds",
+        "the cluster starts without a leader, or a fault or command disturbs a manager's engine or links, "
+        "such as `crash`, `demote` or `campaign`",
+        f"{ELECTION_TIMEOUTS} × the shortest election timeout in whole seconds, or × half the longest if that is more. "
+        "What is left of a `set_timer` is added",
     ),
     "detection": Part(
         "a fault disturbs a node's engine or links, except in a Raft-only cluster; `leave` counts too",
@@ -146,6 +149,9 @@ class ConvergenceBound:
         self.heartbeat: Micros = 5 * SECOND
         self.election_tick = 10
         self._managers: frozenset[str] = frozenset()
+        self._promoted: set[str] = set()  # the nodes whose desired role has been manager
+        self.may_elect = False  # whether the start, a fault or a command can cause an election
+        self._timers_until: Micros = 0  # when the last election timer that a step has set expires
         self._slow_stops = SlowStops()
         self._slow_pulls = SlowPulls()
         self._attempts = FailedAttempts()
@@ -189,6 +195,7 @@ class ConvergenceBound:
         e: events.SwarmReady = recorded.event
         self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
         self._managers = frozenset(e.managers)
+        self.may_elect = not e.leader
         self.node_count = len(e.managers) + len(e.workers)
         self._has_agents = bool(e.workers)
 
@@ -197,6 +204,7 @@ class ConvergenceBound:
         e: events.HostsReady = recorded.event
         self.heartbeat, self.election_tick = e.heartbeat_period, e.election_tick
         self._managers = frozenset(e.hosts)
+        self.may_elect = True
         self.node_count = len(e.hosts)
         self._has_agents = True
 
@@ -216,6 +224,8 @@ class ConvergenceBound:
     def _on_node_changed(self, recorded: Recorded) -> None:
         self._has_agents = True
         self.changes_role = self.changes_role or recorded.event.role is not recorded.event.desired_role
+        if recorded.event.desired_role is NodeRole.MANAGER:
+            self._promoted.add(recorded.event.node)
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         self._restarted.add(service_of(recorded.event.name))
@@ -272,6 +282,11 @@ class ConvergenceBound:
             self._open_since[recorded.seq] = recorded.at
         self.affects_node = True
         self.affects_manager = self.affects_manager or not self._managers.isdisjoint((*e.nodes, *e.peers))
+        self._on_nodes_disturbed(*e.nodes, *e.peers)
+
+    def _on_nodes_disturbed(self, *nodes: str) -> None:
+        """Allow for an election if one of the nodes is a manager, whether or not it leads."""
+        self.may_elect = self.may_elect or any(node in self._managers or node in self._promoted for node in nodes)
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
         """Allow time to stop containers that outlive their engine, which must happen before the node rejoins."""
@@ -282,8 +297,7 @@ class ConvergenceBound:
 
     def _on_connection_delayed(self, recorded: Recorded) -> None:
         """Ignore a backoff that no disturbance explains, such as that of a manager that keeps restarting."""
-        election_time = ELECTION_TIMEOUTS * self.election_tick * SECOND
-        if recorded.at <= self.last_disturbance + self._engine_start + max(election_time, MAX_STOP_TIME):
+        if recorded.at <= self.last_disturbance + self._engine_start + max(self._election_time, MAX_STOP_TIME):
             self._reconnected_at = max(self._reconnected_at, recorded.at + recorded.event.wait)
 
     def _on_step_sent(self, recorded: Recorded) -> None:
@@ -293,6 +307,9 @@ class ConvergenceBound:
             self.stops_tasks = self.stops_tasks or e.stops
         if e.updates:
             self.updated[e.target] = None
+        if e.disturbs.affects_nodes:
+            self._on_nodes_disturbed(*e.nodes)
+        self._timers_until = max(self._timers_until, recorded.at + e.timer)
 
     def _on_component_command(self, recorded: Recorded) -> None:
         # A run without a duration ends during a pause of this length, so a component cannot prolong it forever.
@@ -304,6 +321,8 @@ class ConvergenceBound:
             self._withheld.add(e.target)
         elif e.verb == "activate":
             self._withheld.discard(e.target)
+        elif e.verb == "demote":
+            self._on_nodes_disturbed(*e.nodes)
         self.last_disturbance = recorded.at
         self.disturbed = True
         self.stops_tasks = self.stops_tasks or e.stops
@@ -325,6 +344,10 @@ class ConvergenceBound:
             self.updated[recorded.event.name] = None
 
     # -- the parts --
+    @property
+    def _election_time(self) -> Micros:
+        return ELECTION_TIMEOUTS * max(self.election_tick * SECOND, self.limits.longest_election_timeout // 2)
+
     @property
     def detection(self) -> Micros:
         return max(self._component_grace, detection_time(self.heartbeat + MARGIN, self.affects_manager))
@@ -360,8 +383,9 @@ class ConvergenceBound:
         backoff = self._reconnected_at - self.last_disturbance - self._engine_start
         if backoff > 0:
             parts.append(("reconnection", backoff))
-        if self.affects_manager:
-            parts.append(("leader", ELECTION_TIMEOUTS * self.election_tick * SECOND))
+        if self.affects_manager or self.may_elect:
+            timers = max(0, self._timers_until - self.last_disturbance)
+            parts.append(("leader", self._election_time + timers))
         if self.affects_node and (self._has_agents or self.services):
             parts += [("detection", self.detection), ("registration", REGISTRATION_TIME)]
         if self.withheld_time:

@@ -1,4 +1,4 @@
-"""Defines the time limits that a user's components can change."""
+"""Defines the time limits that a scenario's settings and components can change."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ class TimeLimits(NamedTuple):
     """The timing that the checks assume. The defaults describe unmodified SwarmKit."""
 
     may_never_rest: bool = False  # a component declares that it may run commands forever
+    longest_election_timeout: Micros = 0  # if the scenario sets a range
 
 
 SWARMKIT_LIMITS = TimeLimits()
