@@ -15,7 +15,6 @@ from typing import NamedTuple
 
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.engine import KILL_TIMEOUT
-from swarmsim.api.states import NodeRole
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.trace import events
 from swarmsim.trace.disturbs import Disturbs, Effect
@@ -56,7 +55,7 @@ PARTS = {
     ),
     "leader": Part(
         "the cluster starts without a leader, or a fault or command disturbs a manager's engine or links, "
-        "such as `crash`, `demote` or `campaign`",
+        "such as `crash`, `demote` or `campaign`. If a role changes, a fault of any node counts",
         f"{ELECTION_TIMEOUTS} × the shortest election timeout in whole seconds, or × half the longest if that is more. "
         "What is left of a `set_timer` is added",
     ),
@@ -149,8 +148,7 @@ class ConvergenceBound:
         self.heartbeat: Micros = 5 * SECOND
         self.election_tick = 10
         self._managers: frozenset[str] = frozenset()
-        self._promoted: set[str] = set()  # the nodes whose desired role has been manager
-        self.may_elect = False  # whether the start, a fault or a command can cause an election
+        self.may_elect = False  # whether the start or a step can cause an election
         self._timers_until: Micros = 0  # when the last election timer that a step has set expires
         self._slow_stops = SlowStops()
         self._slow_pulls = SlowPulls()
@@ -224,8 +222,6 @@ class ConvergenceBound:
     def _on_node_changed(self, recorded: Recorded) -> None:
         self._has_agents = True
         self.changes_role = self.changes_role or recorded.event.role is not recorded.event.desired_role
-        if recorded.event.desired_role is NodeRole.MANAGER:
-            self._promoted.add(recorded.event.node)
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         self._restarted.add(service_of(recorded.event.name))
@@ -282,11 +278,6 @@ class ConvergenceBound:
             self._open_since[recorded.seq] = recorded.at
         self.affects_node = True
         self.affects_manager = self.affects_manager or not self._managers.isdisjoint((*e.nodes, *e.peers))
-        self._on_nodes_disturbed(*e.nodes, *e.peers)
-
-    def _on_nodes_disturbed(self, *nodes: str) -> None:
-        """Allow for an election if one of the nodes is a manager, whether or not it leads."""
-        self.may_elect = self.may_elect or any(node in self._managers or node in self._promoted for node in nodes)
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
         """Allow time to stop containers that outlive their engine, which must happen before the node rejoins."""
@@ -307,8 +298,7 @@ class ConvergenceBound:
             self.stops_tasks = self.stops_tasks or e.stops
         if e.updates:
             self.updated[e.target] = None
-        if e.disturbs.affects_nodes:
-            self._on_nodes_disturbed(*e.nodes)
+        self.may_elect = self.may_elect or (e.disturbs.affects_nodes and not self._managers.isdisjoint(e.nodes))
         self._timers_until = max(self._timers_until, recorded.at + e.timer)
 
     def _on_component_command(self, recorded: Recorded) -> None:
@@ -321,8 +311,6 @@ class ConvergenceBound:
             self._withheld.add(e.target)
         elif e.verb == "activate":
             self._withheld.discard(e.target)
-        elif e.verb == "demote":
-            self._on_nodes_disturbed(*e.nodes)
         self.last_disturbance = recorded.at
         self.disturbed = True
         self.stops_tasks = self.stops_tasks or e.stops
@@ -383,7 +371,7 @@ class ConvergenceBound:
         backoff = self._reconnected_at - self.last_disturbance - self._engine_start
         if backoff > 0:
             parts.append(("reconnection", backoff))
-        if self.affects_manager or self.may_elect:
+        if self.affects_manager or self.may_elect or (self.changes_role and self.affects_node):
             timers = max(0, self._timers_until - self.last_disturbance)
             parts.append(("leader", self._election_time + timers))
         if self.affects_node and (self._has_agents or self.services):
