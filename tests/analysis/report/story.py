@@ -20,6 +20,7 @@ from swarmsim.analysis.checks.violation import violation
 from swarmsim.api.specs import ContainerSpec, Global, Replicated, ServiceSpec, TaskSpec
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState
 from swarmsim.runner.result import Result
+from swarmsim.scenario.language.network_and_raft import RaftSettings
 from swarmsim.scenario.options.overrides import Origin
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace
@@ -59,7 +60,9 @@ class FakeScenario:
     stamp: None = None
     adjustments: tuple[str, ...] = ()
     unread_files: tuple[str, ...] = ()
-    cluster: Any = field(default_factory=lambda: SimpleNamespace(only=None, images={}, private_images=()))
+    cluster: Any = field(
+        default_factory=lambda: SimpleNamespace(only=None, images={}, private_images=(), raft=RaftSettings())
+    )
     data: dict[str, Any] = field(default_factory=dict)
     strict: bool = False
     stack: Any = field(default_factory=lambda: SimpleNamespace(name="", parts=(), short_name=str))
