@@ -8,6 +8,7 @@ Each period is charged to the obstacle whose end let the recovery go on, which o
   no other node to go to is not, unless it needs a restart and its node is a worker that returns before the leader.
 - If the end of a partition brings the old container back, the start of its replacement made no difference.
 - An image is pulled during the restart delay and the wait for the old task. Whichever ends last gets the time.
+  Nothing is pulled while the new task's node is off or frozen.
 """
 
 from __future__ import annotations
@@ -163,7 +164,8 @@ def _stretches(history: History, name: str, outage: ServiceOutage) -> list[Phase
             phase = phase._replace(name=label, phrase=_NOTICING[status.reason].format(node=status.node))
         if phases and status.reason is Reason.PENDING and phases[-1].reason in ON_A_LOST_NODE:
             lost = phases[-1].status  # the replacement does not fit, but it was only made when the node was noticed
-            if history.nodes.by_name[lost.node].state.at(period.since) is NodeState.DOWN:
+            had_leader = not _lacks_leader(history, period.since - phases[-1].length // 2)  # in the middle of the wait
+            if had_leader and history.nodes.by_name[lost.node].state.at(period.since) is NodeState.DOWN:
                 phases[-1] = phases[-1]._replace(phrase=_NOTICING[lost.reason].format(node=lost.node))
         if phases and (phase.phrase == phases[-1].phrase or phase.length < MIN_STRETCH):
             last = phases.pop()
@@ -325,10 +327,9 @@ def _longer_pull(history: History, name: str, later: list[tuple[Micros, Status]]
     since, status = next((step for step in later if step[1].reason not in _HELD_BACK), (at, None))
     if status is None or status.reason not in (Reason.PULLING, Reason.NO_REGISTRY):
         return None
-    tasks = (
-        history.tasks.by_id[task.id] for task in history.replicas.of(name).tasks if task.status.at(since) == status
-    )
-    versions = (task.at(since - 1) for task in tasks if task.created_at <= at)
+    tasks = ((t.id, t.status.at(at)) for t in history.replicas.of(name).tasks if t.status.at(since) == status)
+    working = (id for id, now in tasks if now and now.reason not in (Reason.NODE_OFF, Reason.FROZEN))
+    versions = (history.tasks.by_id[id].at(since - 1) for id in working)
     return status if any(version and version.now is TaskState.PREPARING for version in versions) else None
 
 
@@ -340,6 +341,10 @@ def _obstacle_on_lost_node(history: History, name: str, statuses: Statuses, stat
     if may_move is None:
         may_move = history.derived(NodeFaults).has_node(name, at, other_than=node.name)
         is_unnoticed = may_move and ends_at == FOREVER and node.name != history.nodes.leader.at(at)
+    elif leaderless and not may_move and history.derived(NodeFaults).has_node(name, at, other_than=node.name):
+        # The replacement may be pending only until that other node has registered with the new leader.
+        hosts = (s.node for _, _, s in statuses.spans(at, FOREVER) if s and s.reason in View.AVAILABLE.value)
+        may_move = next(hosts, "") not in ("", node.name)
     needs_restart = status.reason is Reason.NODE_OFF and not node.has_manager_status.at(at)
     if leaderless and (may_move or (needs_restart and ends_at < leaderless.until)):
         return Status(Reason.NO_LEADER, status.event)

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from swarmsim.api.states import TaskState, UpdateState
-from swarmsim.api.values import Micros, format_duration
-from swarmsim.text import format_length
+from swarmsim.trace.events import TaskNotPlaced
 from . import History
 from .downtime import first_loss
 from .outage_causes import event_behind
 from .reasons import Status, View
 from .step_function import Period
+from .unsuitable import matching_nodes
 
 
 def restart_limit(history: History, status: Status) -> str:
@@ -24,34 +24,24 @@ def restart_limit(history: History, status: Status) -> str:
 
 
 def stop_first_setting(history: History, name: str, outage: Period) -> str:
-    """Return the setting if the outage began because an update stopped a task before its successor ran, or ""."""
+    """Return the setting if the outage began because an update stopped a task before its successor ran, or "".
+
+    It is not named if the old task held what the new one needs, because the new one could not have started first.
+    """
     loss = first_loss(history, name, View.AVAILABLE, outage)
     if loss is None or event_behind(history, loss) is loss.event:
         return ""
     old = history.tasks.by_id[loss.event.event.task]
     stop = next(write for write in old.events if write.event.desired is TaskState.SHUTDOWN)
-    others = (history.tasks.by_id[task] for task in history.services.by_name[name].tasks)
-    if not any(task.last.name == old.last.name and task.events[0].event.index == stop.event.index for task in others):
-        return ""  # only `stop-first` creates the new task in the write that stops the old one
-    is_rollback = history.services.by_name[name].update.at(stop.at) is UpdateState.ROLLBACK_STARTED
-    return f"deploy.{'rollback' if is_rollback else 'update'}_config.order: stop-first"
-
-
-def explain_late_failure(history: History, name: str, at: Micros) -> list[str]:
-    """Name `monitor` if an update has completed, and the first of its tasks to fail did so after that time."""
-    service = history.services.by_name.get(name)
-    if service is None or service.update.at(at) is not UpdateState.COMPLETED:
-        return []
-    spec = service.spec_at_time(at)
+    service = history.services.by_name[name]
     tasks = (history.tasks.by_id[task] for task in service.tasks)
-    writes = sorted(write for task in tasks if task.last.template == spec.template for write in task.events)
-    failed = next((write for write in writes if write.event.now is TaskState.FAILED and write.at <= at), None)
-    started = (
-        w.at for w in writes if failed and w.event.task == failed.event.task and w.event.now is TaskState.RUNNING
-    )
-    if failed is None or (ran := failed.at - next(started, failed.at)) <= spec.monitor:
-        return []
-    setting = f"`deploy.update_config.monitor: {format_duration(spec.monitor)}`"
-    return [
-        f"{failed.event.name} failed after {format_length(ran)}, but an update watches each task only for {setting}."
-    ]
+    new = next((t for t in tasks if t.last.name == old.last.name and t.events[0].event.index == stop.event.index), None)
+    if new is None:
+        return ""  # only `stop-first` creates the new task in the write that stops the old one
+    spec, record = service.spec_at_time(stop.at), history.replicas.tasks[new.last.task]
+    had_to_wait = TaskNotPlaced in record.latest and any(write.event.now is TaskState.ASSIGNED for write in new.events)
+    nodes = sum(steps.at(stop.at) is None for steps in history.derived(matching_nodes, spec.constraints).values())
+    if had_to_wait or 0 < spec.max_per_node * nodes <= spec.replicas:
+        return ""
+    is_rollback = service.update.at(stop.at) is UpdateState.ROLLBACK_STARTED
+    return f"deploy.{'rollback' if is_rollback else 'update'}_config.order: stop-first"

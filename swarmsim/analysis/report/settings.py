@@ -1,7 +1,8 @@
 """Names the settings that decide each part of an outage, as a user would write them (docs/measures.md#settings).
 
-A setting is named only if changing it would shorten the outage. So once the recovery has had to wait for something
-else, such as a node's return, the parts before that wait have none. These are facts and not advice.
+A setting that is named decides its part of the outage. Changing it need not shorten the whole, because another wait may
+take its place. Once the recovery has had to wait for something else, such as a node's return, the parts before that
+wait have none. These are facts and not advice.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerSpec
 from swarmsim.api.values import Micros, format_duration, format_size
 from swarmsim.scenario.compose.measured import MEASURED
 from swarmsim.scenario.compose.origin import x_sim_settings
-from swarmsim.trace.events import ContainerExited, FaultStarted, RestartScheduled
+from swarmsim.trace.events import ContainerExited, FaultEnded, FaultStarted, RestartScheduled
 from ..checks.result import RunResult
 from ..history import ServiceOutage
 from ..history.downtime import MIN_UPTIME
@@ -36,7 +37,7 @@ _X_SIM_KEYS = {Reason.PULLING: "pull", Reason.STARTING: "start", Reason.NOT_LIST
 def settings_of_parts(result: RunResult, name: str, outage: ServiceOutage, phases: Sequence[Phase]) -> list[list[str]]:
     """Return the settings of each phase."""
     desired = result.history.services.by_name[name].desired
-    waits = [phase.until for phase in phases if _is_wait(phase) and phase.length >= MIN_UPTIME]
+    waits = [p.until for p in phases if _is_wait(p) and p.length >= MIN_UPTIME and not _is_election(result, p, phases)]
     deciding = [phase for phase in phases if phase.until >= max(waits, default=0)]
     if not outage.is_over or desired.at(outage.until) < desired.at(outage.until - 1):  # the replica never came back
         last = (phase for phase in phases if phase.until == outage.until)
@@ -60,6 +61,14 @@ def settings_of_wait(result: RunResult, name: str, outage: ServiceOutage, wait: 
 
 def _is_wait(phase: Phase) -> bool:
     return phase.reason in _WAITS and not phase.status.is_unnoticed
+
+
+def _is_election(result: RunResult, phase: Phase, phases: Sequence[Phase]) -> bool:
+    """Return whether a wait for a leader only follows from the return of the replica's node, and of no later one."""
+    since = phase.until - phase.length
+    follows = any(other.until == since and other.reason in ON_A_LOST_NODE and _is_wait(other) for other in phases)
+    ends = (end for end in result.trace.of(FaultEnded) if since < end.at <= phase.until)
+    return phase.reason is Reason.NO_LEADER and follows and not any(ends)
 
 
 def _settings(result: RunResult, name: str, outage: ServiceOutage, phase: Phase) -> Iterator[str]:
@@ -86,7 +95,9 @@ def _settings(result: RunResult, name: str, outage: ServiceOutage, phase: Phase)
     elif phase.reason in (Reason.STOPPING, Reason.OLD_TASK):
         yield from _stop(result, name, Period(outage.since, phase.until))
     elif container is not None and phase.reason in _X_SIM_KEYS:
-        yield _x_sim(result, name, container, _X_SIM_KEYS[phase.reason])
+        check = health_check(container) if phase.reason is Reason.NOT_LISTENING else None
+        if check is None or event.takes > last_probe_interval(check, 1)[1]:  # or else it waits for its first probe
+            yield _x_sim(result, name, container, _X_SIM_KEYS[phase.reason])
     elif container is not None and phase.reason in (Reason.NOT_HEALTHY, Reason.HANGING):
         yield from _health(result, name, container, phase)
 

@@ -6,18 +6,23 @@ from collections.abc import Callable, Sequence
 from math import ceil
 from typing import NamedTuple, TypeVar
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_START_INTERVAL
 from swarmsim.api.specs import HealthConfig
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import format_length, format_run_time, wrap
 from ..history import History, ServiceOutage, View
 from ..history.missing import Phase, outage_phases
+from ..history.reasons import Reason
 from .columns import page_width, wrap_each
 
 T = TypeVar("T")
 
 #: From this length on, `format_length` prints whole seconds.
 WHOLE_SECONDS = 600_000_000
+#: The phases that are printed as one part. They alternate while one new task after another fails.
+_RETRIES = (Reason.REJECTED, Reason.FAILED_START)
 
 
 #: Returns the settings of each phase of a service's outage. See `settings`.
@@ -50,9 +55,24 @@ def time_lines(parts: Sequence[Part], subject: str) -> list[str]:
 def describe_parts(history: History, name: str, period: ServiceOutage, settings: Settings | None = None) -> list[Part]:
     phases = outage_phases(history, name, period)
     named = settings(name, period, phases) if settings else [[] for _ in phases]
-    exact = [((phase.phrase, own), phase.length) for phase, own in zip(phases, named, strict=True)]
+    exact = []
+    for same in group_pairs((None if p.reason in _RETRIES else i, i) for i, p in enumerate(phases)).values():
+        phrase = _retries(history, name, period) if phases[same[0]].reason in _RETRIES else phases[same[0]].phrase
+        own = list(dict.fromkeys(setting for i in same for setting in named[i]))
+        exact.append(((phrase, own), sum(phases[i].length for i in same)))
     format_part = format_length if period.length < WHOLE_SECONDS else format_run_time
     return [Part(format_part(length), *part) for part, length in round_phases(exact, period.length) or exact]
+
+
+def _retries(history: History, name: str, period: ServiceOutage) -> str:
+    """Return the phrase for the retries. It says "rejected", or names a node, only if that holds for all of them."""
+    tasks = (history.tasks.by_id[task] for task in history.services.by_name[name].tasks)
+    recent = (task.last for task in tasks if task.created_at < period.until and task.events[-1].at >= period.since)
+    failed = [task for task in recent if task.error and not history.replicas.tasks[task.task].has_answered]
+    nodes = {task.node for task in failed if task.now is TaskState.REJECTED}
+    if not nodes or any(task.now is TaskState.FAILED for task in failed):
+        return Reason.FAILED_START.phrase
+    return f"retrying tasks that {nodes.pop()} rejected" if len(nodes) == 1 else Reason.REJECTED.phrase
 
 
 def round_phases(phases: list[tuple[T, Micros]], total: Micros) -> list[tuple[T, Micros]]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 from typing import Any
 
 import pytest
@@ -11,6 +12,7 @@ import swarmsim
 from swarmsim.analysis.history.missing import outage_phases
 from swarmsim.analysis.report.failures import failures_to_print
 from swarmsim.analysis.report.settings import settings_of_parts
+from swarmsim.analysis.report.time_spent import describe_parts
 
 Keys = dict[str, Any]
 HEARTBEAT, DELAY = "cluster.swarm.dispatcher_heartbeat: 5s", "deploy.restart_policy.delay: 5s"
@@ -22,10 +24,19 @@ UPDATE = {"at": "30s", "update": "web", "image": "web:2"}
 CHECK = {"test": ["CMD", "check"], "interval": "10s"}
 
 
-def run(web: Keys, *timeline: Keys, **keys: Any) -> swarmsim.Result:
+def run(web: Keys, *timeline: Keys, cluster: Keys | None = None, **keys: Any) -> swarmsim.Result:
     services = {"web": {"image": "web:1", **web}}
-    cluster = {"managers": 1, "workers": 2}
+    cluster = cluster or {"managers": 1, "workers": 2}
     return swarmsim.run(swarmsim.Scenario(cluster=cluster, services=services, timeline=list(timeline), **keys))
+
+
+def table(result: swarmsim.Result) -> list[tuple[float, str, list[str]]]:
+    parts = describe_parts(result.history, *result.history.worst_outage, partial(settings_of_parts, result))
+    return [(float(part.length.removesuffix(" s")), part.phrase, part.settings) for part in parts]
+
+
+def named(result: swarmsim.Result) -> list[str]:
+    return [setting for _, _, settings in table(result) for setting in settings]
 
 
 def explanation(result: swarmsim.Result) -> str:
@@ -47,13 +58,13 @@ def explanation(result: swarmsim.Result) -> str:
         ({}, UPDATE | {"x-sim": {"fail": "start"}}, [ORDER]),
     ],
 )
-def test_each_part_has_the_settings_that_would_shorten_the_outage(web: Keys, entry: Keys, settings: list[str]) -> None:
+def test_each_part_has_the_settings_that_decide_it(web: Keys, entry: Keys, settings: list[str]) -> None:
     result = run(web, entry)
     [outage] = result.history.downtime["web"].outages
 
-    named = settings_of_parts(result, "web", outage, outage_phases(result.history, "web", outage))
+    by_part = settings_of_parts(result, "web", outage, outage_phases(result.history, "web", outage))
 
-    assert [setting for own in named for setting in own] == settings
+    assert [setting for own in by_part for setting in own] == settings
 
 
 @pytest.mark.parametrize(("order", "is_named"), [("stop-first", True), ("start-first", False)])
@@ -63,6 +74,79 @@ def test_the_order_is_named_only_if_it_took_the_replica(order: str, is_named: bo
     result = run(web, UPDATE, expect=[{"service": "web", "serving": 1, "from": "29s"}])
 
     assert (ORDER in explanation(result)) is is_named
+
+
+@pytest.mark.parametrize(("listen", "is_named"), [("4s", False), ("24s", True)])
+def test_listen_is_not_named_if_the_replica_then_waits_for_its_first_probe(listen: str, is_named: bool) -> None:
+    result = run({"healthcheck": CHECK, "x-sim": {"listen": listen}}, KILL)
+
+    assert (f"x-sim.listen: {listen}" in named(result)) is is_named
+
+
+@pytest.mark.parametrize(("replicas", "has_room"), [(2, True), (3, False)])
+@pytest.mark.parametrize(
+    "web",
+    [
+        {"ports": [{"target": 80, "published": 80, "mode": "host"}], "deploy": {}},
+        {"deploy": {"placement": {"max_replicas_per_node": 1}}},
+        {"deploy": {"resources": {"reservations": {"cpus": "3"}}}},
+    ],
+)
+def test_the_order_is_named_only_if_the_new_task_fits_beside_the_old(web: Keys, replicas: int, has_room: bool) -> None:
+    result = run(web | {"deploy": web["deploy"] | {"replicas": replicas}}, UPDATE)
+
+    assert (ORDER in named(result)) is has_room
+
+
+def test_the_order_is_named_if_the_new_task_fits_nowhere() -> None:
+    assert ORDER in named(run({}, UPDATE | {"deploy": {"placement": {"constraints": ["node.labels.a == b"]}}}))
+
+
+def test_nothing_is_pulled_while_the_node_is_off() -> None:
+    web, crash = {"deploy": {"replicas": 3}, "x-sim": {"pull": "20s"}}, {"at": "40s", "crash": "nodes", "for": "3m"}
+
+    seconds, phrase, settings = max(table(run(web, UPDATE, crash, cluster={"managers": 3})))
+
+    assert 180 <= seconds < 190
+    assert (phrase, settings) == ("waiting for a node that was off", ["for: 180s (crash)"])
+
+
+def test_rejected_tasks_and_their_restart_delays_are_printed_as_one_part() -> None:
+    cluster = {"managers": 3, "workers": 3, "images": {"web:2": "missing"}}
+    result = run({"deploy": {"replicas": 3}}, UPDATE, {"at": "110s", "rollback": "web"}, cluster=cluster)
+
+    [(seconds, phrase, _)] = (part for part in table(result) if part[0] > 5)
+
+    assert 70 < seconds < 80
+    assert phrase.endswith("rejected")
+    phases = {phase.name for phase in outage_phases(result.history, *result.history.worst_outage)}
+    assert phases >= {"rejected tasks", "restart delay after failed starts"}
+
+
+def test_the_node_that_rejected_all_tasks_is_named() -> None:
+    result = run(PINNED, {"at": "20s", "disk": "w1", "is": "full"}, UPDATE, duration="90s")
+
+    assert max(table(result))[1:] == ("retrying tasks that w1 rejected", [ORDER])
+
+
+def test_containers_that_fail_to_start_are_not_called_rejected() -> None:
+    assert max(table(run({}, UPDATE | {"x-sim": {"fail": "start"}})))[1] == "retrying after failed starts"
+
+
+@pytest.mark.parametrize(
+    ("constraint", "wait"),
+    [("node.role == worker", "waiting for a leader"), ("node.hostname == w1", "waiting for a node that was off")],
+)
+def test_the_time_without_a_quorum_is_not_spent_noticing_a_node(constraint: str, wait: str) -> None:
+    cluster = {"managers": 3, "workers": 2, "swarm": {"dispatcher_heartbeat": "2s"}}
+    web = {"deploy": {"replicas": 3, "placement": {"constraints": [constraint]}}}
+    timeline = [{"at": "30s", "crash": ["m1", "m2"]}, {"at": "2m", "crash": "w1"}]
+    timeline.append({"at": "5m", "init_swarm": "m3", "force_new_cluster": True})
+
+    seconds, phrase, _ = table(run(web, *timeline, cluster=cluster))[0]
+
+    assert phrase == wait
+    assert 180 <= seconds < 200
 
 
 @pytest.mark.parametrize("hangs", [True, False])
