@@ -152,19 +152,17 @@ def test_an_ignored_link_fault_matters_unless_all_requests_may_be_lost(limit: in
 def test_a_single_period_of_losses_is_given_with_the_results_of_the_lost_requests() -> None:
     story = WebStory().at(2).add(client()).at(5).add(learned())
 
-    assert failure_of(story, NO_LOSS, REQUESTS).facts == (
-        "Requests were lost for 3.0 s from 2.0 s; they were counted as `refused`.",
-    )
+    assert failure_of(story, NO_LOSS, REQUESTS).facts == ("Requests were lost for 3.0 s from 2.0 s.",)
 
 
-def test_the_first_loss_is_given_if_it_is_not_in_the_longest_period() -> None:
+def test_the_longest_period_is_given_unless_no_loss_is_allowed() -> None:
     story = WebStory().at(2).add(client()).at(5).add(learned()).at(50).add(dropped())
 
     [some_allowed] = failure_of(story, "service: web, lost: ..1", REQUESTS).facts
     [none_allowed] = failure_of(story, NO_LOSS, REQUESTS).facts
 
-    assert "for 10.0 s from 50.0 s, and in 1 shorter period, the first from 2.0 s;" in some_allowed
-    assert "for 3.0 s from 2.0 s, and in 1 later period;" in none_allowed
+    assert "for 10.0 s from 50.0 s, and in 1 shorter period." in some_allowed
+    assert "for 3.0 s from 2.0 s, and in 1 later period." in none_allowed
 
 
 def test_an_outage_does_not_explain_the_losses_after_its_end() -> None:

@@ -102,7 +102,7 @@ def test_node_outside_the_swarm_has_no_state() -> None:
     assert [nodes["w1"].state.at(us(t)) for t in (0, 9)] == [NodeState.READY, None]
     assert summary(judge(story, "node", "w1", property="state", expected="down")) == (
         "FAIL",
-        "it was not in the swarm. That was not met for 60.0 s, from 0.0 s to the end of the run.",
+        "it was not in the swarm.",
     )
     assert judge(story, "node", "nobody", property="state", expected="unknown").state is FAIL
 
@@ -236,7 +236,7 @@ def test_condition_that_never_holds_fails_with_its_value() -> None:
 
     assert summary(running(story, after=10, within=5)) == (
         "FAIL",
-        "it had 0. That was not met for 50.0 s, from 10.0 s to the end of the run.",
+        "it had 0.",
     )
 
 
@@ -246,7 +246,7 @@ def test_condition_that_never_holds_fails_with_its_value() -> None:
         (9.0, "UNKNOWN", "the run ended at 9.0 s, before the `after` time"),
         (20.0, "UNKNOWN", "the run ended 10.0 s into the `within` period: 0"),
         (24.999999, "UNKNOWN", "the run ended 15.0 s into the `within` period: 0"),
-        (30.0, "FAIL", "it had 0. That was not met for 20.0 s, from 10.0 s to the end of the run."),
+        (30.0, "FAIL", "it had 0."),
     ],
 )
 def test_verdict_is_unknown_if_the_run_ends_before_the_deadline(end: float, state: str, seen: str) -> None:

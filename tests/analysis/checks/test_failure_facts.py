@@ -154,7 +154,7 @@ def with_outages(*outages: tuple[float, float | None, int], story: Story | None 
 @pytest.mark.parametrize(
     ("outages", "until", "count", "period", "more"),
     [
-        ([(10, 30, 1), (50, 55, 2)], None, 2, "10.0 s to 30.0 s", "1 more time for up to 5.0 s"),
+        ([(10, 30, 1), (50, 55, 2)], None, 1, "10.0 s to 30.0 s", "1 more time for up to 5.0 s"),
         ([(10, 15, 1), (30, 32, 1), (50, 70, 1)], None, 2, "10.0 s to 15.0 s", "2 more times for up to 20.0 s"),
         ([(10, 30, 1), (50, 55, 2)], us(50), 2, "10.0 s to 30.0 s", ""),
         ([(10, 20, 1), (50, 90, 1)], us(55), 2, "10.0 s to 20.0 s", "1 more time"),

@@ -169,16 +169,14 @@ def test_restored_within_is_suggested_if_an_old_task_spoils_a_deadline(timing: s
     assert ("use `restored_within`" in text) == is_suggested
 
 
-def test_a_paused_update_is_explained_by_the_outage() -> None:
+def test_a_paused_update_is_explained_by_the_task_that_failed() -> None:
     story = fail(WebStory().at(10)).service(update=UpdateState.PAUSED)
 
     failure = failure_of(story, "service: web, update: completed")
 
-    assert (
-        failure.headline == "expected the update of web to reach the state `completed` at the end, but it was `paused`"
-    )
-    assert failure.facts[0] == "Swarm paused it when a new task failed, and does not resume it by itself."
-    assert failure.causes == failure_of(story, "service: web, running: 1").causes
+    assert failure.headline == "expected the update of web to be `completed` at the end, but it was `paused`"
+    [sentence] = failure.sentences
+    assert sentence.startswith("Swarm paused it at 10.0 s, when web.1 failed")
 
 
 def test_a_wrong_role_says_that_the_node_was_not_running() -> None:

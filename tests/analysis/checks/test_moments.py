@@ -34,11 +34,11 @@ def test_only_the_state_after_everything_at_that_moment_counts(at: str, state: s
     assert run(WEB | place | {"at": at}).verdicts[0].state == state
 
 
-def test_a_failure_names_the_moment_the_whole_period_and_the_cause() -> None:
+def test_a_failure_names_the_moment_and_the_cause() -> None:
     seen = run(WEB | {"at": "crash + 5s"}).verdicts[0].seen
 
     assert "2 running containers at 15.0 s, but it had 1" in seen
-    assert "from 10.0 s to" in seen and "w1" in seen
+    assert "lost at 10.0 s" in seen and "w1" in seen
 
 
 def test_a_run_without_duration_lasts_until_the_moment() -> None:

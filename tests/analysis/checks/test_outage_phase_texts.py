@@ -6,7 +6,7 @@ import pytest
 
 from swarmsim.analysis.checks.expectations.outage_texts import explain_outage
 from swarmsim.analysis.history import View
-from swarmsim.analysis.history.step_function import Period
+from swarmsim.analysis.history.step_function import FOREVER, Period
 from swarmsim.api.states import Availability, NodeState
 from swarmsim.trace import events as ev
 from .outage_story import OutageStory
@@ -36,7 +36,9 @@ def test_a_usual_phase_is_named_from_15_percent_of_the_outage_on(at: float, text
 def waits(story: OutageStory, failed_at: int = 100, counted_from: int = 0) -> list[str]:
     """Return what a FAIL says about the outage from 10 s to 100 s, after the sentence on the loss."""
     period = Period(us(10), us(100))
-    return explain_outage(story.history(), "web", period, View.AVAILABLE, us(failed_at), us(counted_from))[1:]
+    return explain_outage(
+        story.history(), "web", period, View.AVAILABLE, us(failed_at), Period(us(counted_from), FOREVER)
+    )[1:]
 
 
 def noticed_late() -> OutageStory:

@@ -83,29 +83,15 @@ def test_exits_in_the_period_are_counted_from_three_on(why: str, until: int, is_
 
 
 # ---- the main cause ----
-def frozen_twice() -> OutageStory:
-    """Freeze web.1 for a long time and then a short one, in an outage that web.2 begins and outlasts."""
-    story = OutageStory(replicas=2).at(10).kill("web.2").restart("web.2").at(11).dies().restart()
-    story.at(12).becomes(S.ASSIGNED).fault("freeze", "w1", entry="long")
-    return story.at(80).fault_ends("freeze", "w1", entry="long").fault("freeze", "w1", entry="short")
-
-
 def failure(story: OutageStory, failed_at: int = 100) -> str:
     return " ".join(explain_outage(story.history(), "web", Period(us(10), us(100)), View.AVAILABLE, us(failed_at)))
 
 
-def test_every_entry_behind_the_time_down_is_named() -> None:
-    text = failure(frozen_twice().at(90).fault_ends("freeze", "w1", entry="short").starts())
-
-    assert "`freeze w1` (long" in text
-    assert "`freeze w1` (short" in text
-
-
 def test_the_sentences_end_at_an_entry_that_began_after_the_failure() -> None:
-    text = failure(frozen_twice().at(90).fault_ends("freeze", "w1", entry="short").starts(), failed_at=50)
+    text = failure(OutageStory(replicas=2).at(10).kill().restart().at(80).kill("web.2"), failed_at=50)
 
     assert "For 70.0 s of the time before 80.0 s" in text
-    assert "short" not in text
+    assert "web.2" not in text
 
 
 # ---- a paused update ----

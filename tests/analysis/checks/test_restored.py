@@ -295,7 +295,7 @@ def test_a_frozen_manager_works_again_after_a_restart() -> None:
 
 def test_a_failure_names_a_lost_quorum() -> None:
     assert of_leader("30s", at("10s", crash=["m1", "m2"])).seen.endswith(
-        "because of `crash m1, m2` (power off, until the end). Only 1 of 3 managers was working, which is no quorum"
+        "because of `crash m1, m2`. Only 1 of 3 managers was working, which is no quorum"
     )
 
 

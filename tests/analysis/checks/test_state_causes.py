@@ -17,7 +17,6 @@ from swarmsim.trace.events import (
 from tests.analysis.checks.story import S, us
 from tests.analysis.checks.web_story import WebStory, fail, history_of, outage
 
-PACE = "The update replaces 1 task at a time."
 BLOCKED = (
     "The new task cannot be placed: the old web.1 on w1 holds what it needs, and with start-first stays until it runs."
 )
@@ -49,23 +48,17 @@ def test_a_running_update_explains_a_count_better_than_the_desired_number() -> N
 
 
 @pytest.mark.parametrize(
-    ("name", "holder", "at", "sentence"),
-    [("web.1", "w1", 10, BLOCKED), ("web.1", "w1", 9, PACE), ("web.1", "", 10, PACE), ("db.1", "w1", 10, PACE)],
+    ("name", "holder", "at", "sentences"),
+    [("web.1", "w1", 10, [BLOCKED]), ("web.1", "w1", 9, []), ("web.1", "", 10, []), ("db.1", "w1", 10, [])],
 )
-def test_an_update_is_slow_for_its_pace_unless_an_old_task_blocks_it(
-    name: str, holder: str, at: int, sentence: str
+def test_a_slow_update_is_explained_if_an_old_task_blocks_it(
+    name: str, holder: str, at: int, sentences: list[str]
 ) -> None:
     story = (
         WebStory(update=UpdateState.UPDATING).at(10).add(TaskNotPlaced("t2", name, "no suitable node", holder=holder))
     )
 
-    assert state_texts.explain_update(history_of(story), "web", us(at)) == [sentence]
-
-
-def test_an_update_of_all_tasks_at_once_has_no_pace() -> None:
-    history = history_of(WebStory(update=UpdateState.UPDATING, parallelism=0))
-
-    assert state_texts.explain_update(history, "web", us(10)) == []
+    assert state_texts.explain_update(history_of(story), "web", us(at)) == sentences
 
 
 def test_a_job_is_explained_by_its_own_last_error_and_refused_restart() -> None:
@@ -102,7 +95,7 @@ def test_missed_heartbeats_explain_only_the_node_that_missed_them() -> None:
     history = history_of(story.node("m3", state=NodeState.DOWN))
 
     assert state_texts.explain_heartbeats(history, "w2", 0) == [
-        "The managers marked w2 Down at 21.0 s, after 16.0 s without a heartbeat; one is due every 5 s."
+        "The managers marked w2 Down at 21.0 s, after 16.0 s without a heartbeat."
     ]
     assert state_texts.explain_heartbeats(history, "w1", 0) == [
         "No leader missed the heartbeats of w1 for long enough to mark it Down."

@@ -115,7 +115,7 @@ def test_a_fault_that_fails_the_replacement_is_named(fault: Data) -> None:
 
     assert causes(result, "replica-lost")[0]["entries"] == ["update"]
     assert causes(result, "recovery-blocked")[0]["entries"] == ["blocker"]
-    assert "(blocker, " in result.verdicts[0].seen
+    assert "(blocker)" in result.verdicts[0].seen
 
 
 def test_the_verdict_names_the_entry_that_took_the_replica_and_not_an_earlier_one() -> None:

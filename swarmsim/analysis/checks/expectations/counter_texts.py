@@ -7,7 +7,7 @@ from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.analysis.history.traffic import SERVED, service_of
 from swarmsim.api.values import Micros
-from swarmsim.text import capitalize_first, count_of, format_length, format_seconds, join_and
+from swarmsim.text import capitalize_first, count_of, format_length, format_seconds
 from swarmsim.trace.events import ContainerStarted, EndpointDropped
 from ..verdict import BoundExpectation, Explanation
 from .answer import counts_of, describe_timing, describe_wanted
@@ -33,14 +33,10 @@ def explain_lost_requests(e: BoundExpectation, history: History) -> Explanation:
     time = f"Requests were lost for {format_length(shown.length)} from {format_seconds(shown.since)}"
     others = count_of(len(periods) - 1, "later period" if allows_none else "shorter period")
     time += f", and in {others}" if len(periods) > 1 else ""
-    if (first := min(periods)).since < shown.since:
-        time += f", the first from {format_seconds(first.since)}"
-    results = dict.fromkeys(kind for client in clients for kind, n in client.counts.items() if n and kind is not SERVED)
-    time += f"; they were counted as {join_and([f'`{result}`' for result in results], 4)}."
     outages = outage_periods(history, name, View.REACHABLE)
     outage = next((outage for outage in outages if outage.since <= shown.until and shown.since < outage.until), None)
     failed_at = shown.since if allows_none else FOREVER
-    causes = explain_outage(history, name, outage, View.REACHABLE, failed_at) if outage else []
+    causes = explain_outage(history, name, outage, View.REACHABLE, failed_at, shown) if outage else []
     drops = (r for r in history.trace.of(EndpointDropped) if abs(r.at - shown.until) < MIN_UPTIME)
     own = (r for r in drops if service_of(r.event.name) == name)
     drop = min(own, key=lambda r: abs(r.at - shown.until), default=None)
@@ -55,7 +51,7 @@ def explain_lost_requests(e: BoundExpectation, history: History) -> Explanation:
         clauses.append(f"{killed} of them took longer than `stop_grace_period`, and were killed with their container")
     if clauses:
         causes[1:] = [f"{capitalize_first('; '.join(clauses))}."]
-    return Explanation(headline, (time,), tuple(causes))
+    return Explanation(headline, (f"{time}.",), tuple(causes))
 
 
 def explain_count(e: BoundExpectation, times: list[Micros], history: History) -> Explanation:

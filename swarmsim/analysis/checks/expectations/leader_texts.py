@@ -25,7 +25,7 @@ def explain_leaderless(history: History, period: Period, failed_at: Micros = FOR
     time = f"From {format_seconds(period.since)}, the swarm had no working leader for {format_length(length)}"
     faults = faults_behind(history, [period])
     first = [fault for fault in faults if fault.at <= max(failed_at, period.since)]
-    cause = f", {'' if first == faults else 'at first '}because of {describe_entries(first, True)}" if first else ""
+    cause = f", {'' if first == faults else 'at first '}because of {describe_entries(first)}" if first else ""
     return [f"{time}{cause}.", f"{capitalize_first('; '.join(islice(explain_quorum(history, [period]), 2)))}."]
 
 

@@ -7,11 +7,10 @@ from math import ceil
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.history import History, View
-from swarmsim.analysis.history.downtime import outage_periods
+from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.manager_status import why_unreachable
 from swarmsim.analysis.history.node_views import BEHIND, OUTSIDE, SUSPECT, UNHEARD
-from swarmsim.analysis.history.settings import explain_late_failure
-from swarmsim.analysis.history.step_function import FOREVER, Period
+from swarmsim.analysis.history.step_function import FOREVER, Period, period_at
 from swarmsim.api.grouping import group_by
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_duration
@@ -29,6 +28,7 @@ from .state_texts import (
     explain_election,
     explain_failed_task,
     explain_heartbeats,
+    explain_late_failure,
     explain_leader,
     explain_no_rebalancing,
     explain_shortfall,
@@ -62,19 +62,18 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
     failure = _choose_failure(e, q, spans, at, history.end)
     span, period = failure.span, failure.period
     outcome = texts.describe_value(failure.value)
-    time = _describe_period(e, failure, history.end)
+    causes, time = texts.causes(span.since, failure.at), _describe_period(e, failure, history.end)
+    # The causes have their own times, so the period is given only if the headline leaves it open.
+    needs_time = not causes or (not e.at_end if e.within is None else span.until is not None)
     if e.within is not None and span.until is None and (last := q.steps.at(history.end)) != failure.value:
-        time += f"; at the end, {texts.describe_value(last)}"
-    facts, remarks = [f"{time}."], []
-    if e.property == "update":
-        facts[:0] = explain_update(history, e.names[0], failure.at)
+        time, needs_time = f"{time}; at the end, {texts.describe_value(last)}", True
+    facts, remarks = [f"{time}."] if needs_time else [], []
     if e.within is not None and (held := _temporary_success(q, spans, failure, answer.failed_at)):
         outcome = f"that held only from {format_seconds(held.since)} to {format_seconds(span.since)}; then {outcome}"
         # Containers that run only briefly are a real problem, but some states always pass.
         if (q.includes is None and span.until is None) or e.expected in (SUSPECT, "candidate"):
             remarks.append("If it need not last, use `reached_within`.")
 
-    causes = texts.causes(span.since, failure.at)
     if q.service and _is_first_start(e, period, history):
         later = format_duration(SECOND * ceil(period.length / SECOND + 1))
         remarks.append(f"`steady` does not wait for containers with a `run` time; write `from: steady + {later}`.")
@@ -93,7 +92,7 @@ def _choose_failure(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan]
     first, *more = false_spans
     if e.within is None and not e.at_end:
         period = Period(first.since, min(first.until or end, e.until or FOREVER))
-        value = worst_value(q, Period(first.since, max(period.until, first.since + 1)))
+        value = worst_value(q, Period(first.since, min(e.until or FOREVER, end + 1)))
         return _Failure(first, period, first.since, value, [s for s in more if s.since < (e.until or FOREVER)])
     at = max(at, first.since)
     return _Failure(first, Period(first.since, first.until or end), at, q.steps.at(at), [])
@@ -181,7 +180,11 @@ def _explain_count(e: BoundExpectation, q: Quantity, history: History, at: Micro
         errors = explain_failed_task(history, name, at) if e.error or not causes else []
         return [*(causes or entries)[:1], *errors, *causes[1:]]
     if not is_too_high:
-        return explain_shortfall(history, name, at, outage_view(e)) or [*entries, *explain_desired(history, name, at)]
+        span = next(span for span in condition_spans(q, 0, history.end) if span.until is None or at < span.until)
+        causes = explain_shortfall(history, name, at, outage_view(e), Period(span.since, span.until or FOREVER))
+        if period_at(history.crash_loops.of(name, outage_view(e)), at):  # the managers learn of an exit a little later
+            causes = explain_late_failure(history, name, at + MIN_UPTIME) or causes
+        return causes or [*entries, *explain_desired(history, name, at)]
     causes = [f"{capitalize_first(text)}." for text in describe_duplicates_at(history, name, at)[:1]]
     return [*entries, *(causes or explain_desired(history, name, at))]
 
@@ -190,13 +193,15 @@ def update_wording(e: BoundExpectation, q: Quantity, history: History) -> Wordin
     name, state = e.names[0], e.expected.replace("_", " ")
 
     def describe(value: object) -> str:
+        states = (each or 0 for each in q.steps.values)
+        if value is UpdateState.COMPLETED and "rollback" in state and max(states) < UpdateState.ROLLBACK_STARTED:
+            return "it completed and was not rolled back"
         return "there was no update" if value is None else f"it was `{q.format_value(value).replace('_', ' ')}`"
 
     def causes(_: Micros, at: Micros) -> list[str]:
-        sentences = explain_absence(e, history) or explain_shortfall(history, name, at, View.AVAILABLE)
-        return sentences or [*explain_onset(q, name, history, at), *explain_failed_task(history, name, at)]
+        return explain_absence(e, history) or explain_update(history, name, at)
 
-    condition = f"no update of {name}" if state == "none" else f"the update of {name} to reach the state `{state}`"
+    condition = f"no update of {name}" if state == "none" else f"the update of {name} to be `{state}`"
     return Wording(condition, describe, causes)
 
 
@@ -249,7 +254,7 @@ def node_view_wording(e: BoundExpectation, q: Quantity, history: History) -> Wor
             since = max(start for start, _, _ in q.steps.spans(0, at + 1))
             verb = "had" if e.property in LOG_KEYS else "been"
             sentences.insert(0, f"{q.node} had {verb} {state(q.steps.at(at))} since {format_seconds(since)}.")
-        if e.property == "gossip" and q.steps.at(at) != OUTSIDE:
+        if e.property == "gossip" and q.steps.at(at) != OUTSIDE and len(e.seen_by or ()) != 1:
             beliefs, clauses = views.beliefs(q.node, at, question_of(e)), []
             for belief, names in group_by(beliefs, beliefs.__getitem__).items():
                 text = f"had not heard of {q.node}" if belief == UNHEARD else f"believed that {q.node} was {belief}"

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.step_function import Period
+from swarmsim.analysis.history.downtime import MIN_UPTIME
+from swarmsim.analysis.history.step_function import Period, clip_periods
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_run_time, join_and
 from ..verdict import BoundExpectation, format_counts
@@ -39,6 +40,7 @@ def describe_level(
         return ""
     periods = {q.node: _measured_period(e, at, history.end) for q, at in zip(quantities, met_times, strict=True)}
     state = _describe_state(e, quantities[0], values) + describe_observers(e, periods, history)
+    state += _describe_downtime(e, measured, history) if e.property == "running" and min(values) else ""
     is_range = (type(values[0]) is int or e.property == "term") and len(set(counts_of(e))) > 1
     allowed = f"expected {format_counts(counts_of(e))}" if is_range else ""
     if e.within is None or e.is_moment:
@@ -54,6 +56,16 @@ def describe_level(
     if quantities[0].service and _is_back(e, values[0], met_at, history):
         state = f"{e.names[0]} was back at {count_of(values[0], 'replica')}"
     return f"{state} after {format_length(met_at - (e.after or 0))}{describe_start(e, history)} ({limit})"
+
+
+def _describe_downtime(e: BoundExpectation, measured: Period, history: History) -> str:
+    """Say if no replica served while the service's containers were counted as running."""
+    downtime = history.downtime.get(e.names[0]) if e.subject == "service" else None
+    periods = [period for period in downtime.down_periods if period.length >= MIN_UPTIME] if downtime else []
+    length = sum(period.length for period in clip_periods(periods, measured))
+    if length and length + 1 >= measured.length:
+        return " (none serving)"
+    return f" (none serving for {format_length(length)})" if length else ""
 
 
 def _measured_period(e: BoundExpectation, met_at: Micros | None, end: Micros) -> Period:

@@ -6,16 +6,14 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from swarmsim.analysis.history import History, View
-from swarmsim.analysis.history.behind import in_order
 from swarmsim.analysis.history.constraints import explain_for_service
-from swarmsim.analysis.history.down_causes import causes_in
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.entries import TimelineAction
 from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, entry_of_loss, outage_causes
 from swarmsim.analysis.history.reasons import ON_A_LOST_NODE, Reason
 from swarmsim.analysis.history.rollbacks import explain_useless_rollback
 from swarmsim.analysis.history.services import should_run
-from swarmsim.analysis.history.step_function import FOREVER, Period, clip_periods, period_at
+from swarmsim.analysis.history.step_function import FOREVER, Period, period_at
 from swarmsim.analysis.history.unsuitable import Unsuitability
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros, format_size
@@ -38,8 +36,9 @@ MAX_PHASES = 3
 MIN_SHARE = 0.15
 #: From this many exits on, an outage is called a crash loop.
 MIN_EXITS = 3
-#: The most statements that one sentence joins.
-MAX_CLAUSES = 3
+#: The most statements that one sentence of a failure joins.
+MAX_CLAUSES = 2
+ALWAYS = Period(0, FOREVER)
 _STARTS = (Reason.SCHEDULING, Reason.PULLING, Reason.STARTING, Reason.NOT_HEALTHY)
 
 
@@ -53,55 +52,50 @@ class Wait(str):
 
 
 def explain_outage(
-    history: History, service: str, period: Period, view: View, failed_at: Micros = FOREVER, counted_from: Micros = 0
+    history: History, service: str, period: Period, view: View, failed_at: Micros = FOREVER, broken: Period = ALWAYS
 ) -> list[str]:
     """Return a sentence on what took the replicas in the period, and one on what kept them away.
 
     The period may be one outage, or a crash loop of many. The sentences end at the first entry that began after
-    `failed_at`. The second is about the phase that took longest from `counted_from` on.
+    `failed_at`. The second is about the longest phase of the time in which the condition was `broken`.
     """
+    if period.since < broken.until <= history.end:
+        period = Period(period.since, min(period.until, broken.until))
     part = _before_later_entries(history, service, period, view, failed_at)
     causes = outage_causes(history, service, part, view)
     later = _later_losses(history, service, part, view, causes.taken_by)
     loss = list(_explain_loss(history, service, part, causes, later))
     sentences = [_sentence(loss[:MAX_CLAUSES], causes.loss is not None)] if loss else []
-    if (rollback := explain_useless_rollback(history, service, period.until)) or not causes.phases:
+    phases = causes.phases
+    if part.since < broken.since < min(part.until, history.end):
+        phases = outage_causes(history, service, Period(broken.since, part.until), view).phases
+    if (rollback := explain_useless_rollback(history, service, period.until)) or not phases:
         return [*sentences, *rollback]
-    phase, until = causes.phases[0], None if part == period else part.until
-    if until is not None or (counted_from > period.since and period.until <= history.end):
-        counted = Period(counted_from, FOREVER)
-        phase = max(causes.phases, key=lambda each: sum(p.length for p in clip_periods(each.parts, counted)))
-    retries = next((each for each in causes.phases if each.status.reason is Reason.FAILED_START), None)
+    phase, until = phases[0], None if part == period else part.until
+    if until is not None or period.until == broken.until <= history.end:  # the last phase need not be the main one
+        phase = max(phases, key=lambda each: each.length)
+    if sentences and phase.length < MIN_UPTIME and period.until <= history.end:
+        return sentences
+    retries = next((each for each in phases if each.status.reason is Reason.FAILED_START), None)
     if retries and phase.status.reason in _STARTS:  # it is the longer part of each attempt, and has the same error
         phase = phase._replace(status=phase.status._replace(detail=retries.status.detail))
-    named = [*causes.taken_by, *later]
-    clauses = list(_explain_phase(history, service, part, phase, named, failed_at, until))
-    named += phase.entries
-    if others := [entry for entry in _all_entries(history, service, part, causes) if entry not in named]:
-        verb = "was" if len(others) == 1 else "were"
-        clauses[MAX_CLAUSES - 1 :] = [f"during the outage, {describe_entries(others, True)} {verb} also in force"]
+    clauses = list(_explain_phase(history, service, part, phase, [*causes.taken_by, *later], failed_at, until))
     wait = Wait(_sentence(clauses[:MAX_CLAUSES]))
     wait.service, wait.at, wait.phase = service, phase.at, phase.status.phase
     wait.is_bare = len(clauses) == 1 and not (phase.status.detail or causes.is_further_cause(phase))
     return [*sentences, wait]
 
 
-def _all_entries(history: History, service: str, period: Period, causes: OutageCauses) -> list[TimelineAction]:
-    """Return the entries behind the main phases, and behind the time without any replica."""
-    down = causes_in(history, service, clip_periods(history.downtime[service].down_periods, period))
-    entries = [entry for _, cause in down for entry in cause.entries if entry.label]
-    return in_order([*entries, *(entry for phase in causes.blockers for entry in phase.entries)])
-
-
 def explain_in_full(history: History, service: str, period: Period, view: View) -> list[str]:
     """Explain the same for `why`, with all details and each of the main phases."""
     causes = outage_causes(history, service, period, view)
     later = _later_losses(history, service, period, view, causes.taken_by)
-    loss, named = list(_explain_loss(history, service, period, causes, later)), [*causes.taken_by, *later]
+    loss = list(_explain_loss(history, service, period, causes, later, in_full=True))
+    named = [*causes.taken_by, *later]
     sentences = [_sentence(loss, causes.loss is not None)] if loss else []
     phases = _main_phases(causes, min(period.until, history.end) - period.since)
     for phase in phases:
-        sentences.append(_sentence(list(_explain_phase(history, service, period, phase, named))))
+        sentences.append(_sentence(list(_explain_phase(history, service, period, phase, named, in_full=True))))
         named += phase.entries
     needed = getattr(causes.loss.event.event, "needs", "") if causes.loss else ""
     if needed and all(phase.status.reason is not Reason.NEED_UNMET for phase in phases):
@@ -120,21 +114,26 @@ def _before_later_entries(history: History, service: str, period: Period, view: 
         return period
     causes = outage_causes(history, service, period, view)
     entries = [*causes.taken_by, *_later_losses(history, service, period, view, [])]
-    entries += _all_entries(history, service, period, causes._replace(blockers=causes.phases))
+    entries += (entry for phase in causes.phases for entry in phase.entries)
     starts = (entry.at for entry in entries if entry.at > max(failed_at, period.since))
     return Period(period.since, min([period.until, *starts]))
 
 
 def _explain_loss(
-    history: History, service: str, period: Period, causes: OutageCauses, later: list[TimelineAction]
+    history: History,
+    service: str,
+    period: Period,
+    causes: OutageCauses,
+    later: list[TimelineAction],
+    in_full: bool = False,
 ) -> Iterator[str]:
     """Yield clauses, the most important first. `later` has the entries that took further replicas."""
     if causes.loss is not None:
-        yield describe_loss(causes, in_full=True)
+        yield describe_loss(causes, in_full, tells_starts=True)
         if causes.taken_by and isinstance(event := causes.loss.event.event, ContainerFailing) and event.needs:
             yield f"that took away {event.needs}, which {service} needs"
     if later:
-        yield f"more were lost from {format_seconds(later[0].at)} on{because_of(later, in_full=True)}"
+        yield f"more were lost from {format_seconds(later[0].at)} on{because_of(later, in_full)}"
     own = history.services.by_name[service]
     if period.until <= history.end and own.desired.at(period.until) < own.desired.at(period.until - 1):
         reason = "fewer replicas were desired" if own.stored.at(period.until) else f"{service} was removed"
@@ -219,19 +218,20 @@ def _explain_phase(
     named: list[TimelineAction],
     failed_at: Micros = FOREVER,
     until: Micros | None = None,
+    in_full: bool = False,
 ) -> Iterator[str]:
     """Yield a clause for the phase, and then any that explain it. `named` has the entries named so far."""
     reason, further = phase.status.reason, [entry for entry in phase.entries if entry not in named]
     if reason is Reason.NOT_LISTENING:  # the detail of a start is the error of the task before
         phase = phase._replace(status=phase.status._replace(detail=""))
     # A clause that names any entry names them all, so that none gets the blame alone.
-    entries = phase.entries if further or reason is Reason.NO_LEADER else []
-    yield describe_blocker(phase._replace(entries=entries), in_full=bool(further), until=until)
+    entries = phase.entries if further or (in_full and reason is Reason.NO_LEADER) else []
+    yield describe_blocker(phase._replace(entries=entries), in_full and bool(further), until)
     if reason is Reason.NO_LEADER:
         yield from explain_quorum(history, phase.parts)
     elif phase.unsuitable and not (phase.decision and phase.decision.declined):
         if further:
-            yield f"fewer nodes were available due to {describe_entries(further, in_full=True)}"
+            yield f"fewer nodes were available due to {describe_entries(further, in_full)}"
         yield from _explain_unsuitable(history, service, phase)
     elif phase.unnoticed and any(outage.since < at < phase.at for at in history.nodes.elected):
         yield "a new leader starts to wait for heartbeats anew, and waits twice as long"

@@ -35,7 +35,7 @@ def explain_recovery(e: BoundExpectation, answer: Answer, history: History) -> E
 
     at = max(first.since, deadline_of(first, e))
     if service:
-        causes = explain_outage(history, service, period, view_of(e), answer.failed_at, e.after or 0)
+        causes = explain_outage(history, service, period, view_of(e), answer.failed_at, Period(e.after or 0, FOREVER))
         if e.names and is_late_only_for_absent_nodes(e, service, history):
             remarks += _advise_on_absent_nodes(e, service, period, history)
     else:

@@ -12,21 +12,21 @@ from operator import attrgetter
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.missing import shortfall
-from swarmsim.analysis.history.settings import explain_late_failure
 from swarmsim.analysis.history.step_function import FOREVER, Period, joint_spans, period_at
 from swarmsim.analysis.history.tasks import with_readable_name
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.analysis.history.unsuitable import Unsuitability, UnsuitableNode, matching_nodes
-from swarmsim.api.states import NodeState, UpdateState
-from swarmsim.api.values import Micros
-from swarmsim.text import count_of, format_length, format_run_time, format_seconds
-from swarmsim.trace.events import HeartbeatExpired, RestartRefused, TaskNotPlaced
+from swarmsim.api.states import NodeState, TaskState, UpdateState
+from swarmsim.api.values import Micros, format_duration
+from swarmsim.text import format_length, format_seconds
+from swarmsim.trace.events import HeartbeatExpired, OutOfMemory, RestartRefused, TaskNotPlaced
+from swarmsim.trace.recorder import Recorded
 from .cause_texts import describe_entry, shorten_error
 from .leader_texts import explain_leaderless
-from .outage_texts import explain_outage, explain_shortage
+from .outage_texts import ALWAYS, explain_outage, explain_shortage
 
 
-def explain_shortfall(history: History, service: str, at: Micros, view: View) -> list[str]:
+def explain_shortfall(history: History, service: str, at: Micros, view: View, broken: Period = ALWAYS) -> list[str]:
     """Explain the crash loop, outage or slow start because of which replicas are missing at that time, if any are."""
     if service not in history.services.by_name or history.services.by_name[service].is_job:
         return explain_failed_task(history, service, at)
@@ -38,7 +38,7 @@ def explain_shortfall(history: History, service: str, at: Micros, view: View) ->
         complete = [Period(since, until) for since, until, (count, desired) in spans if count >= desired]
         since = max((span.until for span in complete if span.until <= at), default=0)
         period = Period(since, min((span.since for span in complete if span.since > at), default=FOREVER))
-    return [] if period is None else explain_outage(history, service, period, view, failed_at=at)
+    return [] if period is None else explain_outage(history, service, period, view, at, broken)
 
 
 def explain_desired(history: History, name: str, at: Micros) -> list[str]:
@@ -53,17 +53,59 @@ def explain_desired(history: History, name: str, at: Micros) -> list[str]:
 
 
 def explain_update(history: History, name: str, at: Micros) -> list[str]:
-    state = history.services.by_name[name].update.at(at) if name in history.services.by_name else None
+    """Explain the state that the service's update had at that time."""
+    states = history.services.by_name[name].update
+    state = states.at(at)
+    if state is UpdateState.COMPLETED:
+        return explain_late_failure(history, name, at)
     if state in (UpdateState.PAUSED, UpdateState.ROLLBACK_PAUSED):
-        return ["Swarm paused it when a new task failed, and does not resume it by itself."]
+        return _explain_pause(history, name, max(since for since, _, _ in states.spans(0, at + 1)))
     waiting = [r.event for r in history.trace.of(TaskNotPlaced) if r.at <= at and service_of(r.event.name) == name]
     if state is UpdateState.UPDATING and waiting and waiting[-1].holder:
         shortage = explain_shortage(history, name, waiting[-1], at)
         return [f"The new task cannot be placed: {'; '.join([waiting[-1].holder_explanation, *shortage])}."]
-    if state is UpdateState.UPDATING and (spec := history.services.by_name[name].event) and spec.parallelism:
-        delay = f", {format_run_time(spec.update_delay)} apart" if spec.update_delay else ""
-        return [f"The update replaces {count_of(spec.parallelism, 'task')} at a time{delay}."]
-    return explain_late_failure(history, name, at)
+    causes = explain_shortfall(history, name, at, View.AVAILABLE)
+    return causes or ([] if state in (None, UpdateState.UPDATING) else explain_failed_task(history, name, at))
+
+
+def _explain_pause(history: History, name: str, at: Micros) -> list[str]:
+    if history.entries.restored is not None and at <= history.entries.restored.at:
+        return ["It was paused already when the run began."]
+    text = f"Swarm paused it at {format_seconds(at)}"
+    failures = (w for w in _writes_of_spec(history, name, at) if w.event.now in (TaskState.FAILED, TaskState.REJECTED))
+    for write in [write for write in failures if at - MIN_UPTIME <= write.at <= at][-1:]:
+        task = with_readable_name(write.event, history)
+        if OutOfMemory in history.replicas.tasks[task.task].latest:
+            return [f"{text}, when {task.name} ran out of memory."]
+        is_rejected = task.now is TaskState.REJECTED
+        text += f", when {task.node} rejected {task.name}" if is_rejected else f", when {task.name} failed"
+        step, _, cause = task.error.rpartition(": ")
+        error = f"… {cause}" if " /" in step else shorten_error(task.error)  # Docker's own paths do not help
+        text += f': "{error}"' if error else ""
+    return [f"{text}."]
+
+
+def explain_late_failure(history: History, name: str, at: Micros) -> list[str]:
+    """Name `monitor` if an update went on, although the first of its tasks to fail did so after that time."""
+    service = history.services.by_name.get(name)
+    if service is None or service.update.at(at) not in (UpdateState.UPDATING, UpdateState.COMPLETED):
+        return []
+    writes, monitor = _writes_of_spec(history, name, at), service.spec_at_time(at).monitor
+    started = {w.event.task: w.at for w in reversed(writes) if w.event.now is TaskState.RUNNING}
+    failed = next((write for write in writes if write.event.now is TaskState.FAILED and write.at <= at), None)
+    if failed is None or (ran := failed.at - started.get(failed.event.task, failed.at)) <= monitor:
+        return []
+    setting = f"`deploy.update_config.monitor: {format_duration(monitor)}`"
+    return [
+        f"{failed.event.name} failed after {format_length(ran)}, but an update watches each task only for {setting}."
+    ]
+
+
+def _writes_of_spec(history: History, name: str, at: Micros) -> list[Recorded]:
+    """Return all writes to the tasks with the spec that the service had at that time, in order."""
+    service = history.services.by_name[name]
+    tasks, template = (history.tasks.by_id[task] for task in service.tasks), service.spec_at_time(at).template
+    return sorted(write for task in tasks if task.last.template == template for write in task.events)
 
 
 def explain_no_rebalancing(history: History, names: Iterable[str], nodes: Iterable[str], at: Micros) -> list[str]:
@@ -132,8 +174,7 @@ def explain_heartbeats(history: History, node: str, since: Micros) -> list[str]:
     marked_at = next((at for at, _, state in states if state is NodeState.DOWN), None)
     if marked_at is None:
         return []
-    text = f"The managers marked {node} Down at {format_seconds(marked_at)}, after {silence} without a heartbeat"
-    return [f"{text}; one is due every {format_run_time(history.heartbeat.at(expiry.at))}."]
+    return [f"The managers marked {node} Down at {format_seconds(marked_at)}, after {silence} without a heartbeat."]
 
 
 def explain_change(history: History, name: str, at: Micros) -> list[str]:
@@ -144,5 +185,5 @@ def explain_change(history: History, name: str, at: Micros) -> list[str]:
         if name and name in (getattr(recorded.event, key, "") for key in ("node", "peer", "service")):
             entry = history.entry_behind(recorded.seq)
             if entry is not None and (entry.label or entry.at):  # creating the first services is not an entry
-                return [f"The change at {format_seconds(at)} was due to {describe_entry(entry, in_full=True)}."]
+                return [f"The change at {format_seconds(at)} was due to {describe_entry(entry)}."]
     return []
