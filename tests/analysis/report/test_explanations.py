@@ -87,7 +87,7 @@ def test_all_adds_the_checks_that_passed_the_ties_and_dockers_tables() -> None:
 
     everything = "\n".join(line.text for line in full_lines(result))
 
-    for text in ("PASS     convergence", "nodes tied", "$ docker node ls", "outcome: recovered"):
+    for text in ("PASS     convergence", " tied", "$ docker node ls", "outcome: recovered"):
         assert text in everything
         assert text not in report(result)
 

@@ -156,7 +156,7 @@ def test_an_entry_from_an_option_has_no_line(tmp_path: Path, capsys: pytest.Capt
 def test_a_lost_quorum_is_due_to_every_manager_that_was_off() -> None:
     result = run([{"at": "10s", "crash": ["m1", "m2"]}, {"at": "2m", "recover": "m1"}], LEADER_BACK)
 
-    assert "`crash m1` (power off, for 110 s) and `crash m2` (power off, until the end)" in sentences(result)
+    assert "`crash m1` and `crash m2`" in sentences(result)
 
 
 def test_the_time_after_a_second_crash_is_not_given_to_the_first() -> None:
@@ -166,7 +166,7 @@ def test_the_time_after_a_second_crash_is_not_given_to_the_first() -> None:
 
     assert "For 24.0 s of the time before 45.0 s" in early
     assert "m3" not in early
-    assert re.search(r"For 119.0 s there was no working leader, because of `crash m1`.* and `crash m3`", late)
+    assert re.search(r"`crash m1`.*`crash m3`. For 119.0 s there was no working leader", late)
 
 
 def test_lost_requests_name_the_crash_although_the_first_was_sent_before_it() -> None:
@@ -299,7 +299,7 @@ def test_merged_rows_give_their_last_time_and_end_at_a_step_down() -> None:
     text = report(run([partition, scale], web={"deploy": {"replicas": 2}}, cluster={"managers": 5}))
 
     assert "m1 declares m3 and m4 dead (the last at 27.0 s)" in text
-    assert text.index("in term 6") < text.index("m3 steps down") < text.index("terms 4 to 11")
+    assert text.index("in term 6") < text.index("m3 steps down") < text.index("terms 7, 9 and 10")
 
 
 def test_a_container_starts_before_it_fails_its_requests() -> None:

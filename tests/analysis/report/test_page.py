@@ -387,7 +387,7 @@ def test_new_leader_waits_twice_as_long_for_a_node_that_has_not_registered() -> 
 
     assert rows(s.end(60))[5:-1] == [
         "dispatcher: marks all 4 nodes UNKNOWN until they register with the new leader",
-        "dispatcher: marks m2, m3 and w1 READY again",
+        "dispatcher: marks m2, m3 and w1 READY again (the last at 18.3 s)",
         "dispatcher: marks m1 DOWN, as it has not registered with the new leader",
         "  no contact with m2 for 29.2 s (random timeout 27 s to 33 s)",
     ]
@@ -537,17 +537,6 @@ def test_timeline_of_a_run_with_many_events_stays_short() -> None:
     assert "FAULT: w1 loses power for 5 s, which takes down s0.1, s1.1 and 38 more (crash 1)" in texts
 
 
-def test_rejected_nodes_are_named_if_several_filters_rejected_some() -> None:
-    s = Story()
-    refusals = (("ready", 1, ("w1",)), ("resources", 5, ("m1", "m2", "m3")))
-    s.add(1, ev.TaskNotPlaced("web.1#1", "web.1", "no suitable node (x)", refusals))
-
-    assert rows(s.end(2))[1:-1] == [
-        "scheduler: cannot place web.1: no suitable node (x)",
-        "  filters: `ready` rejected w1; `resources` rejected m1, m2, m3 and 2 more",
-    ]
-
-
 def test_note_that_no_tasks_moved_back_names_only_nodes_that_were_unavailable() -> None:
     s = Story(managers=1, workers=3)
     create = s.created("web", 3)
@@ -614,7 +603,7 @@ def test_global_service_does_not_recover_when_its_node_is_marked_down() -> None:
     s.task(19.01, "agent.w1", "RUNNING", "w1", down, desired="SHUTDOWN")
 
     assert rows(s.end(30))[4:-1] == [
-        "FAULT: w1 loses power, and agent.w1 with it",
+        "FAULT: w1 loses power, which takes down agent.w1",
         "  docker service ls: agent 3 of 3 (1 stale)",
         "dispatcher: marks w1 DOWN, as its heartbeats have stopped",
         "  last heartbeat 14.0 s ago (random timeout 13.5 s to 16.5 s)",

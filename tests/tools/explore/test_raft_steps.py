@@ -394,7 +394,7 @@ def test_leaders_that_depose_each_other_are_counted() -> None:
 
     text = " ".join(swarmsim.story(swarmsim.run(chained, 1)).split())
 
-    assert "s3 becomes leader 114 times, in terms 5 to 231" in text
+    assert "s3 becomes leader (114 times" in text
     assert "s2 steps down as leader: s1 has a higher term (114 times)" in " ".join(re.sub("[┊│]", "", text).split())
 
 

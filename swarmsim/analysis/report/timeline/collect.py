@@ -67,10 +67,9 @@ def verdict_notes(history: History, verdicts: Sequence[Verdict]) -> list[Note[An
         notes.append(Note(first.at, first.seq, first._replace(text=text), key=first.property))
     for verdict in verdicts:
         if verdict.state == FAIL and verdict.deadline is not None and verdict.deadline <= history.end:
-            service = verdict.violations[0].service if verdict.violations else ""
             seq = bisect_right(history.trace.events, verdict.deadline, key=lambda recorded: recorded.at)
             notes.append(
-                Note(verdict.deadline, seq, kinds.MissedDeadline(verdict.name, verdict.line, service), key=verdict.name)
+                Note(verdict.deadline, seq, kinds.MissedDeadline(verdict.name, verdict.line), key=verdict.name)
             )
     return notes
 
@@ -114,10 +113,10 @@ class NoteCollector:
             ev.ContainerHealthChanged: self._on_health_changed,
             ev.NodeChanged: self._on_node_changed,
             ev.BecameCandidate: self._on_candidate,
-            ev.BecameLeader: self._add_event,
-            ev.SteppedDown: self._add_event,
+            ev.BecameLeader: self._add_for_node,
+            ev.SteppedDown: self._on_stepped_down,
             ev.StoreWedged: self._add_for_node,
-            ev.LeaderUnknown: self._add_event,
+            ev.LeaderUnknown: self._add_for_node,
             ev.ProcessPanicked: self._on_process_ended,
             ev.ManagerStopped: self._on_process_ended,
             ev.NodeStopped: self._on_node_stopped,
@@ -143,7 +142,7 @@ class NoteCollector:
             del self.handlers[ev.SteadyReached]
             self.handlers[ev.MembershipChanged] = self._on_membership
             for committed in history.logs.committed:
-                self.add_note(committed.recorded, committed, committed.node)
+                self.add_note(committed.recorded, committed, f"{committed.node} {committed.term}")
 
     def add_note(self, recorded: Recorded, fact: object, key: str = "", any_root: bool = False) -> None:
         """Record a note. With `any_root`, it can share a line with notes that have other causes."""
@@ -235,7 +234,10 @@ class NoteCollector:
 
     def _on_candidate(self, recorded: Recorded) -> None:
         if (recorded.event.node, recorded.event.term) not in self._won_elections:
-            self._add_event(recorded)
+            self._add_for_node(recorded)
+
+    def _on_stepped_down(self, recorded: Recorded) -> None:
+        self.add_note(recorded, recorded.event, f"{recorded.event.node} {recorded.event.why}")
 
     def _on_process_ended(self, recorded: Recorded) -> None:
         """Note a failed process. Repeated failures for the same reason are reported on one line."""
@@ -249,7 +251,7 @@ class NoteCollector:
 
     def _on_connection_refused(self, recorded: Recorded) -> None:
         """Note a refused certificate. All peers that refuse the same certificate are reported on one line."""
-        self.add_note(recorded, recorded.event, recorded.event.holder, any_root=True)
+        self.add_note(recorded, recorded.event, f"{recorded.event.holder} {recorded.event.why}", any_root=True)
 
     def _on_membership(self, recorded: Recorded) -> None:
         self.add_note(recorded, recorded.event, str(recorded.event.index))

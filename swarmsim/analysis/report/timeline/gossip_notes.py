@@ -14,11 +14,11 @@ from typing import Any, NamedTuple
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.beliefs import Tally, read_beliefs
-from swarmsim.text import count_of, format_seconds, join_and
+from swarmsim.text import count_of, format_seconds, join_and, natural_key
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..sentences import describe
-from .lines import NoteGroup
+from .lines import NoteGroup, format_plain
 from .notes import Note
 
 #: More targets than this share their rows. A node's deaths after the first `MAX_DEATHS` share theirs too.
@@ -126,11 +126,20 @@ def _all(count: int) -> str:
     return f"{'both' if count == 2 else f'all {count}'} other running nodes believe"
 
 
+def format_declared_dead(group: NoteGroup[ev.PeerDeclaredDead], history: History) -> list[str]:
+    """Name the observer only if it declared all of the deaths."""
+    if len({fact.node for fact in group.facts}) == 1:
+        return format_plain(group, history)
+    return [f"declares {join_and(sorted((fact.peer for fact in group.facts), key=natural_key))} dead"]
+
+
 def format_gossip(group: NoteGroup[GossipNote], history: History) -> list[str]:
     first, *later = group.first.steps
     if not later:
         return [first.text]
-    peers = list(dict.fromkeys(step.peer for step in later))
-    whom = "" if peers == [first.peer] else f" for {join_and(peers, 3)}"
+    nodes, peers = [step.recorded.event.node for step in later], [step.peer for step in later]
+    is_by_others = first.kind in (SUSPECTED, SAVED) and set(nodes) != {first.recorded.event.node}
+    whom = f" by {join_and(nodes)}" if is_by_others else ""
+    whom += "" if set(peers) == {first.peer} else f" for {join_and(peers)}"
     last = format_seconds(later[-1].recorded.at)
     return [first.text, f"likewise {count_of(len(later), 'more time')}{whom} (the last at {last})"]

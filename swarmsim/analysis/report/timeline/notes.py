@@ -66,7 +66,6 @@ class NotFired(NamedTuple):
 class MissedDeadline(NamedTuple):
     expectation: str
     line: int
-    service: str
 
 
 # ---- nodes and leaders -----------------------------------------------------------------------------------
@@ -122,6 +121,8 @@ class TaskStarted(NamedTuple):
 
 class TaskStopped(NamedTuple):
     """An agent stopped a container."""
+
+    is_killed: bool  # it had not exited by the end of its grace period
 
 
 class StagePassed(NamedTuple):

@@ -11,6 +11,7 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.reasons import Status
 from swarmsim.analysis.history.replicas import Replica
 from swarmsim.analysis.history.services import ServiceHistory
+from swarmsim.analysis.history.traffic import SIGKILL_EXIT_CODE
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
@@ -76,7 +77,9 @@ def container_notes(history: History) -> Iterator[Note[Any]]:
             containers.pop(event.task, None)
             if event.why == "stopped":
                 is_updating = history.services.by_name[event.service].is_updating(seq)
-                yield Note(at, seq, TaskStopped(), ANY_ROOT, event.service if is_updating else "")
+                stop = TaskStopped(is_killed=event.signalled_at is not None and event.code == SIGKILL_EXIT_CODE)
+                key = (event.service if is_updating else "") + (" killed" if stop.is_killed else "")
+                yield Note(at, seq, stop, ANY_ROOT, key)
             continue
         fact = TaskStarted(next(iter(containers.values()), ""), boot_times.get(event.task, 0))
         containers[event.task] = event.node

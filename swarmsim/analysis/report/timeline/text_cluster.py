@@ -19,10 +19,10 @@ from swarmsim.api.values import Micros
 from swarmsim.text import format_exact, format_range, format_seconds, join_and, natural_key
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
-from ..phrases import for_count, format_times
+from ..phrases import for_count
 from .lines import Detail, NoteGroup, format_plain, sentence, times_suffix
 from .notes import NodeDown, NodeReady, NodeRemoved, NodeUnknown
-from .text_raft import entry_range, format_quorum, unheard_reasons, vote_reasons
+from .text_raft import format_quorum, number_range, unheard_reasons, vote_reasons
 
 #: `HEARTBEAT_JITTER` varies the dispatcher's heartbeat period. A node is marked DOWN after `GRACE_MULTIPLIER` periods
 #: without a heartbeat (dispatcher/period.go).
@@ -128,11 +128,9 @@ def format_removed(group: NoteGroup[NodeRemoved], history: History) -> list[str]
 
 
 def format_elected(group: NoteGroup[ev.BecameLeader], history: History) -> list[str]:
-    event = group.notes[-1].fact
+    event = group.first
     if len(group.notes) > 1:
-        terms = [fact.term for fact in group.facts]
-        term_range = f"terms {min(terms)} to {max(terms)}"
-        return [f"{sentence(group, history, term='')} {format_times(len(terms))}, in {term_range}"]
+        return format_plain(group, history, term="")
     votes = (r.event for r in history.trace.of(ev.VoteGranted) if r.at <= group.at)
     voters = [vote.node for vote in votes if vote.term == event.term and vote.candidate == event.node]
     support = f"with the {for_count(len(set(voters)), 'vote', 'votes')} of {join_and(sorted(voters), 5)}"
@@ -156,21 +154,19 @@ def _leadership_lines(group: NoteGroup[ev.BecameLeader], history: History) -> li
 
 
 def format_candidate(group: NoteGroup[ev.BecameCandidate], history: History) -> list[str]:
-    terms = sorted({fact.term for fact in group.facts})
-    term_text = f"term {terms[0]}" if len(terms) == 1 else f"terms {terms[0]} to {terms[-1]}"
+    term_text = number_range(sorted({fact.term for fact in group.facts}), "term", "terms")
     unwritten = {stop.cause for stop in history.trace.of(ev.ManagerStopped) if stop.event.disk_problem == "full"}
     if all(note.seq in unwritten for note in group.notes):
         return [f"{_node_names(group)} cannot start an election in {term_text}, because the disk is full"]
-    get = for_count(_node_count(group), "gets", "get")
-    text = f"{sentence(group, history, term='', asked_by='')} in {term_text} but {get} no majority"
+    text = f"{sentence(group, history, term='', asked_by='')} in {term_text} but gets no majority"
     reasons = vote_reasons([history.trace[note.seq] for note in group.notes], history)
-    if reasons and len(group.notes) == 1:
-        text, reasons = f"{text}: {'; '.join(reasons)}", []
-    return [text, *reasons, *_vote_refusals(group, history)]
+    if len(group.notes) > 1:
+        return [text, *reasons]
+    return [f"{text}: {'; '.join(reasons)}" if reasons else text, *_vote_refusals(group, history)]
 
 
 def _vote_refusals(group: NoteGroup[ev.BecameCandidate], history: History) -> list[str]:
-    """Describe where the logs end that are newer than the candidate's, for the first election in the group."""
+    """Describe where the logs end that are newer than the candidate's."""
     refusals = (r.event for r in history.trace.of(ev.VoteRefused) if r.event.candidate == group.first.node)
     missing = history.derived(Silences).missing_votes(history.trace[group.seq])
     newer = [name for name, (why, _) in missing.items() if why in (NoVote.OLDER_LOG, NoVote.REFUSED)]
@@ -224,7 +220,7 @@ def format_overwritten(group: NoteGroup[LogOverwrite], history: History) -> list
 
 def _format_entries(indexes: Sequence[int], term: int, history: History) -> str:
     """Describe consecutive entries of one term, with the proposals that the trace gives as their causes."""
-    text = entry_range(indexes)
+    text = number_range(indexes)
     text += f" of term {term}" if term else ""
     proposed = {r.seq: r.event.detail for r in history.trace.of(ev.StepSent) if r.event.verb == "propose"}
     writes = (r for r in history.trace.of(ev.EntriesAppended) if proposed.get(r.cause))
@@ -239,9 +235,7 @@ def _format_entries(indexes: Sequence[int], term: int, history: History) -> str:
 def format_committed(group: NoteGroup[CommittedEntry], history: History) -> list[str]:
     event, last = group.first, group.notes[-1].fact.index
     indexes = f"index {event.index}" if event.index == last else f"index {event.index} to {last}"
-    last_term = group.notes[-1].fact.term
-    terms = f"term {event.term}" if event.term == last_term else f"terms {event.term} to {last_term}"
-    return [f"{event.node} commits {indexes} of {terms}"]
+    return [f"{event.node} commits {indexes} of term {event.term}"]
 
 
 def format_members(group: NoteGroup[ev.MembershipChanged], history: History) -> list[str]:

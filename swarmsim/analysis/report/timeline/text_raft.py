@@ -22,7 +22,7 @@ from .raft_notes import CommittedLate, GroupChanged, LeaderBackoff, WriteStalled
 #: Each reason for one voter, and for several.
 _NO_VOTE_TEXTS = {
     NoVote.OFF: ("{voters} is off", "{voters} are off"),
-    NoVote.CUT_OFF: ("{subject} is cut off from {voters}",) * 2,
+    NoVote.CUT_OFF: ("it is cut off from {voters}",) * 2,
     NoVote.OLDER_LOG: (
         "{voters} refuses, as {candidate}'s log is older",
         "{voters} refuse, as {candidate}'s log is older",
@@ -34,7 +34,7 @@ _NO_VOTE_TEXTS = {
     ),
     NoVote.REFUSED: ("{voters} refuses", "{voters} refuse"),
     NoVote.TOO_LATE: ("the vote of {voters} does not arrive in time", "the votes of {voters} do not arrive in time"),
-    NoVote.BACKOFF: ("a connection backoff keeps {subject} from {voters}",) * 2,
+    NoVote.BACKOFF: ("a connection backoff keeps it from {voters}",) * 2,
     NoVote.HEALTH_CHECK: (
         "{voters} drops the request, as {candidate} fails to answer a health check within 2 s",
         "{voters} drop the request, as {candidate} fails to answer a health check within 2 s",
@@ -52,13 +52,11 @@ def _names(names: Iterable[str]) -> str:
     return join_and(sorted(names, key=natural_key), 5)
 
 
-def entry_range(indexes: Sequence[int]) -> str:
-    """Return `entry 4`, `entries 4 to 6`, or a list if the indexes have gaps."""
-    if len(indexes) == 1:
-        return f"entry {indexes[0]}"
-    if indexes[-1] - indexes[0] == len(indexes) - 1:
-        return f"entries {indexes[0]} to {indexes[-1]}"
-    return f"entries {join_and([str(index) for index in indexes], 4)}"
+def number_range(numbers: Sequence[int], singular: str = "entry", plural: str = "entries") -> str:
+    """Return `entry 4`, `entries 4 to 6`, or a list if the numbers have gaps."""
+    if len(numbers) > 1 and numbers[-1] - numbers[0] == len(numbers) - 1:
+        return f"{plural} {numbers[0]} to {numbers[-1]}"
+    return f"{for_count(len(numbers), singular, plural)} {join_and([str(number) for number in numbers], 4)}"
 
 
 def format_quorum(members: Sequence[str]) -> str:
@@ -67,7 +65,7 @@ def format_quorum(members: Sequence[str]) -> str:
 
 def _entries(writes: Sequence[Write], history: History) -> str:
     """Name the entries, and the content of a single one if its cause gives that."""
-    text, appended = entry_range([write.index for write in writes]), writes[0].appended
+    text, appended = number_range([write.index for write in writes]), writes[0].appended
     if len(writes) > 1 or len(appended.event.terms) > 1 or not appended.cause:
         return text
     cause = history.trace[appended.cause].event
@@ -113,7 +111,7 @@ def format_catch_up(group: NoteGroup[CatchUp], history: History) -> list[str]:
     if not is_new:
         lines.append(f"{group.first.leader} has discarded entries that {node} lacks")
     if replaced := [write.index for fact in group.facts for write in fact.replaced]:
-        lines.append(f"that replaces {node}'s uncommitted {entry_range(replaced)}")
+        lines.append(f"that replaces {node}'s uncommitted {number_range(replaced)}")
     return lines
 
 
@@ -141,9 +139,8 @@ def format_vain_pre_vote(group: NoteGroup[ev.BecamePreCandidate], history: Histo
 
 
 def vote_reasons(candidacies: Sequence[Recorded], history: History) -> list[str]:
-    """Return why votes were missing. Each kind of reason is given once, with its term unless it holds for all."""
-    is_alone = len({candidacy.event.node for candidacy in candidacies}) == 1
-    elections = [_reasons_of(candidacy, is_alone, history) for candidacy in candidacies]
+    """Return why one candidate lacked votes. Each kind of reason comes once, with its term unless it holds for all."""
+    elections = [_reasons_of(candidacy, history) for candidacy in candidacies]
     texts: dict[NoVote, str] = {}
     for candidacy, reasons in zip(candidacies, elections, strict=True):
         for why, text in reasons.items():
@@ -153,15 +150,14 @@ def vote_reasons(candidacies: Sequence[Recorded], history: History) -> list[str]
     return list(texts.values())
 
 
-def _reasons_of(candidacy: Recorded, is_alone: bool, history: History) -> dict[NoVote, str]:
-    names = {"candidate": candidacy.event.node, "subject": "it" if is_alone else candidacy.event.node}
+def _reasons_of(candidacy: Recorded, history: History) -> dict[NoVote, str]:
     missing = history.derived(Silences).missing_votes(candidacy)
     by_reason: dict[MissingVote, list[str]] = group_pairs((reason, name) for name, reason in missing.items())
     texts = []
     for (why, choice), voters in sorted(by_reason.items(), key=lambda item: item[0].why.value):
         choice = for_count(len(voters), choice, choice.replace("itself", "themselves"))
         template = for_count(len(voters), *_NO_VOTE_TEXTS[why])
-        texts.append((why, template.format(voters=_names(voters), choice=choice, **names)))
+        texts.append((why, template.format(voters=_names(voters), choice=choice, candidate=candidacy.event.node)))
     return {why: "; ".join(same) for why, same in group_pairs(texts).items()}
 
 

@@ -101,13 +101,8 @@ def format_violation(group: NoteGroup[Broken], history: History) -> list[str]:
 
 
 def format_deadline(group: NoteGroup[MissedDeadline], history: History) -> list[str]:
-    expectation, line, name = group.first
-    texts = [f"missed: {expectation}" + (f" (line {line})" if line else "")]
-    if service := history.services.by_name.get(name):
-        running = service.running.at(group.at)
-        if running > history.replicas.of(name).counts[View.AVAILABLE].at(group.at):
-            texts.append(f"{name} has {count_of(running, 'running container')}, including old or unavailable ones")
-    return texts
+    expectation, line = group.first
+    return [f"missed: {expectation}" + (f" (line {line})" if line else "")]
 
 
 # ---- timeline entries ------------------------------------------------------------------------------------
@@ -177,14 +172,13 @@ def _client_output(seq: int, history: History) -> list[str]:
 
 
 def _answer_lines(e: ev.StepSent, at: Micros, answer: Recorded | None) -> list[str]:
-    """Describe the answer, unless it has a row of its own."""
+    """Describe the answer, unless it has a row of its own. The answer to a proposal does not mean a commit."""
     node = e.via or "the client"
     if answer is None:
         return [f"{node} does not answer"]
     took = answer.at - at
-    if answer.event.error or took > SLOW_ANSWER_TIME:
-        return []
-    return [Detail(f"{node} answers in {format_seconds(took)}" if took else f"{node} answers immediately")]
+    is_shown = 0 < took <= SLOW_ANSWER_TIME and not answer.event.error and e.verb != "propose"
+    return [Detail(f"{node} answers in {format_seconds(took)}")] if is_shown else []
 
 
 def _initial_creates(group: NoteGroup[StepNote]) -> list[str]:
@@ -213,34 +207,43 @@ def format_answer(group: NoteGroup[AnswerNote], history: History) -> list[str]:
     return [f"{node} refuses {command}: {strip_error(answer.error)}", *not_tried]
 
 
-def _lost_replicas(history: History) -> dict[tuple[Micros, int], list[str]]:
-    """Return the replicas that became unavailable, by the time and the root cause."""
-    losses = (loss for name in history.services.by_name for loss in history.replicas.of(name).losses[View.AVAILABLE])
-    # A replicated job's task in slot 0 is created without a node, and so has nothing after the dot.
-    return group_pairs(
-        ((loss.at, history.roots[loss.event.seq]), re.sub(r"\.$", ".0", loss.replica)) for loss in losses
-    )
+def _lost_replicas(history: History) -> dict[tuple[Micros, int], list[tuple[str, str]]]:
+    """Return the replicas that became unavailable, each with its node, by the time and the root cause."""
+    lost = []
+    for record in map(history.replicas.of, history.services.by_name):
+        for loss in record.losses[View.AVAILABLE]:
+            before = record.replicas[loss.replica].status.at(loss.at - 1)
+            # A replicated job's task in slot 0 is created without a node, and so has nothing after the dot.
+            replica = re.sub(r"\.$", ".0", loss.replica), before.node if before else ""
+            lost.append(((loss.at, history.roots[loss.event.seq]), replica))
+    return group_pairs(sorted(lost, key=lambda pair: natural_key(pair[1][0])))
 
 
-def _describe_fault(e: ev.FaultStarted, at: Micros, lost: Sequence[str], history: History) -> str:
+def _describe_losses(e: ev.FaultStarted, lost: Sequence[tuple[str, str]]) -> str:
+    """Name the replicas on the fault's nodes first, and then those that became unavailable with them."""
+    own = [name for name, node in lost if node in e.nodes]
+    others = [name for name, node in lost if node not in e.nodes]
+    effect = "takes down {}" if own and e.off == "power" else "makes {} unavailable"
+    text = f", which {effect.format(join_and(own or others))}" if lost else ""
+    return f"{text}, and as a result {join_and(others)}" if own and others else text
+
+
+def _describe_fault(e: ev.FaultStarted, at: Micros, lost: Sequence[tuple[str, str]], history: History) -> str:
     ends_in_parts = any(part.label == e.entry for part in history.entries.parts.values())
     duration = "" if ends_in_parts or e.at_once or e.duration is None else f" for {format_exact(e.duration)}"
     leader = history.nodes.leader.at(max(0, at - 1))
     if e.kind == "crash" and e.off == "power":
         nodes = join_and([f"the leader {node}" if node == leader else node for node in e.nodes], 6)
         text = f"{nodes} {for_count(len(e.nodes), 'loses', 'lose')} power{e.detail.removeprefix('power off')}{duration}"
-        if len(lost) == len(e.nodes) == 1:
-            return f"{text}, and {lost[0]} with it"
-        return f"{text}, which takes down {join_and(lost)}" if lost else text
+        return text + _describe_losses(e, lost)
     text = f"{e.kind} {fault_targets(e, history)}{duration}" + (f": {e.detail}" if e.detail else "")
-    if lost and not e.tasks:
-        text += f", which makes {join_and(lost)} unavailable"
+    text += "" if e.tasks else _describe_losses(e, lost)
     return f"{text}; {leader} was the leader" if e.off and leader in e.nodes else text
 
 
 def format_fault(group: NoteGroup[FaultNote], history: History) -> list[str]:
     e, draws = group.first
-    lost = sorted(history.derived(_lost_replicas).get((group.at, group.seq), ()), key=natural_key)
+    lost = history.derived(_lost_replicas).get((group.at, group.seq), [])
     text = _describe_fault(e, group.at, lost, history) + label_suffix(e.entry, e.kind)
     if e.off and group.at > 0 and not any(history.nodes.by_name[n].on.at(group.at - 1) for n in e.nodes):
         has_power = any(history.nodes.off.has_power(node, group.at - 1) for node in e.nodes)
@@ -254,7 +257,7 @@ def format_fault(group: NoteGroup[FaultNote], history: History) -> list[str]:
     network = _partition_lines(e, group.notes[0].seq, history)
     if e.kind == "change_address":
         network = address_change_lines(history, e.nodes, group.at)
-    return [text, *network, *details, *docker_view(list(map(service_of, lost)), group.at, history)]
+    return [text, *network, *details, *docker_view([service_of(name) for name, _ in lost], group.at, history)]
 
 
 def _partition_lines(e: ev.FaultStarted | ev.FaultEnded, seq: int, history: History) -> list[str]:

@@ -144,8 +144,9 @@ def format_availability(group: NoteGroup[AvailabilityChanged], history: History)
 
 def format_stopped(group: NoteGroup[TaskStopped], history: History) -> list[str]:
     events = group.events(history)
-    verb = for_count(len({event.node for event in events}), "stops", "stop")
-    return [f"{verb} {_agents_tasks(events)}{times_suffix(group, history)}"]
+    verb, why = ("kill", " after `stop_grace_period`") if group.first.is_killed else ("stop", "")
+    verb = for_count(len({event.node for event in events}), f"{verb}s", verb)
+    return [f"{verb} {_agents_tasks(events)}{why}{times_suffix(group, history)}"]
 
 
 def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
@@ -160,19 +161,14 @@ def _count_by_node(placed: list[TaskPlaced], history: History) -> str:
 
 
 def _placement_reason(placed: list[TaskPlaced]) -> str:
-    """Return the scheduler's reason with the service's name filled in. Add the filter, if a filter decided."""
+    """Return the scheduler's reason with the service's name filled in. Add ties, or a filter that all of them share."""
     services = {service_of(p.name) for p in placed}
     fewest = f"fewest {services.pop()} tasks" if len(services) == 1 else "fewest tasks of its service"
-    reasons = list(dict.fromkeys(_SPREAD_REASON.sub(fewest, p.why) for p in placed))
-    ties = sorted({p.tied for p in placed if p.tied > 1})
-    if ties:
-        tied = f"{ties[0]} to {ties[-1]}" if len(ties) > 1 else f"{ties[0]}"
-        return f"{join_and(reasons)}, {tied} nodes tied"
-    rejections = dict.fromkeys(p.refused for p in placed if p.refused)
-    filter_decided = len(placed) == 1 or not any(why.endswith(fewest) for why in reasons)
-    if len(rejections) == 1 and filter_decided:
-        return f"{join_and(reasons)} ({next(iter(rejections))})"
-    return join_and(reasons)
+    reasons = join_and([_SPREAD_REASON.sub(fewest, p.why) for p in placed])
+    (tied, refused), *others = sorted({(p.tied, p.refused) for p in placed}, reverse=True)
+    if tied > 1:
+        return f"{reasons}, {'up to ' if others else ''}{tied} nodes tied"
+    return f"{reasons} ({refused})" if refused and not others else reasons
 
 
 #: The reasons that the scheduler gives when it spreads tasks (swarm/manager/scheduler/spread.py).
@@ -180,21 +176,12 @@ _SPREAD_REASON = re.compile("fewest tasks of the service, then fewest tasks|the 
 
 
 def format_not_placed(group: NoteGroup[TaskNotPlaced], history: History) -> list[str]:
-    event = group.first
-    rejections = [f"`{name}` rejected {_refused_nodes(count, nodes)}" for name, count, nodes in event.refusals]
     text = sentence(group, history, holder="") + times_suffix(group, history)
     holder_notes = list(dict.fromkeys(fact.holder_explanation for fact in group.facts if fact.holder))
-    filters = [Detail(f"filters: {'; '.join(rejections)}")] if len(rejections) > 1 else []
     # A group may have tasks of several services, whose constraints differ.
     first_notes = {service_of(note.fact.name): note for note in reversed(group.notes)}
     reasons = (explain_for_task(history, note.fact.task, note.at) for note in reversed(first_notes.values()))
-    return [text, *filters, *list(dict.fromkeys(filter(None, reasons)))[:3], *holder_notes[:3]]
-
-
-def _refused_nodes(count: int, nodes: Sequence[str]) -> str:
-    """Name up to three of the nodes that a filter rejected, and count the rest."""
-    shown = nodes[:3]
-    return join_and(shown) if count == len(shown) else f"{', '.join(shown)} and {count - len(shown)} more"
+    return [text, *list(dict.fromkeys(filter(None, reasons)))[:3], *holder_notes[:3]]
 
 
 def format_left_behind(group: NoteGroup[LeftBehind], history: History) -> list[str]:

@@ -15,19 +15,16 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.expired_waits import ExpiredWait
 from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
-from swarmsim.api.values import Micros
 from swarmsim.text import format_seconds, join_commas
 from swarmsim.trace import events as ev
 from ..lost_data import MissingData
 from ..sentences import actor
 from . import notes, text_applications, text_cluster, text_raft, text_run, text_services, text_tasks
 from .collect import collect_notes, verdict_notes
-from .gossip_notes import GossipNote, format_gossip, gossip_notes
+from .gossip_notes import GossipNote, format_declared_dead, format_gossip, gossip_notes
 from .lines import DEFAULT_WINDOW, Detail, NoteGroup, format_plain, group_notes, times_suffix
 from .task_notes import availability_notes
 
-#: A row that covers a longer time gives the time of its last event.
-MAX_UNMARKED_SPAN: Micros = 3_000_000
 #: The kinds of rows that only `--all` and the viewer show.
 _DETAILS = (ev.ConnectionDelayed, notes.ListedCount)
 #: The rows that are not about the action of their event's actor.
@@ -93,7 +90,7 @@ def format_group(group: NoteGroup[Any], history: History, with_details: bool = T
 
 
 def _span_suffix(group: NoteGroup[Any], history: History) -> str:
-    """Give the time of a row's last event if that is much later, and any new number of available replicas."""
+    """Give the time of a row's last event if that is later, and any new number of available replicas."""
     if group.is_part or group.until == group.at:
         return ""
     events = [history.trace[note.seq].event for note in group.all_notes]
@@ -105,11 +102,9 @@ def _span_suffix(group: NoteGroup[Any], history: History) -> str:
             if available.at(group.until) != available.at(group.at):
                 count = f"{available.at(group.until)}/{service.desired.at(group.until)}"
                 counts.append(f"{name} {count}" if len(history.services.by_name) > 1 else count)
-    if not counts and group.until - group.at <= MAX_UNMARKED_SPAN:
-        return ""
     remarks = [f"the last at {format_seconds(group.until)}"] if group.until - group.at > DEFAULT_WINDOW else []
     remarks += [f"then {join_commas(counts, 2)}"] if counts else []
-    return f" ({', '.join(remarks)})"
+    return f" ({', '.join(remarks)})" if remarks else ""
 
 
 FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
@@ -144,6 +139,7 @@ FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     ev.ConnectionDelayed: text_cluster.format_backoff,
     ev.ConnectionRefused: text_cluster.format_refused,
     GossipNote: format_gossip,
+    ev.PeerDeclaredDead: format_declared_dead,
     ev.GossipKeysOutdated: text_cluster.format_keys_outdated,
     ev.RestartScheduled: text_tasks.format_replaced,
     ev.TaskPlaced: text_tasks.format_placed,
