@@ -15,12 +15,14 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from .errors import ComponentError, SwarmsimError
 from .files import is_yaml
 
 if TYPE_CHECKING:
@@ -31,6 +33,8 @@ if TYPE_CHECKING:
 _UNCOLLECTED = pytest.StashKey[dict[str, str]]()
 #: The keyword by which the report of a scenario is recognised, also if an xdist worker has sent it.
 _KEYWORD = "swarmsim scenario"
+#: How pytest begins its account of `assert result` and of `assert result.passed`.
+_FALSE_RESULT = re.compile(r"^assert (False\n \+  where False = )?Result\(.*?digest (?P<digest>\w{12})", re.MULTILINE)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -159,7 +163,6 @@ def _seeds_option(config: pytest.Config) -> str:
 def _parse_seeds(text: str) -> list[int] | list[None]:
     if not text:
         return [None]
-    from .errors import SwarmsimError
     from .scenario.options.seeds import parse_seeds
 
     try:
@@ -214,10 +217,10 @@ class ScenarioItem(pytest.Item):
         if not isinstance(excinfo.value, NotPassed):
             return super().repr_failure(excinfo, style)
         record = excinfo.value.record
-        first_line = f"{record.state}: {record.summary}"  # pytest's summary also shows the first line
         lines = record.failure_lines()
-        others = lines[1:] if lines[0] in (first_line, record.summary) else lines
-        return "\n".join([first_line, *others, *record.again_lines()])
+        if not record.blocks:  # pytest's summary shows the first line
+            lines = [f"{record.state}: {record.summary}", *(line for line in lines if line != record.summary)]
+        return "\n".join([*lines, *record.again_lines()])
 
     def reportinfo(self) -> tuple[Path, int, str]:
         return self.path, 0, f"{_display_path(self.path, self.config)}, {self.name}"
@@ -267,8 +270,11 @@ def docker_swarm(
 
 
 @pytest.hookimpl(hookwrapper=True)  # the newer `wrapper` would stop every pytest run with pluggy 1.0
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
     """Add to the report of a failed `docker_swarm` test what happened in the swarm, and how to replay it."""
+    if call.excinfo is not None:
+        _hide_own_frames(call.excinfo)
+        _explain_failed_result(call.excinfo)
     report = (yield).get_result()
     if report.failed and report.when == "call" and _SERVED in item.stash:
         swarm, folders = item.stash[_SERVED]
@@ -277,3 +283,34 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
         except Exception as error:  # do not hide the test's own failure; teardown raises any server error
             text = f"there is no report: {error}"
         report.sections.append(("swarmsim report", text))
+
+
+def _hide_own_frames(excinfo: pytest.ExceptionInfo[BaseException]) -> None:
+    """End the traceback of a mistake, such as one in a scenario, with the user's last frame."""
+    if not isinstance(excinfo.value, SwarmsimError):
+        return
+    excinfo.value.__suppress_context__ = not isinstance(excinfo.value, ComponentError)
+    entry = last_of_user = excinfo.tb
+    while entry.tb_next is not None:
+        entry = entry.tb_next
+        if Path(__file__).parent not in Path(entry.tb_frame.f_code.co_filename).parents:
+            last_of_user = entry
+    last_of_user.tb_next = None
+
+
+def _explain_failed_result(excinfo: pytest.ExceptionInfo[BaseException]) -> None:
+    """Replace pytest's account of `assert result` or `assert result.passed` by the blocks that `run` prints."""
+    match = isinstance(excinfo.value, AssertionError) and _FALSE_RESULT.search(str(excinfo.value))
+    if not match:
+        return
+    from .analysis.report.failures import failure_lines, failures_to_print
+    from .runner.result import Result
+
+    frame = excinfo.traceback[-1].frame  # its locals include the values of the assertion's parts
+    for result in (*frame.f_locals.values(), *frame.f_globals.values()):
+        if isinstance(result, Result) and not result.passed and result.digest.startswith(match["digest"]):
+            result.find_causes()
+            again = [f"again: {result.again}"] if result.again.startswith("swarmsim ") else []
+            lines = [*failure_lines(failures_to_print(result)), *again]
+            excinfo.value.args = (match.string[: match.start()] + "\n".join(lines),)
+            return

@@ -180,6 +180,19 @@ def count_of(n: int, noun: str) -> str:
     return f"{n} {noun}" + ("" if n == 1 else "s")
 
 
+def strip_error(error: str) -> str:
+    """Return Docker's error message on one line, without the prefixes that the engine and gRPC add."""
+    return re.sub(r"(Error response from daemon: )?(rpc error: code = \w+ desc = )?", "", error).replace("\n", "; ")
+
+
+#: Docker also shows only the first 12 digits of an image ID.
+_DIGEST = re.compile(r"(sha256:[0-9a-f]{12})[0-9a-f]{52}")
+
+
+def with_short_digests(text: str) -> str:
+    return _DIGEST.sub(r"\1", text)
+
+
 def last_line(summary: str, *facts: str | None, code: int) -> str:
     """Return the line that ends a command (docs/running.md#what-all-commands-share). Empty facts are left out.
 

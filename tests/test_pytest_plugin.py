@@ -34,7 +34,7 @@ def test_each_seed_is_a_test_and_a_failure_prints_the_command_to_repeat_it(proje
 
     assert "good.yaml::seed 2 PASSED" in out
     assert "2 failed, 2 passed" in out
-    assert "bad.yaml::seed 2 - FAIL: expected web to have 2 running containers" in out
+    assert "bad.yaml::seed 2 - FAIL  expected web to have 2 running containers" in out
     assert "--> bad.yaml:3" in out
     assert "again: swarmsim run bad.yaml --seed 2" in out
     assert "Traceback" not in out
@@ -135,3 +135,26 @@ def test_crash_points_are_part_of_each_test(project: Path) -> None:
 
     assert "busy.yaml::run: PASS: 1 crash point tried" in out
     assert "good.yaml::run - UNKNOWN: there is no crash point" in out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("value", ["swarmsim.run('bad.yaml')", "swarmsim.run('bad.yaml').passed"])
+def test_a_false_result_shows_the_block_of_the_command_once(project: Path, value: str) -> None:
+    (project / "test_own.py").write_text(f"import swarmsim\ndef test_it():\n    assert {value}\n", encoding="utf-8")
+
+    out = run(project, "test_own.py", "-r", "N")
+
+    assert out.count("expected web to have 2 running containers") == 1
+    assert "--> bad.yaml:3" in out
+    assert "again: swarmsim run bad.yaml --seed 1" in out
+
+
+@pytest.mark.slow
+def test_a_mistake_in_a_scenario_shows_only_the_frames_of_the_test(project: Path) -> None:
+    test = "import swarmsim\ndef test_it():\n    swarmsim.Scenario(cluster={'manager': 3})\n"
+    (project / "test_own.py").write_text(test, encoding="utf-8")
+
+    out = run(project, "test_own.py")
+
+    assert "test_own.py:3: ScenarioError" in out
+    assert "loader.py" not in out

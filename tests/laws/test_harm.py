@@ -1,6 +1,7 @@
 """A run that ends with harm does not pass, has an expectation about that harm, or names it in its last line.
 
-The harm is found here in the trace's raw events. The expectation that a warning shows must make the run fail.
+The harm is found here in the trace's raw events. The expectation that a warning shows must make the run fail. The last
+line also says that a service was down. It may leave out either only for two worse things.
 """
 
 from __future__ import annotations
@@ -20,14 +21,11 @@ from tests.support import nightly
 Data = dict[str, Any]
 NODES = ["m1", "w1", "w2", "w3"]
 CLIENT_START, CLIENT_END = 8, 98
-#: For each kind of harm, the property that limits it and the words with which the last line names it.
+#: For each kind of harm, the property that limits it.
 PROPERTY = {"replicas": "running", "data": "starts_without_data", "requests": "lost", "completions": "completed"}
-WORDS = {
-    "replicas": "replica|never came back",
-    "data": "without (its|their) data",
-    "requests": "request",
-    "completions": "completion",
-}
+#: The words with which the last line names each kind of impact, from the worst to the least.
+WORDS = ["without its data", "ends with", "was down", "lost [1-9]"]
+RANK = {"data": 0, "replicas": 1, "completions": 1, "down": 2, "requests": 3}
 
 
 def generate(seed: int) -> Data:
@@ -98,6 +96,28 @@ def harm_in_trace(data: Data, result: swarmsim.Result) -> set[tuple[str, str]]:
     return harm
 
 
+def was_down(result: swarmsim.Result) -> bool:
+    """Return whether api or db had no container for a second or more, after it had had one."""
+    for name in ("api", "db"):
+        count, gone_at = 0, None
+        for recorded in result.trace.of(ContainerStarted, ContainerExited):
+            if recorded.event.service != name:
+                continue
+            if gone_at is not None and recorded.at - gone_at >= 1e6:
+                return True
+            count += 1 if isinstance(recorded.event, ContainerStarted) else -1
+            gone_at = None if count else recorded.at
+        if gone_at is not None and result.ended_at - gone_at >= 1e6:
+            return True
+    return False
+
+
+def is_named(kind: str, last_line: str) -> bool:
+    """Return whether the line names this kind of impact, or two worse ones."""
+    named = [bool(re.search(words, last_line)) for words in WORDS]
+    return named[RANK[kind]] or sum(named[: RANK[kind]]) >= 2
+
+
 @pytest.mark.parametrize("seed", nightly.first(12, range(20, 320)))
 def test_a_pass_hides_no_harm(seed: int) -> None:
     data = generate(seed)
@@ -109,8 +129,8 @@ def test_a_pass_hides_no_harm(seed: int) -> None:
             assert not result.passed
             continue
         is_covered = any(e["service"] == name and PROPERTY[kind] in e for e in data["expect"])
-        is_named = re.search(rf"\b{name}\b[^·;]*({WORDS[kind]})", lines[-1])
-        assert not result.passed or is_covered or is_named, (kind, name, lines[-1])
+        assert not result.passed or is_covered or is_named(kind, lines[-1]), (kind, name, lines[-1])
+    assert not was_down(result) or is_named("down", lines[-1]), lines[-1]
     shown = [YAML(typ="safe").load(line)[0] for line in lines if line.startswith("  - {service: ")]
     assert len(shown) == sum(warning.kind in PROPERTY for warning in result.unused)
     for expectation in shown:

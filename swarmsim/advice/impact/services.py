@@ -18,13 +18,12 @@ from swarmsim.analysis.history.downtime import MIN_UPTIME
 from swarmsim.analysis.history.missing import describe_missing, main_obstacle, shortfall
 from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.services import ServiceHistory, should_run
-from swarmsim.analysis.report.phrases import with_short_digests
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
 from swarmsim.scenario.docker_import.error_text import safe_simulated_error
 from swarmsim.scenario.workload.facts import LONG_DELAY
-from swarmsim.text import format_length, format_range
+from swarmsim.text import format_length, format_range, with_short_digests
 from swarmsim.trace.events import StepAnswered, TaskChanged
 
 

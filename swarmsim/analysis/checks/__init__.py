@@ -28,7 +28,8 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     verdict, violation, outcome   the results, as plain data
     consent                       the bad last state of a service that an expectation accepts
     warnings, harm                input that had no effect, and harm that the file does not ask about
-    reservations                  what the summary of a PASS must mention
+    conclusion, impact            the answer of a run, and what happened to its services
+    reservations                  what the last line of a PASS must mention as well
 
 Two kinds of expectation are about a check, and skip steps 3 to 5. `violates: CHECK` passes if that check fails, and
 turns the check's FAIL into PASS. `convergence: 90s` and `convergence: waived` configure that check, and add no verdict.

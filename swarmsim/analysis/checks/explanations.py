@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from swarmsim.text import count_of
 from ..history import History, View
 from ..history.downtime import MIN_UPTIME
-from .convergence.problems import first_reasons
+from .convergence.problems import shared_reasons
 from .expectations.state_texts import explain_leader, explain_shortfall
 from .timeline import TimelineCheck
 from .verdict import (
@@ -39,15 +39,16 @@ def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Ver
             first, earlier = by_origin.setdefault(explanation.causes[0], (verdict, explanation))
             own = [cause for cause in explanation.causes if cause not in earlier.causes]
             if first is not verdict and (not own or len(explanation.causes) - len(own) > 1):
-                explanation = explanation._replace(causes=(_refer_to(first), *own))
+                points_to = first.name if verdict.always and not (own or explanation.facts) else ""
+                explanation = explanation._replace(causes=(_refer_to(first), *own), points_to=points_to)
         results.append((verdict, explanation))
-        for problem in verdict.violations:
+        for problem in () if explanation.points_to else verdict.violations:
             by_service.setdefault(problem.service, verdict)
     return results
 
 
 def _refer_to(verdict: Verdict) -> str:
-    return f"For the causes, see the failure of `{verdict.name}`."
+    return f"The cause is the same as for {f'line {verdict.line}' if verdict.line else f'`{verdict.name}`'}."
 
 
 def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict]) -> Explanation:
@@ -60,9 +61,11 @@ def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict
     if verdict.explanation is None:
         headline, facts = f"{verdict.name}: {verdict.seen}", list(verdict.details)
     else:
-        headline, facts = verdict.explanation.headline, first_reasons(new)
+        reasons = shared_reasons(new)
+        headline, facts = ": ".join([verdict.explanation.headline, *reasons[:1]]), reasons[1:]
     if verdict.violations and not new:
-        return Explanation(headline, (_refer_to(explained[verdict.violations[0].service]),))
+        other = explained[verdict.violations[0].service]
+        return Explanation(headline, (_refer_to(other),), points_to=other.name)
     shown = Explanation(headline, tuple(facts), tuple(_causes(verdict, new, history))).shortened()
     if more := len(facts) - len(shown.facts):
         return shown._replace(remarks=(f"`--all` lists {count_of(more, 'more problem')}.",))

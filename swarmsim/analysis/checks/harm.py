@@ -5,33 +5,24 @@ It reads the measures that reports already have, and changes no verdict.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from functools import cache
 from typing import NamedTuple
 
-from swarmsim.api.grouping import group_by
 from swarmsim.api.states import TaskState
-from swarmsim.text import count_of, join_and
 from ..history import History, View
 from ..history.endings import is_meant_to_finish, work_at_end
 from ..history.missing import describe_missing, shortfall
 from ..history.reasons import Reason
-from ..history.requests import losses_by_service
 from ..history.settings import restart_limit
 from ..history.step_function import FOREVER, StepFunction
 from .consent import LastState, services_accepted
 from .expectations.binding import ScenarioBinding
 from .expectations.cause_texts import shorten_error
+from .impact import Kind, harmful_impacts
 from .result import RunResult
 from .verdict import BoundExpectation
 from .warnings import COMPLETIONS, DATA, REPLICAS, REQUESTS, Unused
-
-_OF_SEVERAL = {
-    REPLICAS: "end with too few replicas",
-    COMPLETIONS: "end with too few completions",
-    DATA: "started without their data",
-    REQUESTS: "lost requests",
-}
 
 
 class Harm(NamedTuple):
@@ -50,46 +41,35 @@ class Harm(NamedTuple):
         return Unused(self.kind, self.service, f"{self.sentence} - {self.expectation}")
 
 
-def summarize_harm(harms: Sequence[Harm]) -> dict[str, str]:
-    """Return a clause for each kind of harm, such as `api ends with 1 of 2 replicas`."""
-    texts = {}
-    for kind, same in group_by(harms, lambda harm: harm.kind).items():
-        fact = same[0].fact if len(same) == 1 else _OF_SEVERAL[kind]
-        texts[kind] = f"{join_and([harm.service for harm in same], 4)} {fact}"
-    return texts
-
-
 def find_harm(result: RunResult) -> Iterator[Harm]:
     history, short_name = result.history, result.scenario.stack.short_name
     bound = cache(lambda: ScenarioBinding(result.scenario, history).expectations())
 
-    def harm(kind: str, service: str, fact: str, reason: str, condition: str) -> Harm:
-        return Harm(kind, service, fact, reason, f"{{service: {short_name(service)}, {condition}}}")
+    def expectations(service: str, property: str) -> list[BoundExpectation]:
+        return [e for e in bound() if e.names == (service,) and e.property == property and not e.missing]
 
-    def expectations(service: str, *properties: str) -> list[BoundExpectation]:
-        return [e for e in bound() if e.names == (service,) and e.property in properties and not e.missing]
-
-    for name, service in history.services.by_name.items():
-        work = work_at_end(history, name)
-        if not work.is_short or _is_reported(result, name):
-            continue
-        if name in services_accepted(history, bound(), LastState.SHORT):
-            continue
-        if service.is_job:
-            fact = f"ends with {work.done} of {count_of(work.needed, 'completion')}"
-            yield harm(COMPLETIONS, name, fact, _why_incomplete(history, name), f"completed: {work.needed}")
-        else:
-            fact = f"ends with {work.done} of {count_of(work.needed, 'replica')}"
-            yield harm(REPLICAS, name, fact, _why_missing(history, name), _failing_condition(history, name))
-    for name, times in history.application.starts_without_data.items():
-        periods = [(e.from_, e.until or FOREVER) for e in expectations(name, "starts_without_data")]
-        if not all(any(since <= at < until for since, until in periods) for at in times):
-            fact = "started without its data" + (f" {len(times)} times" if len(times) > 1 else "")
+    for impact in harmful_impacts(history):
+        name, reason = impact.service, ""
+        if impact.kind is Kind.MISSING:
+            if _is_reported(result, name) or name in services_accepted(history, bound(), LastState.SHORT):
+                continue
+            if history.services.by_name[name].is_job:
+                kind, condition = COMPLETIONS, f"completed: {work_at_end(history, name).needed}"
+                reason = _why_incomplete(history, name)
+            else:
+                kind, condition, reason = REPLICAS, _failing_condition(history, name), _why_missing(history, name)
+        elif impact.kind is Kind.DATA:
+            times = history.application.starts_without_data[name]
+            periods = [(e.from_, e.until or FOREVER) for e in expectations(name, "starts_without_data")]
+            if all(any(since <= at < until for since, until in periods) for at in times):
+                continue
             place = history.data.describe_at(name, times[0])
-            yield harm(DATA, name, fact, f", as {place}" if place else "", "starts_without_data: 0")
-    for name, (lost, sent) in losses_by_service(history.clients).items():
-        if not expectations(name, "lost"):
-            yield harm(REQUESTS, name, f"lost {lost} of {count_of(sent, 'request')}", "", "lost: 0")
+            kind, condition, reason = DATA, "starts_without_data: 0", f", as {place}" if place else ""
+        elif impact.kind is Kind.REQUESTS and not expectations(name, "lost"):
+            kind, condition = REQUESTS, "lost: 0"
+        else:
+            continue
+        yield Harm(kind, name, impact.fact, reason, f"{{service: {short_name(name)}, {condition}}}")
 
 
 def _is_reported(result: RunResult, name: str) -> bool:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from swarmsim.text import capitalize_first
+from .conclusion import conclude
 from .reservations import qualifiers
 from .result import RunResult
 from .rows import VerdictRow, verdict_rows
-from .verdict import count_checks
 
 
 class Heading(NamedTuple):
@@ -35,9 +35,9 @@ class Heading(NamedTuple):
 def make_heading(result: RunResult) -> Heading:
     """Return a heading with the scenario's question, the facts that identify the run, and its rows."""
     name, question = result.scenario.name, capitalize_first(result.scenario.question)
-    checks = count_checks(result.verdicts, result.state, [e.text for e in result.scenario.expect])
-    facts = (name, f"seed {result.seed}", result.state, checks, f"digest {result.digest[:12]}")
+    facts = (name, f"seed {result.seed}", result.state, f"digest {result.digest[:12]}")
     expected = dict.fromkeys(verdict.violates for verdict in result.verdicts if verdict.violates and verdict.passed)
     notes = (*(f"VIOLATED: {check}, as expected" for check in expected), *qualifiers(result))
-    rows = verdict_rows(result)
-    return Heading(question or name, facts if question else facts[1:], result.state, qualifiers=notes, rows=rows)
+    reasons, rows = (conclude(result).text(),), verdict_rows(result)
+    facts = facts if question else facts[1:]
+    return Heading(question or name, facts, result.state, reasons, qualifiers=notes, rows=rows)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from swarmsim.api.states import UPDATE_PAUSED, UpdateState
 from swarmsim.text import count_of, join_and
-from .harm import summarize_harm
 from .outcome import Outcome
 from .result import RunResult
 from .warnings import COMPLETIONS, DATA, REPLICAS, REQUESTS
@@ -36,8 +35,7 @@ def find_reservations(result: RunResult) -> dict[str, str]:
 
 
 def qualifiers(result: RunResult) -> list[str]:
-    """Return what a heading adds to the state: its harm, its reservations, and why the swarm did not recover."""
+    """Return what a heading adds to the state: its reservations, and why the swarm did not recover."""
     reasons = [f"{f.outcome.label} ({f.name})" for f in result.judgement.findings if f.outcome is not Outcome.VIOLATION]
     reservations = find_reservations(result).values() if result.state == "PASS" else ()
-    harm = summarize_harm(result.harms).values()
-    return [*harm, *(f"with {text}" for text in reservations), *dict.fromkeys(reasons)]
+    return [*(f"with {text}" for text in reservations), *dict.fromkeys(reasons)]

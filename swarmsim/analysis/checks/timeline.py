@@ -105,7 +105,9 @@ class TimelineCheck:
         self._waiting.pop((e.entry, e.target), None)
         entry = self._entries.get(e.entry)
         refusal = entry.refused if entry else ""
-        step = f"`{e.entry}`" if e.entry else f"{e.verb} {e.target}"
+        step = f"{e.verb} {e.target}".strip()
+        if e.entry:
+            step = f"`{step if e.entry == e.verb else e.entry}`"
         error = e.error.replace("\n", "; ")
         at = format_seconds(recorded.at)
         if not refusal and e.error:

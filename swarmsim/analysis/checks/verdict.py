@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import warnings
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from enum import StrEnum
 from typing import Any, NamedTuple
@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of, format_seconds, format_timestamp
+from swarmsim.text import format_seconds, format_timestamp
 from swarmsim.trace.recorder import Recorded
 from .violation import Violation
 
@@ -74,6 +74,8 @@ class Explanation(NamedTuple):
     causes: tuple[str, ...] = ()  # on what took it away, and what kept it away
     summary: str = ""  # the measure and the limit, if the headline does not have both
     remarks: tuple[str, ...] = ()  # sentences that are not from the trace, such as advice
+    points_to: str = ""  # for a check that adds nothing to another verdict's explanation: the name of that verdict
+    held_until: Micros | None = None  # if the condition was met by its deadline: when it stopped holding
 
     @property
     def sentences(self) -> tuple[str, ...]:
@@ -246,16 +248,6 @@ def verdict_from_violations(name: str, violations: Sequence[Violation]) -> Verdi
 
 
 Handlers = dict[type, Callable[[Recorded], None]]
-
-
-def count_checks(verdicts: Sequence[Verdict], state: str, expected: Collection[str]) -> str:
-    """Count the verdicts that have the run's state: `1 expectation, 4 built-in checks` or `1 of 5 checks failed`."""
-    expectations = sum(verdict.name in expected for verdict in verdicts)
-    if state == PASS and 0 < expectations < len(verdicts):
-        return f"{count_of(expectations, 'expectation')}, {count_of(len(verdicts) - expectations, 'built-in check')}"
-    count = sum(verdict.state == state for verdict in verdicts)
-    ending = {"PASS": "", "FAIL": " failed", "UNKNOWN": " undecided"}[state]
-    return f"{count} of {count_of(len(verdicts), 'check')}{ending}"
 
 
 def format_counts(counts: Counts) -> str:

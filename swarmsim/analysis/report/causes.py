@@ -21,6 +21,7 @@ from swarmsim.text import (
     format_timestamp,
     join_and,
     suggest,
+    with_short_digests,
     wrap,
 )
 from swarmsim.trace import events as ev
@@ -42,7 +43,7 @@ from .columns import WIDTH, wrap_each
 from .hidden_outages import describe_hidden_outage_at
 from .old_addresses import explain_old_addresses
 from .partitions import MAX_NAMES, explain_partitions
-from .phrases import ONE_MINUTE_LIMIT, with_short_digests
+from .phrases import ONE_MINUTE_LIMIT
 from .pipeline import task_table
 
 #: The events that can explain the state of each kind of subject.

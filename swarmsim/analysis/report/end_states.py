@@ -9,11 +9,10 @@ from collections.abc import Iterator
 
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import UpdateState
-from swarmsim.text import join_and
+from swarmsim.text import join_and, with_short_digests
 from ..history import History, View
 from ..history.endings import Ending, work_at_end
 from ..history.services import ServiceHistory
-from .phrases import with_short_digests
 
 PAUSED = {UpdateState.PAUSED: "its update is paused", UpdateState.ROLLBACK_PAUSED: "its rollback is paused"}
 

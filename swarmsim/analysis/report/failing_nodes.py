@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from swarmsim.api.grouping import group_pairs
-from swarmsim.text import count_of, join_and
+from swarmsim.text import count_of, join_and, with_short_digests
 from swarmsim.trace.events import ContainerNotKilled, NodeFailedTask
 from ..history import History
-from .phrases import with_short_digests
 
 #: The maximum number of nodes, services or tasks that a sentence names.
 MAX_NAMES = 4

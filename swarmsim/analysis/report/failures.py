@@ -1,4 +1,4 @@
-"""Writes a block for each verdict that did not pass. `run`, `test`, JUnit and the pytest plugin all end on these."""
+"""Explains each verdict that did not pass. `run`, `test`, JUnit and the pytest plugin all print these blocks."""
 
 from __future__ import annotations
 
@@ -6,10 +6,12 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Any, NamedTuple
 
-from swarmsim.blocks import WIDTH, Excerpt, block_lines, join_sections, margin_of, paragraph
+from swarmsim.api.grouping import group_pairs
+from swarmsim.blocks import WIDTH, Excerpt, block_lines, margin_of, paragraph
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.swarm.ablation import RULES
-from swarmsim.text import capitalize_first, join_and
+from swarmsim.text import capitalize_first, join_and, strip_error, with_short_digests
+from ..checks.conclusion import verdicts_to_explain
 from ..checks.consent import LastState, services_accepted
 from ..checks.convergence.check import Convergence
 from ..checks.expectations.binding import ScenarioBinding
@@ -17,14 +19,12 @@ from ..checks.expectations.outage_texts import Wait
 from ..checks.explanations import explain_all
 from ..checks.outcome import Finding, Outcome
 from ..checks.result import RunResult
-from ..checks.verdict import PINS, STRICT, Explanation, Verdict
+from ..checks.verdict import FAIL, PINS, STRICT, Explanation, Verdict
 from ..history.constraints import explain_unplaced_services
-from .phrases import strip_error, with_short_digests
 from .settings import settings_of_wait
 from .stopped_managers import stopped_managers
-from .tested_causes import Statement, describe_cause, statement_lines
+from .tested_causes import Statement, describe_cause, statement_lines, summarize_cause
 
-MAX_BLOCKS = 4  # without `--all`
 MAX_SHARED_CAUSES = 2  # of each kind
 
 
@@ -39,10 +39,9 @@ class Failure(NamedTuple):
     passes_without: list[list[str]] | None = None
 
     def lines(self, width: int = WIDTH) -> list[str]:
-        texts = (self.explanation.headline, *self.explanation.sentences)
-        headline, *sentences = (with_short_digests(strip_error(text)) for text in texts)
         margin = margin_of([*self.excerpts, *(entry for statement in self.tested for entry in statement.entries)])
-        lines = block_lines(f"{self.verdict.state}: {headline}", self.excerpts, sentences, width, margin)
+        texts = (self.explanation.headline, *self.explanation.sentences)
+        lines = verdict_block(self.verdict, texts, self.excerpts, width, margin)
         return [*lines, *statement_lines(self.tested, margin, width)]
 
     def to_json(self) -> dict[str, Any]:
@@ -51,20 +50,38 @@ class Failure(NamedTuple):
         return {**place, **texts, "passes_without": self.passes_without}
 
 
-def find_failures(result: RunResult) -> list[Failure]:
-    """Return the verdicts that did not pass. The first one is the main one, and also has the causes that all share."""
+def verdict_block(
+    verdict: Verdict, texts: Sequence[str], excerpts: Sequence[Excerpt] = (), width: int = WIDTH, margin: str = ""
+) -> list[str]:
+    """Return the verdict's line with the first text, and below it the quoted lines and the other texts."""
+    headline, *sentences = (with_short_digests(strip_error(text)) for text in texts)
+    state = f"{verdict.state}  "
+    return [
+        *paragraph(headline, state, " " * len(state), width),
+        *block_lines("", excerpts, sentences, width, margin),
+    ]
+
+
+def find_failures(result: RunResult, is_brief: bool = False) -> list[Failure]:
+    """Return the verdicts that did not pass. The first one is the main one, and also has the causes that all share.
+
+    With `is_brief`, a check that only points to another failure is a sentence of that one, and the tested causes and
+    the limitations are short.
+    """
     failures: list[Failure] = []
     left = [
         f for f in result.judgement.findings if f.outcome is Outcome.LIMITATION or f.advice or f.problem.responsible
     ]
-    verdicts = result.verdicts
-    if result.restarts is not None and not result.command_verdict.passed:
-        verdicts = [result.command_verdict]  # the others say nothing if the controller did not run properly
-    for verdict, explanation in explain_all(verdicts, result.history):
-        own = tuple(finding for finding in left if verdict.name != PINS and _explains(finding, verdict))
+    explained = explain_all(verdicts_to_explain(result), result.history)
+    folded = group_pairs((each.points_to, verdict) for verdict, each in explained if each.points_to and is_brief)
+    for verdict, explanation in explained:
+        if explanation.points_to and is_brief:
+            continue
+        checks = folded.pop(verdict.name, [])
+        own = tuple(f for f in left if verdict.name != PINS and any(_explains(f, v) for v in (verdict, *checks)))
         left = [finding for finding in left if finding not in own]
-        causes = list(explanation.causes)
-        remarks = [*explanation.remarks, *_describe_findings(own, explanation)]
+        causes, remarks = list(explanation.causes), list(explanation.remarks)
+        remarks += _describe_findings(result, own, explanation, is_brief)
         if verdict.name == STRICT:
             caveats = (other.caveat for other in result.verdicts if other.caveat not in explanation.text)
             causes = [*(f"{capitalize_first(caveat)}." for caveat in islice(caveats, 1)), *causes]
@@ -76,21 +93,32 @@ def find_failures(result: RunResult) -> list[Failure]:
                 f"The rule `{name}` is turned off: {RULES[name].description}." for name in result.scenario.without
             ]
             remarks += _advise_waiver(result, verdict)
-        explanation = explanation._replace(causes=tuple(causes), remarks=tuple(remarks))
         failure = Failure(verdict, explanation, _excerpts(result.scenario, verdict.line), own)
-        if cause := result.tested_causes.get(verdict.name):
+        if (cause := result.tested_causes.get(verdict.name)) and is_brief:
+            said = {sentence for other in failures for sentence in other.explanation.remarks}
+            remarks += (sentence for sentence in summarize_cause(result, cause) if sentence not in said)
+        elif cause:
             tested = describe_cause(result, verdict.name, cause)
             if same := next((other for other in failures if other.tested == tested), None):
                 tested = (Statement(f"The tested cause is the same as for `{same.verdict.name}`."),)
             failure = failure._replace(tested=tested, passes_without=cause.passes_without)
-        failures.append(failure)
+        remarks += map(_describe_folded, checks)
+        explanation = explanation._replace(causes=tuple(causes), remarks=tuple(remarks))
+        failures.append(failure._replace(explanation=explanation))
     return failures
 
 
-def failures_to_print(result: RunResult, has_times: bool = False) -> list[Failure]:
+def _describe_folded(check: Verdict) -> str:
+    text = f"`{check.name}` {'fails too' if check.state is FAIL else 'could not be decided'}"
+    if check.violations and not check.violations[0].service:
+        text += f": {check.violations[0].text.removesuffix('.')}"
+    return f"{text}."
+
+
+def failures_to_print(result: RunResult, has_times: bool = False, is_brief: bool = True) -> list[Failure]:
     """Return the failures with the settings of their waits. `has_times` is set if "Where the time went" has those."""
     failures = []
-    for failure in find_failures(result):
+    for failure in find_failures(result, is_brief):
         causes = (text for cause in failure.explanation.causes for text in _with_settings(result, cause, has_times))
         failures.append(failure._replace(explanation=failure.explanation._replace(causes=tuple(causes))))
     return failures
@@ -105,7 +133,7 @@ def _with_settings(result: RunResult, sentence: str, has_times: bool) -> list[st
     if outage is None:
         return [sentence]
     if has_times and (sentence.service, outage) == history.worst_outage:
-        return [] if sentence.is_bare else [sentence]
+        return [sentence.beside_times] if sentence.beside_times else []
     settings = settings_of_wait(result, sentence.service, outage, sentence.phase)
     if not settings:
         return [sentence]
@@ -127,10 +155,15 @@ def _explains(finding: Finding, verdict: Verdict) -> bool:
     return not problem.service or not services or problem.service in services
 
 
-def _describe_findings(findings: Sequence[Finding], explanation: Explanation) -> Iterator[str]:
+def _describe_findings(
+    result: RunResult, findings: Sequence[Finding], explanation: Explanation, is_brief: bool
+) -> Iterator[str]:
     limitations = {finding.name: finding for finding in findings if finding.outcome is Outcome.LIMITATION}
-    for name, finding in list(limitations.items())[:MAX_SHARED_CAUSES]:
-        yield f"SwarmKit limitation `{name}`: {finding.reason}. {finding.advice}"
+    for name, finding in [] if result.history.is_raft_only else list(limitations.items())[:MAX_SHARED_CAUSES]:
+        if is_brief:
+            yield f"As in a real swarm, {finding.reason} (swarmsim list limitations {name})."
+        else:
+            yield f"SwarmKit limitation `{name}`: {finding.reason}. {finding.advice}"
     advice = dict.fromkeys(f.advice for f in findings if f.outcome is Outcome.UNSATISFIABLE and f.advice)
     yield from islice(advice, MAX_SHARED_CAUSES)
     blamed = next((finding.problem for finding in findings if finding.problem.responsible), None)
@@ -145,16 +178,14 @@ def _advise_waiver(result: RunResult, verdict: Verdict) -> Iterator[str]:
         expected = services_accepted(result.history, expectations, *LastState)
         if verdict.violations and all(problem.service in expected for problem in verdict.violations):
             yield "If that is the state that you expect, add `{convergence: waived}`; its key `services` limits it."
-        elif not result.history.nodes.leader.now and any(e.target == "none" for e in result.scenario.expect):
+        elif not result.history.nodes.leader.now and (
+            result.history.is_raft_only or any(e.target == "none" for e in result.scenario.expect)
+        ):
             yield "If you expect the run to end without a leader, add `{convergence: waived}`."
 
 
-def failure_lines(failures: list[Failure], everything: bool = False, width: int = WIDTH) -> list[str]:
-    """Return the blocks with the main one last, because a terminal shows the end of a report."""
-    shown, others = (failures, []) if everything else (failures[:MAX_BLOCKS], failures[MAX_BLOCKS:])
-    names = join_and([f"`{failure.verdict.name}`" for failure in others], MAX_BLOCKS)
-    rest = paragraph(f"`--all` explains {len(others)} more that did not pass: {names}", width=width) if others else []
-    return join_sections([rest, *(failure.lines(width) for failure in reversed(shown))])
+def failure_lines(failures: Sequence[Failure], width: int = WIDTH) -> list[str]:
+    return [line for failure in failures for line in failure.lines(width)]
 
 
 def _excerpts(scenario: Any, line: int) -> tuple[Excerpt, ...]:

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from swarmsim.text import join_and, join_commas
+from swarmsim.text import join_and, join_commas, with_short_digests
 from ..history import History
-from .phrases import with_short_digests
 
 
 def describe_digest_changes(history: History, root: int) -> list[str]:

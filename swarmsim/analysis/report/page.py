@@ -1,14 +1,14 @@
 """Assembles and prints the report of `swarmsim run` (docs/running.md#what-run-prints).
 
-The report has a header, the timeline, the harm to each service, a block for each failure, and a footer. `--all` adds
-the verdicts that passed, Docker's tables, and the rest of the timeline. All facts come from the trace, through
+The report has a header, the timeline, the harm to each service, the verdicts, and a footer. `--all` adds
+the checks that passed, Docker's tables, and the rest of the timeline. All facts come from the trace, through
 `swarmsim.analysis.history`. Sections that a quiet PASS omits are imported on demand.
 """
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, TextIO
 
@@ -23,34 +23,20 @@ from swarmsim.text import (
     format_rough,
     format_run_time,
     join_and,
-    last_line,
+    with_short_digests,
     wrap,
 )
-from ..checks.expectations.outage_summary import OutageSummary
-from ..checks.harm import summarize_harm
+from ..checks.conclusion import conclude
 from ..checks.outcome import Outcome
-from ..checks.reservations import WARNING, find_reservations
+from ..checks.reservations import find_reservations
 from ..checks.result import RunResult
-from ..checks.uptime_summary import describe_lowest
-from ..checks.warnings import HARM, REPLICAS, REQUESTS
+from ..checks.warnings import COMPLETIONS, HARM, REPLICAS
 from ..history import History
 from ..history.constraints import explain_unplaced_services
+from ..history.endings import Ending, work_at_end
 from ..history.long_runs import is_long
-from ..history.missing import main_phase
 from .columns import fill_lines, page_width, wrap_each
-from .conclusion import (
-    accounted_for,
-    describe_not_back,
-    describe_verdict,
-    expectation_lines,
-    expectations_of,
-    offer_fault,
-    sole_verdict,
-    sum_up,
-)
-from .end_states import describe_finished
-from .phrases import with_short_digests
-from .requests import describe_lost_requests, request_lines
+from .requests import request_lines
 from .stopped_managers import describe_full_disk_risk, stopped_managers
 from .unreachable import describe_unreachable, time_unreachable, unreachable_services
 
@@ -87,9 +73,10 @@ def report_lines(
     result: RunResult, figure: str | None = None, again: Sequence[str] | None = None, written: Sequence[str] = ()
 ) -> list[Line]:
     """Return the report without `--all`. `again` replaces the lines that say how to repeat the run."""
+    from .first_fault import offer_fault
     from .lost_data import find_missing_data
 
-    footer = footer_lines(result, figure, again, written, with_answers=True)
+    footer = footer_lines(result, figure, again, written)
     if is_long(result.history):
         return _status_lines(result, footer)
     missing_data = find_missing_data(result)
@@ -97,7 +84,7 @@ def report_lines(
     if again is None and result.state == "PASS":
         remarks += _wrapped([offer_fault(result)])
     harm = _harm_lines(result, missing_data, is_brief=True)
-    rest = _join_sections([harm, remarks, _ending(result, footer, has_times=True)])
+    rest = _join_sections([harm, remarks, _verdict_list(result, has_times=True), footer])
     header = header_lines(result)
     room = max(MIN_TIMELINE_LINES, MAX_LINES - len(header) - len(rest) - 1)
     return _join_sections([[*header, *_timeline(result, missing_data, room)], rest])
@@ -116,7 +103,7 @@ def _status_lines(result: RunResult, footer: list[Line]) -> list[Line]:
     )
     header += _wrapped([" · ".join(facts(result)), *node_assumptions(scenario), *describe_modifications(result)])
     warnings = _unused_warnings(result)
-    problems = [line for line in [*_ending(result, []), *_remark_lines(result)] if line.text and line not in warnings]
+    problems = [line for line in [*_verdict_list(result), *_remark_lines(result)] if line.text and line not in warnings]
     more = ["the timeline", "exact times"]
     if scenario.harmless_remarks:
         more.append(f"{count_of(len(scenario.harmless_remarks), 'note')} about the file")
@@ -132,6 +119,7 @@ def _status_lines(result: RunResult, footer: list[Line]) -> list[Line]:
 
 def full_lines(result: RunResult, figure: str | None = None, written: Sequence[str] = ()) -> list[Line]:
     """Return the report with `--all`."""
+    from .failures import failure_lines, failures_to_print
     from .lost_data import find_missing_data
     from .summary import docker_lines
     from .verdicts import verdict_lines
@@ -144,14 +132,16 @@ def full_lines(result: RunResult, figure: str | None = None, written: Sequence[s
         _warning_lines(result),
         docker_lines(result.history),
         _table_at_deadline(result),
-        _ending(result, footer_lines(result, figure, written=written), everything=True),
+        list(map(Line, failure_lines(failures_to_print(result, is_brief=False), page_width()))),
+        footer_lines(result, figure, written=written),
     ]
     return _join_sections(sections)
 
 
 def quiet_lines(result: RunResult, figure: str | None = None, written: Sequence[str] = ()) -> list[Line]:
     now = _wrapped([result.scenario.describe_now()])
-    return [*now, *_remark_lines(result, quiet=True), *_ending(result, footer_lines(result, figure, written=written))]
+    problems = [*now, *_remark_lines(result), *_verdict_list(result, quiet=True)]
+    return _join_sections([problems, footer_lines(result, figure, written=written)])
 
 
 def story(result: RunResult) -> str:
@@ -182,28 +172,29 @@ def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief
     from .summary import service_lines
 
     history = result.history
-    stated = {(harm.kind, harm.service) for harm in result.harms} | {(REPLICAS, name) for name in accounted_for(result)}
+    ends = _services_with_stated_end(result)
+    stated = {(harm.kind, harm.service) for harm in result.harms} | {(REPLICAS, name) for name in ends}
     settings = partial(settings_of_parts, result)
     services = service_lines(
         history, result.scenario.services, missing_data, is_brief, settings, stated if is_brief else ()
     )
-    if history.without_leader and not history.worst_outage:
+    if history.without_leader and not history.worst_outage and not (is_brief and "" in ends):
         total = sum(min(until, history.end) - since for since, until in history.without_leader)
         services += _wrapped([f"the cluster had no working leader for {format_run_time(total)} in total"])
     return _join_sections([services, request_lines(history)])
 
 
-def _remark_lines(result: RunResult, quiet: bool = False) -> list[Line]:
-    """Return what a PASS must not hide: caveats, expected violations, why the swarm did not recover, and warnings."""
-    lines = [*_outcome_section(result, is_brief=True), *_warning_lines(result)]
-    notable = [v for v in result.verdicts if v.caveat or (v.violates and v.passed and not quiet)]
-    if result.restarts is not None and result.command_verdict.passed and (result.restarts or not quiet):
-        notable += [] if result.command_verdict.caveat else [result.command_verdict]
-    if notable:
-        from .verdicts import verdict_lines
+def _services_with_stated_end(result: RunResult) -> set[str]:
+    """Return the services that have finished, or have a failure or a warning. "" stands for any other subject."""
+    history = result.history
+    names = {name for name in history.services.by_name if work_at_end(history, name).ending is Ending.FINISHED}
+    names.update(harm.service for harm in result.harms if harm.kind in (REPLICAS, COMPLETIONS))
+    return names | {problem.service for v in result.verdicts if v.state == "FAIL" for problem in v.violations}
 
-        lines[:0] = verdict_lines(notable, result.scenario.file)
-    return lines
+
+def _remark_lines(result: RunResult) -> list[Line]:
+    """Return what a PASS must not hide: why the swarm did not recover, and the warnings."""
+    return [*_outcome_section(result, is_brief=True), *_warning_lines(result)]
 
 
 def _warning_lines(result: RunResult) -> list[Line]:
@@ -217,14 +208,12 @@ def _table_at_deadline(result: RunResult) -> list[Line]:
     return deadline_lines(result.history, late[0].violations[0].service, late[0].at) if late else []
 
 
-def _ending(result: RunResult, footer: list[Line], everything: bool = False, has_times: bool = False) -> list[Line]:
-    """Return the failures and the footer. `has_times` is set if the report has already said where the time went."""
-    if result.state == "PASS":
-        return footer
-    from .failures import failure_lines, failures_to_print
+def _verdict_list(result: RunResult, quiet: bool = False, has_times: bool = False) -> list[Line]:
+    if quiet and result.state == "PASS" and not (result.restarts or any(v.caveat for v in result.verdicts)):
+        return []
+    from .verdict_list import verdict_list
 
-    failures = failures_to_print(result, has_times)
-    return [*map(Line, failure_lines(failures, everything, page_width())), Line(""), *footer]
+    return list(map(Line, verdict_list(result, quiet, has_times)))
 
 
 def _wrapped(texts: Iterable[str]) -> list[Line]:
@@ -273,13 +262,13 @@ def _outcome_texts(result: RunResult, is_brief: bool) -> list[str]:
 
     if not is_brief:
         return outcome_lines(judgement, result.verdicts)
-    known = accounted_for(result)
+    known = _services_with_stated_end(result)
     in_blocks = {f for f in judgement.findings if f.problem.service in known and f.outcome is not Outcome.LIMITATION}
     if result.state == "PASS":
         return outcome_lines(judgement, result.verdicts, examples=1, in_blocks=in_blocks)
     from .failures import find_failures
 
-    in_blocks.update(finding for failure in find_failures(result) for finding in failure.findings)
+    in_blocks.update(finding for failure in find_failures(result, is_brief) for finding in failure.findings)
     in_blocks.update(finding for finding in judgement.findings if finding.name == "undecided")
     return outcome_lines(judgement, result.verdicts, examples=0, in_blocks=in_blocks)
 
@@ -428,70 +417,25 @@ def _service_size(description: str) -> str:
 
 
 def footer_lines(
-    result: RunResult,
-    figure: str | None,
-    again: Sequence[str] | None = None,
-    written: Sequence[str] = (),
-    with_answers: bool = False,
+    result: RunResult, figure: str | None, again: Sequence[str] | None = None, written: Sequence[str] = ()
 ) -> list[Line]:
-    """Return the end of the report. `with_answers` gives each expectation a line, and leaves out the worst outage."""
-    history, code = result.history, int(result.state != "PASS")
-    # The last line keeps the harm and the reservations, however long they are, and a long run keeps its uptime.
-    kept = _reservations(result)
-    harm = describe_harm(history, with_worst=not with_answers, stated={harm.kind for harm in result.harms})
-    if is_long(history):
-        kept.append(harm.pop(0))
-    not_back = describe_not_back(result)
-    start = f"{result.state}: {not_back}; " if not_back else f"{result.state}: "
-
-    summary, listed, sole = start + sum_up(result), expectations_of(result), sole_verdict(result)
-    if sole is not None and len(last_line(start + describe_verdict(sole), *kept, code=code)) <= page_width():
-        summary = start + describe_verdict(sole)
-        listed = [verdict for verdict in listed if verdict != sole]
-    while harm and len(last_line(summary, *kept, harm[0], code=code)) <= page_width():
-        kept.append(harm.pop(0))
-
-    texts = expectation_lines(listed) if with_answers else []
-    if harm and (is_long(history) or not with_answers):
-        texts += fill_lines(harm, " · ")
-    texts += fill_lines([f"digest {result.digest[:12]}", *([f"figure {figure}"] if figure else []), *written], " · ")
+    texts = fill_lines([f"digest {result.digest[:12]}", *([f"figure {figure}"] if figure else []), *written], " · ")
     texts += again_lines(result) if again is None else again
-    return [Line(text) for text in [*texts, last_line(summary, *kept, code=code)]]
+    texts.append(conclude(result).line(f"{result.state}: ", *_reservations(result), code=int(result.state != "PASS")))
+    return list(map(Line, texts))
 
 
 def _reservations(result: RunResult) -> list[str]:
-    """Return the facts that the last line must have. The summary of a PASS names the harm itself."""
-    texts = find_reservations(result)
-    warnings = [texts.pop(WARNING)] if result.harms else []
-    harm = [] if result.state == "PASS" else summarize_harm(result.harms).values()
-    others = [*texts.values(), *describe_stand_ins(result.scenario)]
-    return [*harm, *([f"with {join_and(others, 4)}"] if others else []), *warnings]
+    """Return what the last line adds to the answer and the impact."""
+    history = result.history
+    texts = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
+    texts = texts or [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
+    if history.clients and not any(client.sent for client in history.clients):
+        texts.append("no requests sent")
+    others = [*find_reservations(result).values(), *describe_stand_ins(result.scenario)]
+    return [*texts, f"with {join_and(others, 5)}"] if others else texts
 
 
 def again_lines(result: RunResult) -> list[str]:
     file, overrides, _ = result.scenario.origin
     return [f"again: {result.again}", *overrides.input_note(file)]
-
-
-def describe_harm(history: History, with_worst: bool = True, stated: Container[str] = ()) -> list[str]:
-    """Describe the lost requests and the worst outage or the uptime, apart from the kinds of harm that are `stated`."""
-    requests = [] if REQUESTS in stated else describe_lost_requests(history)
-    if is_long(history):
-        return [describe_lowest(history), *requests]
-    unreachable = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
-    partly = [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
-    finished = {name: describe_finished(history, name) for name in history.services.by_name}
-    ending = [f"{name}: {text} at the end" for name, text in finished.items() if text and REPLICAS not in stated][:1]
-    worst = describe_worst_outage(history) if with_worst else []
-    return [*requests, *worst, *(unreachable or partly), *ending]
-
-
-def describe_worst_outage(history: History) -> list[str]:
-    """Describe the worst outage, which a PASS would hide: `worst: web 0/1 for 1 d, mostly pulling the image`."""
-    worst = history.worst_outage
-    if worst is None:
-        return []
-    name, outage = worst
-    text = f"worst: {name} {OutageSummary.of(history, name, outage).label('/')}"
-    phase = main_phase(history, name, outage)
-    return [f"{text}, mostly {phase.phrase}" if phase else text]

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import format_names, format_timestamp, natural_key, suggest, wrap
+from swarmsim.text import format_names, format_timestamp, natural_key, suggest, with_short_digests, wrap
 from ..history import History
 from ..history.tasks import TaskHistory
 from .columns import WIDTH
-from .phrases import with_short_digests
 from .sentences import WRITES, actor, describe_all
 from .tables import ID_LENGTH
 

@@ -9,22 +9,13 @@ from swarmsim.terminal import Line
 from swarmsim.text import count_of, format_seconds
 from swarmsim.trace.events import ClientStarted
 from ..history import History
-from ..history.requests import ClientRequests, losses_by_service
+from ..history.requests import ClientRequests
 from ..history.step_function import Period
 from ..history.traffic import SERVED, RequestResult
 from .columns import align_with_remarks, wrap_each
 
 #: The maximum number of periods with lost requests that are listed for a client.
 MAX_LOSS_PERIODS = 3
-
-
-def describe_lost_requests(history: History) -> list[str]:
-    """Say what a PASS would hide about the clients, such as `150 of 300 requests lost`."""
-    sent = sum(client.sent for client in history.clients)
-    if history.clients and not sent:
-        return ["no requests sent"]
-    lost = sum(total.lost for total in losses_by_service(history.clients).values())
-    return [f"{lost} of {count_of(sent, 'request')} lost"] if lost else []
 
 
 def request_lines(history: History) -> list[Line]:

@@ -13,13 +13,12 @@ from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.terminal import Line
-from swarmsim.text import count_of, format_length, format_seconds, join_and, join_commas, wrap
+from swarmsim.text import count_of, format_length, format_seconds, join_and, join_commas, with_short_digests, wrap
 from swarmsim.trace.events import TaskChanged
 from ..checks.expectations.cause_texts import describe_duplicate
-from ..checks.expectations.outage_summary import OutageSummary
 from ..checks.warnings import DATA, REPLICAS, REQUESTS
 from ..history import Downtime, History, View
-from ..history.downtime import MIN_UPTIME
+from ..history.downtime import MIN_UPTIME, time_at_lowest
 from ..history.missing import describe_missing, shortfall
 from ..history.nodes import NodeHistory
 from ..history.requests import losses_by_service
@@ -36,7 +35,6 @@ from .images import describe_mixed_versions
 from .lost_data import MissingData
 from .old_addresses import explain_old_addresses
 from .partitions import describe_cut_off_leader
-from .phrases import with_short_digests
 from .time_spent import Settings, describe_parts, part_lines, slowest_growth, time_lines
 from .unreachable import describe_unreachable
 
@@ -86,17 +84,20 @@ def service_lines(
     paragraphs = _abridge(list(unreachable.values()), "with unreachable tasks")
     paragraphs += [describe_duplicate(duplicate, history.end) for duplicate in twice.values()][:MAX_SERVICES]
     paragraphs += describe_cut_off_leader(history)
-    paragraphs += describe_failing_nodes(history)
+    if any((REPLICAS, name) not in stated for name in affected_services(history)):
+        paragraphs += describe_failing_nodes(history)
     paragraphs += [] if is_brief else describe_hidden_outages(history)
-    paragraphs += _abridge([f"{name} at the end: {state}" for name, state in at_end.items()], "in such a state")
+    ends = [f"{name} at the end: {state}" for name, state in at_end.items() if (REPLICAS, name) not in stated]
+    paragraphs += _abridge(ends, "in such a state")
     reachable = (name for name in no_downtime if name not in unreachable and (REQUESTS, name) not in stated)
     if lossy := [f"{name} ({losses[name].lost} of {losses[name].sent})" for name in reachable if name in losses]:
         paragraphs.append(f"requests lost without an outage: {join_commas(lossy, MAX_LISTED_NAMES)}")
 
-    remarks = {name: _outage_remarks(history, name, (REPLICAS, name) in stated) for name in affected}
     if is_brief and len(affected) == 1:
-        out = _outage_lines(history, *remarks.popitem(), settings)
+        [name] = affected
+        out = _outage_lines(history, name, (REPLICAS, name) in stated, settings)
     else:
+        remarks = {name: _outage_remarks(history, name, (REPLICAS, name) in stated) for name in affected}
         out = _outage_table(history, remarks, settings, MAX_WITH_SETTINGS if is_brief else MAX_SERVICES)
     growths = {name: growth for name in no_downtime if (growth := slowest_growth(history, name))}
     for name in sorted(growths, key=lambda name: growths[name].length)[-1:]:
@@ -112,31 +113,21 @@ def service_lines(
     return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps, stated)]]
 
 
-def _outage_lines(history: History, name: str, remarks: list[str], settings: Settings | None) -> list[str]:
-    """Describe the longest outage of a service, and its lowest number of replicas."""
+def _outage_lines(history: History, name: str, is_end_stated: bool, settings: Settings | None) -> list[str]:
+    """Describe the longest outage of a service. The last line of the report sums up all of them."""
     outages = history.downtime[name].outages
     longest = max(outages, key=lambda outage: outage.length)
-    deepest = min(outages, key=lambda outage: (outage.lowest, -outage.length))
-    worst = OutageSummary.of(history, name, deepest)
-    count = f"{deepest.lowest}/{deepest.desired}"
-    spans = list(history.replicas.of(name).counts[View.AVAILABLE].spans(deepest.since, deepest.until))
-    state = "lacked replicas"
-    if any(available < deepest.lowest for _, _, available in spans):  # `lowest` leaves out the first start
-        length = sum(until - since for since, until, available in spans if available == deepest.lowest)
-        remarks.insert(0, f"was at {count} for {format_length(length)}")
-    elif deepest is not longest or worst.at_lowest < longest.length:
-        which = f", in the outage that began at {format_seconds(deepest.since)}" if len(outages) > 1 else ""
-        remarks.insert(0, f"was at its lowest, {count}, for {format_length(worst.at_lowest)}{which}")
-    else:
-        state = f"was at {count}"
-    subject = (
-        f"{name} {state} for {format_length(longest.length)}{' in its longest outage' if len(outages) > 1 else ''}"
-    )
+    spans = history.replicas.of(name).counts[View.AVAILABLE].spans(longest.since, longest.until)
+    is_level = time_at_lowest(history, name, longest) == longest.length
+    is_level = is_level and all(available >= longest.lowest for _, _, available in spans)
+    state = f"was at {longest.lowest}/{longest.desired}" if is_level else "lacked replicas"
+    subject = f"{name} {state} for {format_length(longest.length)}"
+    subject += f" in the longest of {len(outages)} outages" if len(outages) > 1 else ""
     if all(shortfall(history, name, longest.since - lead) for lead in (1, MIN_UPTIME)):
         subject += f", counted from {format_seconds(longest.since)}"  # a start is no outage until it is held up
     subject += "" if longest.is_over else ", until the end"
     lines = time_lines(describe_parts(history, name, longest, settings), subject)
-    return [*lines, *wrap_each((f"{name} {text}" for text in remarks), "    ")]
+    return [*lines, *wrap_each((f"{name} {text}" for text in _missing_at_end(history, name, is_end_stated)), "    ")]
 
 
 def _outage_table(
@@ -270,9 +261,12 @@ def _outage_remarks(history: History, name: str, is_end_stated: bool) -> list[st
     if len(downtime.outages) > 1:
         total = format_length(downtime.total_down + downtime.total_degraded)
         remarks.append(f"had {len(downtime.outages)} outages in the whole run, {total} in total")
-    if not (downtime.recovered or is_end_stated) and (why := describe_missing(history, name, history.end)):
-        remarks.append(f"lacks replicas at the end: {with_short_digests(why)}")
-    return remarks
+    return remarks + _missing_at_end(history, name, is_end_stated)
+
+
+def _missing_at_end(history: History, name: str, is_stated: bool) -> list[str]:
+    why = "" if history.downtime[name].recovered or is_stated else describe_missing(history, name, history.end)
+    return [f"lacks replicas at the end: {with_short_digests(why)}"] if why else []
 
 
 # ---- Docker's tables at the end -----------------------------------------------------------------------------

@@ -14,6 +14,7 @@ from swarmsim.scenario.files.writer import as_flow
 from swarmsim.scenario.run_spec import repeat_command
 from swarmsim.text import count_of, format_seconds, join_and, shell_quote
 from ..checks.cause import Cause, Removal, WrittenEntry
+from ..checks.expectations.cause_texts import describe_entry
 from ..checks.result import RunResult
 from ..checks.verdict import STRICT
 
@@ -40,13 +41,8 @@ def describe_cause(result: RunResult, name: str, cause: Cause, offers_why: bool 
     """Return what the repetitions of the run say about the verdict with this name."""
     if cause.removals is None:
         return (_not_tested(result, name, cause, offers_why),)
-    statements = []
+    statements = list(map(Statement, _passing_seed(cause)))
     start = f"Cause (tested with {count_of(len(cause.seeds), 'seed')}): "
-    if cause.passing_seed is not None:
-        reason = f"where {join_and(cause.other_choices)}" if cause.other_choices else "so the failure depends on timing"
-        rest = f" The file does not, because of {_names(cause.not_passed)}." if cause.not_passed else ""
-        subject = "This verdict" if rest else "It"
-        statements.append(Statement(f"{subject} passes with seed {cause.passing_seed}, {reason}.{rest}"))
     answers = [(f"Alternatively, {text}" if n else start + text, own) for n, (text, own) in enumerate(_answers(cause))]
     for removal in cause.lucky[:MAX_REMOVALS]:
         answers.append(
@@ -57,6 +53,36 @@ def describe_cause(result: RunResult, name: str, cause: Cause, offers_why: bool 
     for text, entries in answers:
         statements.append(Statement(text, tuple(_quote(result.scenario, entry) for entry in entries)))
     return tuple(statements)
+
+
+def summarize_cause(result: RunResult, cause: Cause) -> list[str]:
+    """Return the same for a report without `--all`, which has a sentence only where it tells something."""
+    sentences = _passing_seed(cause)
+    entries = {entry.index for entry in result.scenario.timeline}
+    if cause.removals is None or (sentences and len(cause.seeds) == 1):
+        return sentences
+    if not (cause.removals or cause.premises or cause.lucky or cause.undecided) and entries:
+        return [*sentences, "It fails without any timeline entry too."]
+    plain = [r.entries for r in cause.removals if r == Removal(r.entries, caveat=r.caveat)]
+    if 0 < len({entry for removal in plain for entry in removal}) < len(entries):
+        alternatives = (join_and([_locate(result, entry) for entry in removal], 5) for removal in plain[:MAX_REMOVALS])
+        sentences.append(f"It passes without {', or without '.join(alternatives)}.")
+    return sentences
+
+
+def _passing_seed(cause: Cause) -> list[str]:
+    if cause.passing_seed is None:
+        return []
+    reason = f"where {join_and(cause.other_choices)}" if cause.other_choices else "so the failure depends on timing"
+    rest = f" The file does not, because of {_names(cause.not_passed)}." if cause.not_passed else ""
+    return [f"{'This verdict' if rest else 'It'} passes with seed {cause.passing_seed}, {reason}.{rest}"]
+
+
+def _locate(result: RunResult, written: WrittenEntry) -> str:
+    """Return a text such as `line 9 (disk w1: full)`."""
+    action = next((action for action in result.history.entries.actions if action.label == written.name), None)
+    text = written.name if action is None else describe_entry(action).split("`")[1]
+    return f"line {written.line} ({text})" if written.line else f"`{text}`"
 
 
 def _not_tested(result: RunResult, name: str, cause: Cause, offers_why: bool) -> Statement:

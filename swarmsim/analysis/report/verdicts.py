@@ -6,10 +6,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from swarmsim.terminal import Line
-from swarmsim.text import wrap
+from swarmsim.text import with_short_digests, wrap
 from ..checks.verdict import Verdict
 from .columns import STATE_WIDTH, page_width
-from .phrases import with_short_digests
 
 MAX_NAME_WIDTH = 44  # after a longer name, the observation starts on the next line
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from swarmsim.text import count_of, format_seconds, join_and
+from ..checks.impact import describe_impact
 from ..checks.outcome import Finding
 from ..checks.verdict import Verdict
 from ..history import History
 from ..report.end_states import end_states
-from ..report.requests import describe_lost_requests
 from ..report.unreachable import describe_unreachable, time_unreachable, unreachable_services
 from .markup import with_units
 
@@ -30,20 +30,13 @@ def sentence_html(history: History, verdicts: Sequence[Verdict], findings: Seque
 
 
 def _describe_replicas(history: History) -> str:
-    """Name the services that did not recover, or else the worst outage. Jobs have no outages."""
-    if short := [name for name, downtime in history.downtime.items() if not downtime.recovered]:
-        return f"{join_and(short, 3)} had not recovered when the run ended"
-    if history.worst_outage is None:
-        if history.why_not_measured:
-            return f"outages were not measured, because {history.why_not_measured}"
-        names = [name for name, service in history.services.by_name.items() if not service.is_job]
-        return f"{join_and(names, 3)} had no outage" if names and not describe_unreachable(history) else ""
-    name, outage = history.worst_outage
-    desired = history.services.by_name[name].desired.at(outage.until)
-    ending = f"was back at {desired}/{desired}" if desired >= outage.desired else f"was reduced to {desired}/{desired}"
-    text = f"{name} {ending} after {format_seconds(outage.length)}, from a low of {outage.lowest}/{outage.desired}"
-    count = sum(len(downtime.outages) for downtime in history.downtime.values())
-    return f"{text} (the worst of the run's {count} outages)" if count > 1 else text
+    """State the impact, or else that there was none. Jobs have no outages."""
+    if impact := describe_impact(history):
+        return "; ".join(map(str, impact))
+    if history.why_not_measured:
+        return f"outages were not measured, because {history.why_not_measured}"
+    names = [name for name, service in history.services.by_name.items() if not service.is_job]
+    return f"{join_and(names, 3)} had no outage" if names and not describe_unreachable(history) else ""
 
 
 def _other_facts(history: History, findings: Sequence[Finding]) -> Iterator[str]:
@@ -54,7 +47,6 @@ def _other_facts(history: History, findings: Sequence[Finding]) -> Iterator[str]
         yield f"{names[0]} was partly unreachable"
     for job in [service for service in history.services.by_name.values() if service.is_job][:1]:
         yield f"the job {job.name} completed {count_of(job.completed.now, 'task')}"
-    yield from describe_lost_requests(history)
     states = [f"{name} at the end: {state}" for name, state in end_states(history).items()]
     yield from (states or [finding.problem.text for finding in findings])[:1]
 

@@ -25,7 +25,9 @@ from typing import Any, NamedTuple
 from swarmsim.text import capitalize_first, format_run_time, format_timestamp, natural_key
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
+from ..checks.conclusion import conclude
 from ..checks.explanations import explain_all
+from ..checks.impact import describe_impact
 from ..checks.outcome import Finding
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
@@ -35,7 +37,7 @@ from ..history import History
 from ..history.long_runs import is_long
 from ..report.columns import format_cell, short_names
 from ..report.lost_data import find_missing_data
-from ..report.page import describe_harm, facts, remarks
+from ..report.page import facts, remarks
 from ..report.requests import request_table
 from ..report.saved import saved_application, saved_result
 from ..report.summary import describe_worst_data_loss
@@ -107,7 +109,7 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
     if disabled_rules and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
         commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"
     question = capitalize_first(scenario.question) or scenario.name
-    summary = [result.state, *describe_harm(result.history), *facts(result), f"digest {result.digest[:12]}"]
+    summary = [result.state, conclude(result).text(), *facts(result), f"digest {result.digest[:12]}"]
     return render_report(
         data=data,
         history=result.history,
@@ -165,7 +167,7 @@ def page_of_trace(trace: Trace, name: str) -> Page:
     """Return the page of a saved trace, with the verdicts that it records, or a warning if it has none."""
     history, saved = History(trace), saved_result(trace)
     history.application = saved_application(trace)
-    worst = [] if saved.is_truncated else describe_harm(history)  # an outage may last longer than the trace
+    worst = [] if saved.is_truncated else map(str, describe_impact(history))  # an outage may outlast the trace
     summary = [saved.state, *worst, *(saved.facts or [format_run_time(history.end)])]
     summary += [f"digest {saved.digest[:12]}"] if saved.digest else []
     summary.append(f"replayed from {name}")

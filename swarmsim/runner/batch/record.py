@@ -68,7 +68,7 @@ class RunRecord:
             failures = failures_to_print(result)
             sentences = [sentence for failure in failures for sentence in failure.explanation.sentences]
             fields = {
-                "blocks": tuple(failure_lines(failures, everything=True)),
+                "blocks": tuple(failure_lines(failures)),
                 "block_headline": failures[0].explanation.headline,
             }
             fields["in_blocks"] = (*reasons, *sentences)

@@ -110,7 +110,11 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
     is_unknown = worst_state(record for report in reports for record in report.runs) == "UNKNOWN"
     is_unknown = is_unknown or all(report.is_pinned for report in reports)
     verdict = f"{'UNKNOWN' if is_unknown else verdict_word(code)}: {', '.join(parts)}"
-    return last_line(verdict, f"{count_of(runs, 'run')} in {seconds:.1f} s", code=code)
+    took = f"{count_of(runs, 'run')} in {seconds:.1f} s"
+    failed = (run for report in reports for run in report.runs if run.state == ("UNKNOWN" if is_unknown else "FAIL"))
+    if (first := next(failed, None)) and first.conclusion:
+        return first.conclusion.line(f"{verdict} · ", took, code=code)
+    return last_line(verdict, took, code=code)
 
 
 def as_json(records: Sequence[SuiteRun]) -> str:

@@ -1,6 +1,6 @@
 """The results of `swarmsim test`: a record for each run, and a report for each file.
 
-A PASS line gives the longest time that any service was under-replicated, as a range over the seeds. If a file passes
+A PASS line gives the impact of the worst run, or the time under-replicated as a range over the seeds. If a file passes
 although the swarm did not recover, an extra line explains why. Violations that a scenario asks for with `violates` are
 counted separately, as expected.
 """
@@ -13,7 +13,8 @@ from dataclasses import dataclass, field
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from swarmsim.analysis.checks.reservations import CAVEAT, WARNING
+from swarmsim.analysis.checks.impact import Kind
+from swarmsim.analysis.checks.reservations import CAVEAT, HARM_NAMES, WARNING
 from swarmsim.analysis.checks.warnings import EXPECTATION, HARM, Unused, unused_in_all
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.api.grouping import group_pairs
@@ -21,6 +22,7 @@ from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument
 from swarmsim.text import count_of, format_range, join_and
 
 if TYPE_CHECKING:
+    from swarmsim.analysis.checks.conclusion import Conclusion
     from .crash_point_report import CrashPoints
     from .rules import Rule
 
@@ -40,6 +42,7 @@ class SuiteRun(RunRecord):
     unmerged_outages: dict[str, float] = field(default_factory=dict)
     outages_without_starts: dict[str, float] = field(default_factory=dict)  # does not count interrupted starts
     not_recovered: tuple[str, ...] = ()  # the services that still lacked replicas when the run ended
+    conclusion: Conclusion | None = None  # None if the run did not finish
     reservations: tuple[str, ...] = ()  # the kinds of reservation of a PASS, such as "a caveat"
     is_strict: bool = False  # by the option, which `strict` records, or by the scenario
     is_pinned: bool = False  # it is SKIPPED, because a component changes what the file pins
@@ -71,7 +74,7 @@ class SuiteRun(RunRecord):
         if points.groups or points.untried:
             self.reservations = (*self.reservations, CAVEAT)
         if not points.passed:
-            self.state, self.reasons = points.state, [points.headline]
+            self.state, self.reasons, self.conclusion = points.state, [points.headline], None
 
     def failure_lines(self) -> list[str]:
         if self.traceback and os.environ.get("SWARMSIM_TRACEBACK"):
@@ -163,6 +166,7 @@ class FileReport:
         untested = [item.text for item in self.unused if item.kind == EXPECTATION]
         if untested and self.state == "PASS":
             first = self.runs[0]
+            first.conclusion = None
             first.state, first.mutated_seeds = "FAIL", seeds_argument([run.seed for run in self.runs])
             first.reasons = [*untested, "tighten it, or add `nothing_happens: true` if it shows that nothing happens"]
 
@@ -180,11 +184,12 @@ class FileReport:
         if self.runs[0].mutated_seeds:
             return f"has an expectation that cannot fail ({count_of(len(self.runs), 'seed')})"
         if not failed_seeds:
-            reservations = f", with {join_and(self.reservations, 4)}" if self.reservations else ""
+            others = [kind for kind in self.reservations if kind not in HARM_NAMES.values()]
+            reservations = f", with {join_and(others, 4)}" if others else ""
             return (
                 count_of(len(self.runs), "seed")
                 + self._crash_points()
-                + (self._uptime() or self._outages())
+                + (self._uptime() or self._impact())
                 + reservations
             )
         if len(self.runs) == 1:
@@ -208,7 +213,12 @@ class FileReport:
         lowest = min((run.lowest_uptime for run in self.runs if run.lowest_uptime), default=None)
         return f", lowest uptime {format_uptime(lowest[0])} ({lowest[1]})" if lowest else ""
 
-    def _outages(self) -> str:
+    def _impact(self) -> str:
+        """Give the impact of the worst run. If services only lacked replicas, give the range of that time."""
+        impacts = (run.conclusion.impact for run in self.runs if run.conclusion and run.conclusion.impact)
+        worst = min(impacts, key=lambda impact: (impact[0].kind, -impact[0].size), default=())
+        if worst and worst[0].kind is not Kind.FEWER:
+            return f", {'at worst ' if len(self.runs) > 1 else ''}{' · '.join(map(str, worst))}"
         times = [round(run.longest_outage * 1e6) for run in self.runs if run.longest_outage]
         return f", under-replicated for {format_range(times)}" if times else ""
 

@@ -18,6 +18,7 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from swarmsim.analysis.checks.conclusion import conclude
 from swarmsim.analysis.checks.reservations import HARM_NAMES, find_reservations
 from swarmsim.analysis.checks.uptime_summary import assumptions
 from swarmsim.analysis.history.long_runs import is_long, lowest_uptime
@@ -79,7 +80,7 @@ def run_one(
             if result.why_skipped and result.state != "FAIL":
                 record = SuiteRun(spec, seed, "SKIPPED", [result.why_skipped], is_pinned=True, ended_at=result.ended_at)
             else:
-                if with_causes:
+                if with_causes and own_rule(result) is None:  # a file of the suite exists to try its entries
                     result.find_causes()
                 record = _make_record(spec, result, use_mutants, with_digest)
     except Exception as error:
@@ -159,6 +160,7 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
     record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)
     record.reservations = (*(HARM_NAMES[harm.kind] for harm in result.harms), *find_reservations(result))
+    record.conclusion = conclude(result)
     record.is_strict = result.is_strict
     record.chosen_nodes = history.entries.affected_nodes
     if not result.passed:

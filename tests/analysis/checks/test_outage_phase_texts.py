@@ -57,7 +57,7 @@ def test_a_failure_names_the_longest_phase_of_the_time_that_counts() -> None:
 def test_a_phase_is_bare_only_if_the_table_of_times_says_as_much() -> None:
     (usual,), (rejected,) = waits(noticed_late()), waits(killed().restart().becomes(S.REJECTED, error="no image"))
 
-    assert (usual.is_bare, rejected.is_bare) == (True, False)
+    assert (usual.beside_times, rejected.beside_times) == ("", rejected)
 
 
 # ---- failed tasks ----

@@ -9,7 +9,8 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.report.timeline.gossip_notes import SUSPECTED, GossipNote
-from swarmsim.analysis.report.timeline.wording import format_group, timeline_rows
+from swarmsim.analysis.report.timeline.notes import MissedDeadline
+from swarmsim.analysis.report.timeline.wording import format_group, group_actor, timeline_rows
 from swarmsim.text import format_seconds
 from swarmsim.trace import events as ev
 from tests.support.rows import rows
@@ -122,3 +123,13 @@ def test_only_a_killed_container_names_its_grace_period(stop: str, is_killed: bo
     (text,) = [text for text in rows(result, everything=False) if text.startswith("agent on w1")]
 
     assert ("kills" in text, "stop_grace_period" in text) == (is_killed, is_killed)
+
+
+@pytest.mark.parametrize(("limit", "row"), [("5s", ("VIOLATION", "17.3 s")), ("1s", ("DEADLINE", "11.0 s"))])
+def test_a_condition_that_was_met_in_time_misses_no_deadline(limit: str, row: tuple[str, str]) -> None:
+    expectation = {"node": "w1", "gossip": "suspect", "seen_by": "m1", "within": limit, "after": "crash"}
+    result = run({"managers": 1, "workers": 5}, {"at": "10s", "crash": "w1"}, expect=[expectation])
+
+    ((group, _),) = merged(result, MissedDeadline)
+
+    assert (group_actor(group, result.history), format_seconds(group.at)) == row

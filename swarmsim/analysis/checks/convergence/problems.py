@@ -7,8 +7,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from swarmsim.api import task_state
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeState
 from swarmsim.api.values import Micros
+from swarmsim.text import join_and
 from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..violation import Violation, violation
@@ -213,6 +215,19 @@ def _count_mismatch(service: TrackedService, event: ServiceChanged) -> Iterator[
         if not event.replicas:
             template += ", because its max-concurrent is 0"
         yield violation(kinds.JOB_INCOMPLETE, template, desired=event.completions, **values)
+
+
+def shared_reasons(problems: Sequence[Violation]) -> list[str]:
+    """Return the reasons for the problems. Replicas that have the same reason, or wait for one update, share it."""
+    pairs = []
+    for problem in problems:
+        if problem.kind in (kinds.TOO_MANY, kinds.OUTDATED) and problem.facts["update"]:
+            pairs.append((problem.facts["update"].replace("; the update", f"the update of {problem.service}", 1), ""))
+        else:
+            name = problem.facts["name"] if problem.kind in _TEMPLATES else ""
+            pairs.append((problem.text.removeprefix(f"{name}: "), name))
+    by_reason = group_pairs(pairs).items()
+    return [f"{join_and(names)}: {reason}" if any(names) else reason for reason, names in by_reason]
 
 
 def first_reasons(problems: Sequence[Violation]) -> list[str]:

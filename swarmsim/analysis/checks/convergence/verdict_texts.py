@@ -49,11 +49,11 @@ def not_converged(state: State, waited: Micros, disturbed: bool, limit: Micros, 
 
 
 def explain_not_converged(state: State, waited: Micros, disturbed: bool, limit: Micros) -> Explanation:
+    if state is not UNKNOWN:
+        return Explanation("the swarm did not converge")
     last = "the last fault or command" if disturbed else "the start"
-    headline = f"the swarm had not converged {format_length(waited)} after {last}"
-    if state is UNKNOWN:
-        headline += f", when the run ended; it may take {format_length(limit)}"
-    return Explanation(headline)
+    ending = f"the run ended {format_length(waited)} after {last}"
+    return Explanation(f"{ending}, and the swarm may take {format_length(limit)} to converge")
 
 
 def describe_bound(computed: ConvergenceBound, own_bound: Micros | None) -> str:

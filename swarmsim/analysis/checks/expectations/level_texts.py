@@ -68,8 +68,10 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
     if e.within is not None and span.until is None and (last := q.steps.at(history.end)) != failure.value:
         time, needs_time = f"{time}; at the end, {texts.describe_value(last)}", True
     facts, remarks = [f"{time}."] if needs_time else [], []
+    held_until = None
     if e.within is not None and (held := _temporary_success(q, spans, failure, answer.failed_at)):
         outcome = f"that held only from {format_seconds(held.since)} to {format_seconds(span.since)}; then {outcome}"
+        held_until = span.since if held.since <= answer.failed_at else None
         # Containers that run only briefly are a real problem, but some states always pass.
         if (q.includes is None and span.until is None) or e.expected in (SUSPECT, "candidate"):
             remarks.append("If it need not last, use `reached_within`.")
@@ -82,7 +84,8 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
     summary = ""
     if e.within is not None and span.until is not None and span.since <= answer.failed_at < span.until:
         summary = describe_level(e, [q], [span.until], history)
-    return Explanation(f"{expected}, but {outcome}", tuple(facts), tuple(causes), summary, tuple(remarks))
+    headline = f"{expected}, but {outcome}"
+    return Explanation(headline, tuple(facts), tuple(causes), summary, tuple(remarks), held_until=held_until)
 
 
 def _choose_failure(e: BoundExpectation, q: Quantity, spans: list[ConditionSpan], at: Micros, end: Micros) -> _Failure:

@@ -48,7 +48,7 @@ class Wait(str):
     service: str
     at: Micros  # a time within the phase
     phase: str  # as `Status.phase` names it
-    is_bare: bool  # it says no more than the length of the phase
+    beside_times: str  # what it adds to the table of times, which has the phase and its length; may be empty
 
 
 def explain_outage(
@@ -82,7 +82,10 @@ def explain_outage(
     clauses = list(_explain_phase(history, service, part, phase, [*causes.taken_by, *later], failed_at, until))
     wait = Wait(_sentence(clauses[:MAX_CLAUSES]))
     wait.service, wait.at, wait.phase = service, phase.at, phase.status.phase
-    wait.is_bare = len(clauses) == 1 and not (phase.status.detail or causes.is_further_cause(phase))
+    wait.beside_times = wait if phase.status.detail or causes.is_further_cause(phase) else ""
+    if len(clauses) > 1:  # the second clause on a missing leader refers to the time in the first
+        reason = _sentence(clauses[1:MAX_CLAUSES], starts_with_name=clauses[1].startswith(f"{service} "))
+        wait.beside_times = wait if phase.status.reason is Reason.NO_LEADER else reason
     return [*sentences, wait]
 
 

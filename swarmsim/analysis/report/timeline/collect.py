@@ -67,10 +67,11 @@ def verdict_notes(history: History, verdicts: Sequence[Verdict]) -> list[Note[An
         notes.append(Note(first.at, first.seq, first._replace(text=text), key=first.property))
     for verdict in verdicts:
         if verdict.state == FAIL and verdict.deadline is not None and verdict.deadline <= history.end:
-            seq = bisect_right(history.trace.events, verdict.deadline, key=lambda recorded: recorded.at)
-            notes.append(
-                Note(verdict.deadline, seq, kinds.MissedDeadline(verdict.name, verdict.line), key=verdict.name)
-            )
+            held_until = verdict.explanation.held_until if verdict.explanation else None
+            at = held_until or verdict.deadline
+            seq = bisect_right(history.trace.events, at, key=lambda recorded: recorded.at)
+            fact = kinds.MissedDeadline(verdict.name, verdict.line, was_met=bool(held_until))
+            notes.append(Note(at, seq, fact, key=verdict.name))
     return notes
 
 

@@ -66,6 +66,7 @@ class NotFired(NamedTuple):
 class MissedDeadline(NamedTuple):
     expectation: str
     line: int
+    was_met: bool  # the condition was met in time, and the note is at the time when it stopped holding
 
 
 # ---- nodes and leaders -----------------------------------------------------------------------------------

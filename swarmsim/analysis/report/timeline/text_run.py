@@ -19,13 +19,22 @@ from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import Availability, NodeState
 from swarmsim.api.values import Micros
 from swarmsim.scenario.faults import BY_VERB, Fault
-from swarmsim.text import count_of, format_exact, format_seconds, join_and, join_commas, natural_key
+from swarmsim.text import (
+    count_of,
+    format_exact,
+    format_seconds,
+    join_and,
+    join_commas,
+    natural_key,
+    strip_error,
+    with_short_digests,
+)
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..images import describe_digest_changes
 from ..old_addresses import address_change_lines
 from ..partitions import explain_partitions
-from ..phrases import for_count, label_suffix, strip_error, with_short_digests
+from ..phrases import for_count, label_suffix
 from ..requests import describe_client
 from .collect import INITIAL_CREATE_KEY, SLOW_ANSWER_TIME
 from .lines import Detail, NoteGroup, sentence
@@ -101,8 +110,8 @@ def format_violation(group: NoteGroup[Broken], history: History) -> list[str]:
 
 
 def format_deadline(group: NoteGroup[MissedDeadline], history: History) -> list[str]:
-    expectation, line = group.first
-    return [f"missed: {expectation}" + (f" (line {line})" if line else "")]
+    expectation, line, was_met = group.first
+    return [f"{'stops holding' if was_met else 'missed'}: {expectation}" + (f" (line {line})" if line else "")]
 
 
 # ---- timeline entries ------------------------------------------------------------------------------------

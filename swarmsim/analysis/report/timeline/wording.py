@@ -61,6 +61,8 @@ def _is_plain_setup(group: NoteGroup[Any], history: History) -> bool:
 def group_actor(group: NoteGroup[Any], history: History) -> str:
     if text_tasks.describe_rest_of_update(group, history):
         return "agents"
+    if group.kind is notes.MissedDeadline and group.first.was_met:
+        return "VIOLATION"
     if group.kind in _OTHER_ACTORS:
         return _OTHER_ACTORS[group.kind]
     if group.kind in (notes.TaskStarted, notes.TaskStopped):
