@@ -94,10 +94,11 @@ def find_failures(result: RunResult, is_brief: bool = False) -> list[Failure]:
             ]
             remarks += _advise_waiver(result, verdict)
         failure = Failure(verdict, explanation, _excerpts(result.scenario, verdict.line), own)
-        if (cause := result.tested_causes.get(verdict.name)) and is_brief:
+        cause = result.tested_causes.get(verdict.name)
+        if cause and is_brief and verdict.name != STRICT:  # without its entries, a strict run fails for testing nothing
             said = {sentence for other in failures for sentence in other.explanation.remarks}
             remarks += (sentence for sentence in summarize_cause(result, cause) if sentence not in said)
-        elif cause:
+        elif cause and not is_brief:
             tested = describe_cause(result, verdict.name, cause)
             if same := next((other for other in failures if other.tested == tested), None):
                 tested = (Statement(f"The tested cause is the same as for `{same.verdict.name}`."),)

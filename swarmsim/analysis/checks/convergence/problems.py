@@ -226,8 +226,13 @@ def shared_reasons(problems: Sequence[Violation]) -> list[str]:
         else:
             name = problem.facts["name"] if problem.kind in _TEMPLATES else ""
             pairs.append((problem.text.removeprefix(f"{name}: "), name))
-    by_reason = group_pairs(pairs).items()
-    return [f"{join_and(names)}: {reason}" if any(names) else reason for reason, names in by_reason]
+    return [_with_names(reason, names) if any(names) else reason for reason, names in group_pairs(pairs).items()]
+
+
+def _with_names(reason: str, names: list[str]) -> str:
+    if reason.startswith("its task is "):
+        return f"{join_and(names)} {'are' if len(names) > 1 else 'is'} {reason.removeprefix('its task is ')}"
+    return f"{join_and(names)}: {reason}"
 
 
 def first_reasons(problems: Sequence[Violation]) -> list[str]:
