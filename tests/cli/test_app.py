@@ -235,7 +235,7 @@ def test_with_enables_a_rule_that_the_file_disables(folder: Path, capsys: pytest
     assert "VIOLATION  election safety" in off
     assert "with persist-vote, which the file disables: a server that restarts" in on
     assert "VIOLATION" not in on
-    assert "FAIL: expected the check `raft safety` to fail, but it passed" in on
+    assert "FAIL  expected the check `raft safety` to fail, but it passed" in on
 
 
 def test_without_disables_a_rule_in_any_run(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -394,7 +394,10 @@ def test_the_test_command_runs_all_files_and_prints_a_summary(folder: Path, caps
     assert any("again: swarmsim run wrong.yaml --seed 1" in line for line in out)
     assert any(re.match(r"broken\.yaml +ERROR +line 5: unknown key `expct`", line) for line in out)
     assert any(re.match(r"stack\.yml +PASS +2 seeds", line) for line in out)
-    assert out[-1].startswith("FAIL: 2 passed, 1 failed, 1 in error · 6 runs in ")
+    counts, answer, runs, _ = out[-1].split(" · ")
+    assert counts == "FAIL: 2 passed, 1 failed, 1 in error"
+    assert answer == "expected web to have 3 running containers at the end, but it had 2"
+    assert runs.startswith("6 runs in ")
     assert out[-1].endswith("exit 2")
     junit = (folder / "out" / "junit.xml").read_text()
     assert 'tests="8" failures="2" errors="2"' in junit

@@ -251,4 +251,4 @@ def test_every_property_can_fail_and_be_reported(subject: str, key: str) -> None
         error.add_note(f"`{type(JUDGES[kind]).__name__}` must describe a failure of `{key}` in `wording` or `explain`")
         raise
     print("\n".join(lines))
-    assert any(line.startswith("FAIL: ") for line in lines)
+    assert any(line.startswith("FAIL  ") for line in lines)

@@ -110,4 +110,6 @@ def test_commands_name_an_idle_component_once(
     Path("a.yaml").write_text(as_file(KEYS, []), encoding="utf-8")
 
     assert main([*command.split(), "a.yaml", "--with-component", f"{idle.__name__}:ScalesFrontend"]) == code
-    assert capsys.readouterr().out.count("`ScalesFrontend` was not tested") == 1
+    *report, last = capsys.readouterr().out.splitlines()
+    assert "\n".join(report).count("`ScalesFrontend` was not tested") == 1
+    assert ("`ScalesFrontend` was not tested" in last) == (code == 1)  # with `--strict`, it is the answer

@@ -93,4 +93,4 @@ def test_an_example_that_expects_a_check_to_fail_passes(example: str, check: str
     ran = command(f"run {example} --out ''")
 
     assert ran.code == 0
-    assert re.search(f"^PASS +violates {check}", ran.out, re.MULTILINE), ran.text
+    assert re.search(f"^PASS +the check `{check}` was violated, as expected", ran.out, re.MULTILINE), ran.text

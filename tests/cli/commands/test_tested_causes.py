@@ -23,6 +23,7 @@ expect:
   - {{node: w1, state: ready, at: 60s}}
 """
 QUOTED = f" 4 | - {CULPRIT}"
+BRIEF = "It passes without line 4 (partition w1)."
 
 
 @pytest.fixture(autouse=True)
@@ -37,24 +38,32 @@ def passes_without(file: str) -> list[list[list[str]] | None]:
 def test_run_shows_the_cause_in_every_report(command: Command) -> None:
     ran = command("run a.yaml --quiet --json a.json --html a.html --junit a.xml")
 
-    assert QUOTED in ran.out.splitlines()
+    assert ran.out.count(BRIEF) == 1
+    assert QUOTED not in ran.out
     assert passes_without("a.json") == [[["partition"]]]
     assert f"<code>{CULPRIT}</code>" in Path("a.html").read_text(encoding="utf-8")
-    assert QUOTED in Path("a.xml").read_text(encoding="utf-8")
+    assert BRIEF in Path("a.xml").read_text(encoding="utf-8")
 
 
-def test_a_quoted_step_shows_no_secret(command: Command) -> None:
-    ran = command("run a.yaml --quiet --set 'expect=[{service: web, image: \"web:1\"}]'")
+def test_all_quotes_the_entry(command: Command) -> None:
+    assert QUOTED in command("run a.yaml --all --out ''").out.splitlines()
 
-    assert " 5 | - {at: 40s, update: web" in ran.out
+
+@pytest.mark.parametrize(
+    ("option", "step"), [("--quiet", "without line 5 (update web"), ("--all", " 5 | - {at: 40s, update: web")]
+)
+def test_a_quoted_step_shows_no_secret(command: Command, option: str, step: str) -> None:
+    ran = command(f"run a.yaml {option} --out '' --set 'expect=[{{service: web, image: \"web:1\"}}]'")
+
+    assert step in ran.out
     assert "hunter2" not in ran.out
 
 
 def test_test_finds_the_cause_once_for_a_group_of_seeds(command: Command) -> None:
     ran = command("test a.yaml --seeds 1..4 --jobs 1 --junit a.xml")
 
-    assert ran.out.count(QUOTED) == 1
-    assert Path("a.xml").read_text(encoding="utf-8").count(QUOTED) == 1
+    assert ran.out.count(BRIEF) == 1
+    assert Path("a.xml").read_text(encoding="utf-8").count(BRIEF) == 1
 
 
 @pytest.mark.parametrize("line", ["sweep a.yaml --seeds 1..2 --jobs 1 --out ''", "why a.yaml w1"])
@@ -69,9 +78,11 @@ def test_beyond_the_limit_the_printed_why_command_finds_the_cause(
 ) -> None:
     monkeypatch.setattr(CauseSearch.__init__, "__defaults__", (1, lambda runs: None))
 
-    ran = command("run a.yaml --quiet --json a.json --seed 4")
+    brief = command("run a.yaml --quiet --seed 4")
+    ran = command("run a.yaml --all --out '' --json a.json --seed 4")
     [why] = [line.strip() for line in ran.out.splitlines() if "swarmsim why" in line]
 
+    assert "passes without" not in brief.out
     assert passes_without("a.json") == [None]
     assert QUOTED in command(why.removeprefix("swarmsim ")).out.splitlines()
 
@@ -79,4 +90,4 @@ def test_beyond_the_limit_the_printed_why_command_finds_the_cause(
 def test_pytest_shows_the_cause(tmp_path: Path) -> None:
     arguments = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "a.yaml"]
 
-    assert QUOTED in subprocess.run(arguments, cwd=tmp_path, capture_output=True, text=True, check=False).stdout
+    assert BRIEF in subprocess.run(arguments, cwd=tmp_path, capture_output=True, text=True, check=False).stdout

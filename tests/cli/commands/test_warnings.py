@@ -18,6 +18,11 @@ from swarmsim.analysis.checks.warnings import FAULT, MEMORY, Unused, unused_in_a
 from tests.support.command import Command
 
 WEB = {"image": "web:1", "deploy": {"replicas": 2}}
+JOB = {
+    "image": "job:1",
+    "deploy": {"mode": "replicated-job", "restart_policy": {"condition": "none"}},
+    "x-sim": {"run": "30s"},
+}
 BASE = {"cluster": {"managers": 1, "workers": 2}, "services": {"web": WEB}}
 COMPONENTS = """
 from swarmsim.components import Orchestrator, RestartSupervisor
@@ -84,6 +89,7 @@ CASES = {
     "replicas": timeline(
         {"at": "10s", "kill": "web"}, services={"web": WEB | {"deploy": {"restart_policy": {"condition": "none"}}}}
     ),
+    "completions": timeline({"at": "10s", "kill": "job"}, services={"job": JOB}),
     "data": timeline({"at": "10s", "kill": "db"}, services={"db": {"image": "postgres:16"}}),
     "requests": timeline(
         {"at": "8s", "request": "web", "rate": "1/s", "for": "9s"},
