@@ -14,7 +14,7 @@ from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.terminal import Line
 from swarmsim.text import count_of, format_length, format_seconds, join_and, join_commas, with_short_digests, wrap
-from swarmsim.trace.events import TaskChanged
+from swarmsim.trace.events import ContainerNotKilled, TaskChanged
 from ..checks.expectations.cause_texts import describe_duplicate
 from ..checks.warnings import DATA, REPLICAS, REQUESTS
 from ..history import Downtime, History, View
@@ -84,7 +84,8 @@ def service_lines(
     paragraphs = _abridge(list(unreachable.values()), "with unreachable tasks")
     paragraphs += [describe_duplicate(duplicate, history.end) for duplicate in twice.values()][:MAX_SERVICES]
     paragraphs += describe_cut_off_leader(history)
-    if any((REPLICAS, name) not in stated for name in affected_services(history)):
+    has_survivors = any(history.trace.of(ContainerNotKilled))  # no explanation of a failure names these
+    if has_survivors or any((REPLICAS, name) not in stated for name in affected_services(history)):
         paragraphs += describe_failing_nodes(history)
     paragraphs += [] if is_brief else describe_hidden_outages(history)
     ends = [f"{name} at the end: {state}" for name, state in at_end.items() if (REPLICAS, name) not in stated]

@@ -325,7 +325,7 @@ def test_timeline_detects_a_control_api_that_refuses_a_valid_request(monkeypatch
     failures = failed(scenario(SCALE, duration="40s"))
 
     assert failures["timeline"] == (
-        "`scale` was refused at 10.0 s: web: Error response from daemon: "
+        "`scale web` was refused at 10.0 s: web: Error response from daemon: "
         "rpc error: code = Unknown desc = update out of sequence"
     )
 
@@ -335,7 +335,7 @@ def test_timeline_detects_an_accepted_request_that_should_have_been_refused() ->
     failures = failed(scenario({**SCALE, "refused": "out of sequence"}, duration="40s"))
 
     assert failures["timeline"].startswith(
-        "`scale` was accepted at 10.0 s, but was expected to be refused with `out of sequence`"
+        "`scale web` was accepted at 10.0 s, but was expected to be refused with `out of sequence`"
     )
 
 

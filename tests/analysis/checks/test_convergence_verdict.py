@@ -51,8 +51,8 @@ def test_the_headline_says_whether_the_swarm_had_time_left(end: float, state: ob
     verdict = judge(web().exits(), end)
     assert verdict.state is state
     assert verdict.explanation is not None
-    assert verdict.explanation.headline.startswith("the swarm had not converged")
-    assert ("when the run ended; it may take" in verdict.explanation.headline) is may_go_on
+    assert ("did not converge" in verdict.explanation.headline) is not may_go_on
+    assert ("may take 17.5 s" in verdict.explanation.headline) is may_go_on
 
 
 @pytest.mark.parametrize(

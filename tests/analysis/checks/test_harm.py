@@ -46,10 +46,7 @@ def test_a_missing_replica_is_stated_in_the_warning_and_the_last_line_only() -> 
         "warning: api ends with 1 of 2 replicas, as `max_attempts: 1` is used up. To make that fail, expect:",
         "  - {service: api, running: 2}",
     ]
-    assert (
-        lines[-1]
-        == "PASS: nothing that the file expects failed, but api ends with 1 of 2 replicas · 1 warning · exit 0"
-    )
+    assert lines[-1] == "PASS: the built-in checks passed · api ends with 1 of 2 replicas · with 1 warning · exit 0"
     assert sum("used up" in line for line in after_timeline) == 1
 
 
@@ -153,7 +150,7 @@ def test_harm_reaches_every_output_of_a_strict_run_that_passes(command: Command)
     assert (quiet.code, tested.code) == (0, 0)
     assert harm in quiet.text.splitlines()[-1]
     assert all(harm in text for text in (tested.text, Path("run.xml").read_text(), Path("run.json").read_text()))
-    assert harm in make_heading(swarmsim.run("db.yaml")).qualifiers
+    assert harm in make_heading(swarmsim.run("db.yaml")).reasons[0]
 
 
 def test_the_harm_of_any_seed_is_kept_once_for_each_service() -> None:

@@ -165,7 +165,7 @@ def test_expected_refusal_is_read_from_the_scenario() -> None:
 
     assert (
         state_of(verdicts, "timeline")
-        == "FAIL `scale` was accepted at 5.0 s, but was expected to be refused with `out of sequence`"
+        == "FAIL `scale web` was accepted at 5.0 s, but was expected to be refused with `out of sequence`"
     )
 
 

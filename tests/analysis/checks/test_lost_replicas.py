@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.checks.impact import describe_impact
 from swarmsim.analysis.report.failures import find_failures
-from swarmsim.analysis.report.page import describe_harm
 from swarmsim.analysis.report.summary import service_lines
 from swarmsim.trace.events import ContainerStarted, NodeRegistered
 
@@ -150,7 +150,7 @@ def test_the_report_says_if_the_containers_of_a_release_have_exited_for_good(end
     history = run({"deploy": deploy}, [release], duration=end).history
 
     assert f"at the end: {text}" in " ".join(" ".join(line.text for line in service_lines(history)).split())
-    assert f"web: {text} at the end" in describe_harm(history)
+    assert [impact.service for impact in describe_impact(history)][:1] == ["web"]
 
 
 def test_a_one_off_task_that_has_finished_gets_no_remark() -> None:
@@ -159,7 +159,7 @@ def test_a_one_off_task_that_has_finished_gets_no_remark() -> None:
     history = run(web, [], duration="30s").history
 
     assert [line.text for line in service_lines(history)] == ["web had no outage"]
-    assert describe_harm(history) == []
+    assert describe_impact(history) == []
 
 
 def exits_after_a_minute(**deploy: Any) -> Data:

@@ -63,20 +63,25 @@ def test_two_steps_of_one_name_wait_for_two_answers() -> None:
     ("refused", "error", "state", "seen"),
     [
         ("", "", PASS, "always checked"),
-        ("", REFUSAL, FAIL, f"`scale` was refused at 5.0 s: {REFUSAL}"),
+        ("", REFUSAL, FAIL, f"`scale web` was refused at 5.0 s: {REFUSAL}"),
         ("non-negative", REFUSAL, PASS, "always checked"),
-        ("non-negative", "", FAIL, "`scale` was accepted at 5.0 s, but was expected to be refused with `non-negative`"),
+        (
+            "non-negative",
+            "",
+            FAIL,
+            "`scale web` was accepted at 5.0 s, but was expected to be refused with `non-negative`",
+        ),
         (
             "no such service",
             REFUSAL,
             FAIL,
-            f"`scale` was refused at 5.0 s, but not with the expected message `no such service`: {REFUSAL}",
+            f"`scale web` was refused at 5.0 s, but not with the expected message `no such service`: {REFUSAL}",
         ),
         (
             "NON-NEGATIVE",
             REFUSAL,
             FAIL,
-            f"`scale` was refused at 5.0 s, but not with the expected message `NON-NEGATIVE`: {REFUSAL}",
+            f"`scale web` was refused at 5.0 s, but not with the expected message `NON-NEGATIVE`: {REFUSAL}",
         ),
     ],
     ids=["accepted", "refused without `refused`", "as wanted", "accepted in spite of it", "another text", "other case"],
@@ -96,5 +101,5 @@ def test_failure_takes_precedence_over_unknown_and_both_are_reported() -> None:
     verdict = judge(story, EntryToCheck("crash", 3), EntryToCheck("scale", 7))
 
     assert verdict.state is FAIL
-    assert verdict.seen.startswith("`scale` was refused")
+    assert verdict.seen.startswith("`scale web` was refused")
     assert verdict.details == ("`crash` did not fire",)

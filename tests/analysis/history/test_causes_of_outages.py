@@ -1,4 +1,4 @@
-"""The phases of an outage are the reasons of its missing replicas, and `mostly` names the longest."""
+"""The phases of an outage are the reasons of its missing replicas, and the main phase is the longest."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.history.missing import describe_missing, main_phase, outage_phases
-from swarmsim.analysis.report.page import describe_worst_outage
 
 Data = dict[str, Any]
 
@@ -78,7 +77,6 @@ def test_the_headline_names_the_reason_that_why_gives_for_most_of_the_outage(cas
     _, outage = history.worst_outage
     main = main_phase(history, "web", outage)
     assert main.name == phase
-    assert describe_worst_outage(history)[0].endswith(f"mostly {main.phrase}")
     assert reason in describe_missing(history, "web", outage.since + outage.length // 2)
 
 

@@ -110,7 +110,7 @@ def test_pytest_plugin_checks_a_user_invariant_and_counts_the_outcomes() -> None
     done = subprocess.run(command, capture_output=True, text=True, check=False)
 
     assert done.returncode == 1
-    assert "FAIL: OneWebPerNode" in done.stdout
+    assert "FAIL  OneWebPerNode" in done.stdout
     assert "outcomes: violation ×1\n" in done.stdout
 
 

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.checks.conclusion import conclude
 from swarmsim.analysis.checks.heading import make_heading
 from swarmsim.analysis.checks.outcome import Judgement
 from swarmsim.analysis.checks.verdict import State, Verdict
@@ -35,6 +36,7 @@ def result(*states: str, question: str = "are the replicas restored?") -> Any:
         judgement=Judgement(),
         unused=(),
         harms=(),
+        restarts=None,
         digest=trace.digest(),
     )
 
@@ -45,8 +47,8 @@ def test_heading_has_the_question_name_seed_verdict_and_digest() -> None:
     heading = make_heading(run)
 
     assert heading.question == "Are the replicas restored?"
-    assert heading.facts == ("worker-crash", "seed 7", "PASS", "2 of 2 checks", f"digest {run.digest[:12]}")
-    assert heading.reasons == ()
+    assert heading.facts == ("worker-crash", "seed 7", "PASS", f"digest {run.digest[:12]}")
+    assert heading.reasons == (conclude(run).text(),)
 
 
 def test_without_a_question_the_name_is_the_title_and_is_not_repeated() -> None:

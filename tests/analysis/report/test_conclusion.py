@@ -27,13 +27,19 @@ def words(lines: list[str]) -> str:
     return " ".join(" ".join(lines).split())
 
 
-@pytest.mark.parametrize(("limit", "state", "code"), [(30, "PASS", 0), (10, "FAIL", 1)])
-def test_the_last_line_has_the_measure_and_the_limit_and_the_parts_add_up(limit: int, state: str, code: int) -> None:
+@pytest.mark.parametrize(
+    ("limit", "answer", "code"),
+    [
+        (30, "PASS: web was back at 6 replicas after {} s (limit 30 s)", 0),
+        (10, "FAIL: expected web to have 6 running containers within 10 s, but it had 5", 1),
+    ],
+)
+def test_the_last_line_has_the_measure_and_the_limit_and_the_parts_add_up(limit: int, answer: str, code: int) -> None:
     lines = report([CRASH], {"service": "web", "running": 6, "within": f"{limit}s", "after": "crash"})
 
     ending = "\n".join(lines).partition("Where the time went")[2]
     total, *parts = re.findall(r"([\d.]+) s", ending.split("\n\n")[0])
-    assert lines[-1] == f"{state}: web was back at 6 replicas after {total} s (limit {limit} s) · exit {code}"
+    assert lines[-1] == f"{answer.format(total)} · web was at 5/6 for {total} s · exit {code}"
     assert sum(map(float, parts)) == pytest.approx(float(total))
     assert ending.count("restart delay") == 1
     assert "docker service ls" not in ending
@@ -57,7 +63,8 @@ def test_the_last_line_has_the_measure_and_the_limit_and_the_parts_add_up(limit:
 def test_each_of_several_expectations_gets_a_line(expectation: Data, sentence: str) -> None:
     lines = report([CRASH], expectation, {"leader_changes": 0})
 
-    assert re.match(f"PASS  {sentence}", lines[-5])
+    first, _ = (line for line in lines if line.startswith("PASS  "))
+    assert re.match(f"PASS  {sentence}", first)
     assert lines[-1].startswith("PASS: both expectations were met")
 
 
@@ -65,15 +72,16 @@ def test_a_failure_is_among_the_eight_expectations_that_are_listed() -> None:
     lines = report([CRASH], *({"service": "web", "restored_within": f"{limit}s"} for limit in [*range(30, 39), 5]))
 
     assert [line[:4] for line in lines if line.startswith(("PASS  ", "FAIL  "))] == ["PASS"] * 7 + ["FAIL"]
-    assert lines[-1] == "FAIL: 1 of 10 expectations failed · exit 1"
+    assert lines[-1].startswith("FAIL: web was not restored within 5 s")
 
 
-def test_a_pass_begins_with_the_service_that_never_came_back_even_if_that_is_waived() -> None:
+def test_a_pass_names_the_service_that_never_came_back_even_if_that_is_waived() -> None:
     deploy = {"restart_policy": {"condition": "none"}}
 
     lines = report([{"at": "10s", "kill": "web.1"}], {"convergence": "waived"}, deploy=deploy)
 
-    assert lines[-1].startswith("PASS: web never came back; ")
+    assert lines[-1].startswith("PASS: ")
+    assert "web ends with 0 of 1 replica" in lines[-1]
 
 
 @pytest.mark.parametrize(
@@ -104,7 +112,7 @@ def test_a_run_without_a_fault_offers_one_that_hits(tmp_path: Path, capsys: pyte
     [fault] = re.findall(r"No fault was injected.*`--crash (\S+)`; `swarmsim survive`", capsys.readouterr().out)
 
     assert main(["run", str(stack), "--out", "", "--crash", fault]) == 0
-    assert "PASS: site_web had an outage of" in capsys.readouterr().out
+    assert "site_web was down for" in capsys.readouterr().out.splitlines()[-1]
 
 
 def test_every_written_file_is_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

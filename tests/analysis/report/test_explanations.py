@@ -56,13 +56,13 @@ def test_the_last_15_lines_have_the_line_of_the_file_both_causes_and_the_command
     whole = report(swarmsim.run(lost_quorum))
     lines = whole.splitlines()[-15:]
 
-    block = lines[lines.index(f"FAIL: {HEADLINE}") :]
+    block = lines[lines.index(f"FAIL  {HEADLINE}") :]
     assert block[1:3] == ["  --> q.yaml:8", " 8 | - {service: web, restored_within: 25s}"]
     text = " ".join(" ".join(block).split())
-    assert "web.3 and web.4 were lost at 10.0 s, because of `crash m1, m2` (power off, for 60 s)" in text
-    assert "For 71.0 s there was no working leader, because of `crash m1, m2`;" in text
+    assert "web.3 and web.4 were lost at 10.0 s, because of `crash m1, m2`" in text
+    assert "For 71.0 s there was no working leader;" in text
     assert "only 1 of 3 managers was working, which is no quorum." in text
-    assert "web was at its lowest, 1/4, for 72.6 s" in whole
+    assert "web lacked replicas for 108.7 s" in whole
     assert block[-2] == "again: swarmsim run q.yaml --seed 1"
     assert "hunter2" not in text
 
@@ -74,7 +74,7 @@ def test_every_command_gives_the_same_headline(lost_quorum: str, capsys: pytest.
     explained = capsys.readouterr().out.splitlines()
     result = swarmsim.run(lost_quorum)
 
-    assert f"  FAIL: {HEADLINE}" in tested[-15:]
+    assert f"  FAIL  {HEADLINE}" in tested[-15:]
     assert tested[-3] == "  again: swarmsim run q.yaml --seed 1"
     assert f"FAIL: {HEADLINE}" in explained[-10:]
     assert [failure.get("message") for failure in ElementTree.parse("junit.xml").iter("failure")] == [HEADLINE]
@@ -193,16 +193,14 @@ def test_managers_that_come_back_locked_say_so() -> None:
     assert "needs to be unlocked" in main_text(result)
 
 
-def test_the_cause_of_two_failures_is_stated_once_in_the_last_block() -> None:
+def test_the_cause_of_two_failures_is_stated_once_under_the_expectation() -> None:
     timeline = [{"at": "10s", "change_address": "m1"}, {"at": "50s", "kill": "web.1"}]
 
     text = report(run(timeline, RESTORED))
 
-    assert text.count("FAIL: ") == 2 + 1  # the blocks and the last line
+    assert text.count("\nFAIL  ") == text.count("`convergence` fails too") == 1
     assert text.count("no node was suitable") == 1
-    assert text.rindex("FAIL: ", 0, text.index("again: ")) < text.index(
-        "web.1 was lost at 50.0 s, because of `kill web.1`"
-    )
+    assert text.index("\nFAIL  ") < text.index("web.1 was lost at 50.0 s, because of `kill web.1`")
     assert text.count("no suitable node") <= 3
 
 
@@ -212,16 +210,17 @@ def test_a_block_refers_to_another_only_if_both_are_about_the_same_outage() -> N
 
     first, same, other = (failure.explanation.text for failure in find_failures(run(kills, RESTORED, early, late)))
 
-    assert "For the causes, see the failure of `web restored within 5s`." in same
+    assert "The cause is the same as for `web restored within 5s`." in same
     assert ["restart delay" in text for text in (first, same, other)] == [True, False, True]
 
 
 def test_many_failures_keep_the_report_short_and_are_counted() -> None:
     result = run([CRASH], *({"service": "web", "restored_within": f"{limit}s"} for limit in range(1, 15)))
 
-    assert report(result).count("FAIL: ") == 4 + 1  # the blocks and the last line
-    assert "`--all` explains 10 more that did not pass" in report(result)
-    assert sum(line.text.startswith("FAIL: ") for line in full_lines(result)[:-1]) == 14
+    assert report(result).count("\nFAIL  ") == 8
+    assert "--all lists 6 more verdicts" in report(result)
+    assert "and 13 more" in report(result).splitlines()[-1]
+    assert sum(line.text.startswith("FAIL  web was not restored") for line in full_lines(result)) == 14
 
 
 def test_an_outage_that_a_removal_ends_says_so() -> None:

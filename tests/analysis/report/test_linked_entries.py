@@ -104,8 +104,8 @@ def test_each_figure_of_several_outages_says_what_it_covers() -> None:
 
     result = run([{"at": "90s", "pause": "w2"}], {"service": "web", "restored_within": "2s"}, web=web, managers=1)
 
-    assert "in its longest outage" in report(result)
-    assert "outages in the whole run" in report(result)
+    assert "in the longest of 4 outages" in report(result)
+    assert "was down 4 times" in report(result)
 
 
 def test_a_replica_of_a_healthy_node_is_lost_because_the_node_registered_late() -> None:
@@ -122,7 +122,6 @@ def test_the_figures_of_a_first_start_that_never_ends_agree_with_the_timeline() 
 
     result = run([], {"service": "web", "running": 4, "at": "30s"}, web=web, managers=1)
 
-    spans = result.history.services.by_name["web"].serving.spans(0, result.history.end)
-    length = sum(until - since for since, until, count in spans if count == 3)
-    assert re.findall(r"was at 3/4 for ([\d.]+) s", report(result)) == [f"{length / 1e6:.1f}"]
+    assert "web lacked replicas for 30.0 s" in report(result)
+    assert "was at 3/4 for" not in report(result)  # it had fewer at first
     assert "could not start at 0.1 s" in explanation(result)

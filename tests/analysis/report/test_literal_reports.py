@@ -149,7 +149,7 @@ def test_an_entry_from_an_option_has_no_line(tmp_path: Path, capsys: pytest.Capt
 
     main(["run", str(file), "--crash", "w2@30s+1m", "--out", ""])
 
-    assert re.search(r"^ +\| - \{.*crash: w2", capsys.readouterr().out, re.MULTILINE)
+    assert "It passes without `crash w2`." in capsys.readouterr().out
 
 
 # ---- the entries behind a period ----
@@ -194,7 +194,7 @@ def test_failures_with_the_same_explanation_share_it() -> None:
     result.find_causes()
 
     assert report(result).count("was lost at") == 1
-    assert report(result).count("Cause (tested") == 1
+    assert report(result).count("The cause is the same as for") == 1
 
 
 # ---- times ----

@@ -47,7 +47,7 @@ def of_managers(causes: list[dict[str, Any]]) -> list[tuple[str, str]]:
 def test_a_full_disk_is_named_as_the_cause_of_a_lost_quorum(run: Run) -> None:
     text, causes = run(FULL, KILL)
 
-    assert "SwarmKit limitation `no-quorum`" in text
+    assert "swarmsim list limitations no-quorum" in text
     assert "the manager m1 stopped because its disk is full" in text
     assert "m1 cannot start an election in term 3, because the disk is full" in text
     assert "no majority" not in text

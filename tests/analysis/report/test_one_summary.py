@@ -14,8 +14,8 @@ import swarmsim
 from swarmsim.analysis.report.json_causes import report_to_json
 from tests.support import nightly
 
-#: Matches `1 of 4 for 72.6 s in an outage of 108.7 s` in the figure, and the same with `1/4` in the page.
-LABEL = re.compile(r"(\d+)(?: of |/)(\d+) for ([\d.]+ m?s)(?: in an outage of ([\d.]+ m?s))?( until the end)?")
+#: Matches `1 of 4 for 72.6 s in an outage of 108.7 s` in the figure.
+LABEL = re.compile(r"(\d+) of (\d+) for ([\d.]+ m?s)(?: in an outage of ([\d.]+ m?s))?( until the end)?")
 FAULTS = st.builds(
     lambda at, verb, node, length: {"at": f"{at}s", verb: node} | ({"for": f"{length}s"} if length else {}),
     st.integers(5, 60),
@@ -60,9 +60,8 @@ def test_the_figure_and_the_page_have_the_numbers_of_the_json(timeline: list[Any
     page = unescape(re.sub("<[^>]+>", "", re.sub("<script.*?</script>", "", result.html(), flags=re.DOTALL)))
 
     in_figure = LABEL.findall("\n".join(text.get_text() for axes in figure.axes for text in axes.texts))
-    in_page = LABEL.findall("\n".join(re.findall("worst: web [^·]*", page)))
-    assert bool(in_figure) == bool(in_page) == bool(data["outages"])
-    assert [label for label in (*in_figure, *in_page) if not is_one_of(label, data["outages"])] == []
+    assert bool(in_figure) == bool(data["outages"])
+    assert [label for label in in_figure if not is_one_of(label, data["outages"])] == []
     rows = "".join(text.get_text() for axes in figure.axes for text in axes.texts)
     for failure in data["failures"]:
         assert failure["state"] != "FAIL" or without_spaces(failure["headline"]) in without_spaces(rows)

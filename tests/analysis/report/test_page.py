@@ -136,18 +136,20 @@ def test_report_matches_its_golden_file(story: Callable[[], Result], golden: Gol
 
 
 @pytest.mark.parametrize("story", [worker_crash, no_leader, many_services])
-def test_no_line_exceeds_the_page_width(story: Callable[[], Result]) -> None:
-    assert max(map(len, page(story()).splitlines())) <= WIDTH
+def test_only_the_last_line_may_exceed_the_page_width(story: Callable[[], Result]) -> None:
+    *lines, last = page(story()).splitlines()
+
+    assert max(map(len, lines)) <= WIDTH
+    assert len(last) < 200
 
 
 def test_quiet_prints_only_verdicts_that_did_not_pass_and_the_footer() -> None:
     text = page(no_leader(), quiet=True)
 
     words = [line.split()[0] for line in text.splitlines() if line[:1].strip()]
-    assert words[:3] + words[-2:] == ["UNKNOWN:", "UNKNOWN:", "FAIL:", "again:", "FAIL:"]
-    assert len(words) == 7  # one line has the worst outage, and one the digest
+    assert sorted(words[:-3]) == ["FAIL", "UNKNOWN", "UNKNOWN"]
+    assert words[-3:] == ["digest", "again:", "FAIL:"]
     assert [line.split()[0] for line in page(worker_crash(), quiet=True).splitlines()] == [
-        "worst:",
         "digest",
         "again:",
         "PASS:",

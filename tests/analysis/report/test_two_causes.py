@@ -12,7 +12,7 @@ from swarmsim.analysis.checks.expectations.outage_summary import OutageSummary
 from swarmsim.analysis.history.downtime import time_at_lowest
 from swarmsim.analysis.history.missing import main_phase
 from swarmsim.analysis.report.json_causes import causes_to_json
-from swarmsim.analysis.report.page import describe_worst_outage, footer_lines
+from swarmsim.analysis.report.page import footer_lines
 from swarmsim.analysis.report.summary import service_lines
 from swarmsim.analysis.report.why import explain
 
@@ -56,7 +56,7 @@ def test_a_node_that_is_off_without_a_leader_is_charged_to_the_fault_that_took_t
 
     result = run([bystander, {"at": "10s", **fault, "for": "2m", "name": "blocker"}, CRASH], managers=3)
 
-    assert describe_worst_outage(result.history)[0].endswith("mostly waiting for a leader")
+    assert main_phase(result.history, *result.history.worst_outage).name == "no leader"
     assert "lost at 15.0 s, because of `crash w1`" in result.verdicts[0].seen
     assert f"there was no working leader, because of {text.removesuffix(')')}" in result.verdicts[0].seen
     assert f"no leader can commit since 10.0 s, because of {text}" in why(result, "leader", 70)
@@ -141,7 +141,7 @@ def test_an_expectation_that_fails_for_lack_of_room_cannot_be_satisfied() -> Non
     result = run([CRASH], deploy=NO_ROOM)
 
     assert (result.state, result.outcome) == ("FAIL", "unsatisfiable")
-    assert footer_lines(result, None)[-1].text.endswith("the expectation and 1 check failed · exit 1")
+    assert footer_lines(result, None)[-1].text.startswith("FAIL: web was not restored within 30 s")
 
 
 def test_a_late_recovery_is_a_violation_even_if_room_is_lacking_later() -> None:
@@ -199,14 +199,13 @@ def test_a_condition_that_fails_is_described_by_its_whole_period_and_its_worst_v
     assert f"it had 0. That was not met for {outage.length / 1e6:.1f} s, from " in result.verdicts[0].seen
 
 
-def test_the_figure_and_the_text_give_the_same_time_at_the_lowest_count() -> None:
+def test_the_figure_gives_the_time_at_the_lowest_count() -> None:
     history = run([{"at": "10s", "kill": "web.1"}, {"at": "12s", "crash": "w2"}]).history
 
     _, outage = history.worst_outage
     at_lowest = time_at_lowest(history, "web", outage)
     times = f" for {at_lowest / 1e6:.1f} s in an outage of {outage.length / 1e6:.1f} s"
     assert times in OutageSummary.of(history, "web", outage).label(" of ")
-    assert times in describe_worst_outage(history)[0]
 
 
 STALL = {"at": "10s", "disk": "m1", "is": "stalled", "for": "3m"}

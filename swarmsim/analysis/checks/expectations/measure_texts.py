@@ -40,7 +40,7 @@ def describe_level(
         return ""
     periods = {q.node: _measured_period(e, at, history.end) for q, at in zip(quantities, met_times, strict=True)}
     state = _describe_state(e, quantities[0], values) + describe_observers(e, periods, history)
-    state += _describe_downtime(e, measured, history) if e.property == "running" and min(values) else ""
+    state += _describe_downtime(e, measured, history) if e.property == "running" and all(values) else ""
     is_range = (type(values[0]) is int or e.property == "term") and len(set(counts_of(e))) > 1
     allowed = f"expected {format_counts(counts_of(e))}" if is_range else ""
     if e.within is None or e.is_moment:

@@ -65,7 +65,8 @@ def explain_outage(
     causes = outage_causes(history, service, part, view)
     later = _later_losses(history, service, part, view, causes.taken_by)
     loss = list(_explain_loss(history, service, part, causes, later))
-    sentences = [_sentence(loss[:MAX_CLAUSES], causes.loss is not None)] if loss else []
+    room = MAX_CLAUSES + any(_explain_pause(history, service, part))  # a pause says why the replacements fail too
+    sentences = [_sentence(loss[:room], causes.loss is not None)] if loss else []
     phases = causes.phases
     if part.since < broken.since < min(part.until, history.end):
         phases = outage_causes(history, service, Period(broken.since, part.until), view).phases
