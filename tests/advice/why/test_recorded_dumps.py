@@ -251,4 +251,8 @@ def test_a_run_that_ends_in_a_paused_rollback_warns_of_a_second_rollback(command
     rewrite(recorded("paused-rollback"))
     assert command("import dump.json -o swarm.yaml").code == 0
 
-    assert "Do not roll back during a rollback" in " ".join(command("run swarm.yaml --out ''").out.split())
+    advice = "list limitations update-paused"
+
+    assert f"(swarmsim {advice})" in command("run swarm.yaml --out ''").text
+    assert "Do not roll back during a rollback" in command(advice).text
+    assert "Do not roll back during a rollback" in command("run swarm.yaml --out '' --all").text
