@@ -14,14 +14,14 @@ from .test_layout import LARGE_LAPTOP, report
 pytestmark = pytest.mark.slow
 
 SENTENCES = {
-    "maintenance": "web was back at 6/6 after 2.4 s, from a low of 3/6 (the worst of the run's 3 outages).",
+    "maintenance": "web lacked replicas for 6.2 s, at worst 3/6.",
     "scale": "web had no outage.",
     "leader-crash": "was the leader at the end, after 10.6 s without a working leader.",
     "no-quorum": "there was no working leader from 10.0 s until the end",
     "partition-leader": "web was partly unreachable",
-    "gossip-port-blocked": "60 of 180 requests lost",
+    "gossip-port-blocked": "web lost 60 of 60 requests",
     "higher-term": "s2 and s1 both led in term 3",
-    "pending-task-not-retried": "web had not recovered when the run ended; web.1: its task is PENDING",
+    "pending-task-not-retried": "web ends with 1 of 2 replicas; web was down for 25.5 s; web.1: its task is PENDING",
     "job-waits-for-node": "the job batch completed 0 tasks",
     "swarmkit-1204-update-paused": "its update is paused.",
 }
@@ -31,7 +31,7 @@ def test_the_sentence_is_on_the_first_screen_unless_the_future_is_hidden(tmp_pat
     html = swarmsim.run("worker-crash", seed=1).html()
     with chromium() as browser, report(browser, html, tmp_path, viewport=LARGE_LAPTOP) as page:
         sentence = page.locator("#top #sentence")
-        expect(sentence).to_have_text("web was back at 12/12 after 19.4 s, from a low of 10/12.")
+        expect(sentence).to_have_text("web was at 10/12 for 19.4 s.")
         expect(sentence).to_be_in_viewport(ratio=1)
 
         page.check("#hide")
@@ -54,7 +54,7 @@ def test_a_service_that_was_scaled_down_in_an_outage_is_not_called_back():
         timeline=[{"at": "10s", "crash": "w1"}, {"at": "15s", "scale": "web", "replicas": 0}],
     )
 
-    assert "web was reduced to 0/0 after" in header(swarmsim.run(scenario).html()).text
+    assert "web was down for 5.0 s." in header(swarmsim.run(scenario).html()).text
 
 
 @pytest.mark.parametrize(
