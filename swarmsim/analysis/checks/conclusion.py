@@ -64,10 +64,10 @@ def conclude(result: RunResult) -> Conclusion:
     else:
         answer = _ALL_PASSED.get(len(expectations), f"all {len(expectations)} expectations were met")
     stated = [
-        (_STATED_BY.get(e.property), e.target)
+        (_STATED_BY[e.property], e.target)
         for e in result.scenario.expect
         if verdict is not None and e.text == verdict.name and verdict.state is not UNKNOWN
-        if not (e.after or e.from_ or e.until or e.nodes or e.per)
+        if e.property in _STATED_BY and not (e.after or e.from_ or e.until or e.nodes or e.per)
     ]
     uptime = describe_lowest(history) if is_long(history) else ""
     return Conclusion(with_short_digests(strip_error(answer)), more, tuple(describe_impact(history, stated)), uptime)

@@ -39,5 +39,6 @@ def make_heading(result: RunResult) -> Heading:
     expected = dict.fromkeys(verdict.violates for verdict in result.verdicts if verdict.violates and verdict.passed)
     notes = (*(f"VIOLATED: {check}, as expected" for check in expected), *qualifiers(result))
     reasons, rows = (conclude(result).text(),), verdict_rows(result)
-    facts = facts if question else facts[1:]
-    return Heading(question or name, facts, result.state, reasons, qualifiers=notes, rows=rows)
+    return Heading(
+        question or name, facts if question else facts[1:], result.state, reasons, qualifiers=notes, rows=rows
+    )

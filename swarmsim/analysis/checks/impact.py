@@ -7,10 +7,11 @@ from enum import IntEnum, auto
 from typing import NamedTuple
 
 from swarmsim.api.grouping import group_by
-from swarmsim.text import count_of, format_length, join_and
+from swarmsim.text import count_of, format_length, format_rough, join_and
 from ..history import History
 from ..history.downtime import time_at_lowest
 from ..history.endings import Ending, work_at_end
+from ..history.long_runs import is_long
 from ..history.requests import losses_by_service
 
 MAX_KINDS = 2
@@ -59,20 +60,22 @@ def harmful_impacts(history: History) -> Iterator[Impact]:
 
 
 def _outages(history: History) -> Iterator[Impact]:
+    format_time = format_rough if is_long(history) else format_length
     for name, downtime in history.downtime.items():
         work = work_at_end(history, name)
         if work.ending is Ending.FINISHED:
             continue
-        if periods := downtime.down_periods:
-            length = format_length(downtime.total_down)
+        # Without an outage that reached 0, the service was down only during its first start.
+        if (periods := downtime.down_periods) and any(not outage.lowest for outage in downtime.outages):
+            length = format_time(downtime.total_down)
             time = f"{len(periods)} times, for {length} in all" if len(periods) > 1 else f"for {length}"
             yield Impact(Kind.DOWN, downtime.total_down, name, f"was down {time}")
         elif downtime.outages and not work.is_short:
             worst = min(downtime.outages, key=lambda outage: (outage.lowest, -outage.length))
             count, total = f"{worst.lowest}/{worst.desired}", downtime.total_degraded
-            fact = f"was at {count} for {format_length(total)}"
+            fact = f"was at {count} for {format_time(total)}"
             if time_at_lowest(history, name, worst) < total:
-                fact = f"lacked replicas for {format_length(total)}, at worst {count}"
+                fact = f"lacked replicas for {format_time(total)}, at worst {count}"
             yield Impact(Kind.FEWER, total, name, fact)
 
 
@@ -81,8 +84,8 @@ def describe_impact(history: History, stated: Container[tuple[Kind, str]] = ()) 
 
     `stated` has the kinds that are left out, each with its service.
     """
-    found = (*harmful_impacts(history), *_outages(history))
-    impacts = [impact for impact in found if (impact.kind, impact.service) not in stated]
+    every = (*harmful_impacts(history), *_outages(history))
+    impacts = [impact for impact in every if (impact.kind, impact.service) not in stated]
     impacts.sort(key=lambda impact: (impact.kind, -impact.size))
     described = []
     for worst, *others in list(group_by(impacts, lambda impact: impact.kind).values())[:MAX_KINDS]:

@@ -96,8 +96,8 @@ def find_failures(result: RunResult, is_brief: bool = False) -> list[Failure]:
         failure = Failure(verdict, explanation, _excerpts(result.scenario, verdict.line), own)
         cause = result.tested_causes.get(verdict.name)
         if cause and is_brief and verdict.name != STRICT:  # without its entries, a strict run fails for testing nothing
-            said = {sentence for other in failures for sentence in other.explanation.remarks}
-            remarks += (sentence for sentence in summarize_cause(result, cause) if sentence not in said)
+            earlier = {sentence for other in failures for sentence in other.explanation.remarks}
+            remarks += (sentence for sentence in summarize_cause(result, cause) if sentence not in earlier)
         elif cause and not is_brief:
             tested = describe_cause(result, verdict.name, cause)
             if same := next((other for other in failures if other.tested == tested), None):

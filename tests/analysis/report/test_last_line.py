@@ -162,3 +162,9 @@ def test_the_command_test_has_the_same_answer_and_impact(command: Command) -> No
 
     assert str(conclude(swarmsim.run("passes.yaml")).impact[0]) in lines[0]
     assert conclude(swarmsim.run("fails.yaml")).text() in lines[-1]
+
+
+def test_the_first_start_is_no_time_down() -> None:
+    result = run({"web": WEB | {"deploy": {"replicas": 4, "placement": {"max_replicas_per_node": 1}}}})
+
+    assert [impact.kind for impact in conclude(result).impact] == [Kind.MISSING]

@@ -89,10 +89,10 @@ def because_of(entries: Sequence[TimelineAction], in_full: bool = False) -> str:
     return f", because of {describe_entries(entries, in_full)}" if entries else ""
 
 
-def describe_loss(causes: OutageCauses, in_full: bool = False, tells_starts: bool = False) -> str:
+def describe_loss(causes: OutageCauses, in_full: bool = False, names_starts: bool = False) -> str:
     """Return a text such as "web.1 was lost at 14.1 s, because of `crash w1`".
 
-    With `tells_starts`, an interrupted start is not called a loss.
+    With `names_starts`, an interrupted start is not called a loss.
     """
     assert causes.loss is not None, "no replica was lost"
     names, time = join_and(causes.replicas), format_seconds(causes.loss.at)
@@ -108,7 +108,7 @@ def describe_loss(causes: OutageCauses, in_full: bool = False, tells_starts: boo
         reason = f", because a container exited with code {event.code}"
     elif not reason and isinstance(event, ContainerFailing) and event.needs:
         reason = f", because {event.needs} did not answer"
-    if tells_starts and causes.was_starting:
+    if names_starts and causes.was_starting:
         reason = f", after {describe_entries(causes.taken_by, in_full)}" if causes.taken_by else reason
         return f"{names} could not start at {time}{reason}"
     if causes.unreachable:

@@ -133,7 +133,7 @@ def _explain_loss(
 ) -> Iterator[str]:
     """Yield clauses, the most important first. `later` has the entries that took further replicas."""
     if causes.loss is not None:
-        yield describe_loss(causes, in_full, tells_starts=True)
+        yield describe_loss(causes, in_full, names_starts=True)
         if causes.taken_by and isinstance(event := causes.loss.event.event, ContainerFailing) and event.needs:
             yield f"that took away {event.needs}, which {service} needs"
     if later:
