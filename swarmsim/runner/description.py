@@ -13,19 +13,19 @@ from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.faults.base import Fault, has_effect
 from swarmsim.scenario.language.cluster_schema import CSI, HostConfig
 from swarmsim.scenario.language.network_and_raft import timer_ticks
-from swarmsim.scenario.language.properties import LOG_KEYS, RECOVERY_KEYS
-from swarmsim.scenario.language.resolved import EventCondition, Expectation
+from swarmsim.scenario.language.properties import Need
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.request import Request
 from swarmsim.trace.application import PathStep
 from swarmsim.trace.disturbs import Effect
-from swarmsim.trace.events import GOSSIP_EVENTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 
 #: A lesson's steps and facts are tied to the clock, so its assumed times must not change when the defaults are fitted
 #: to new recordings.
 LESSON_CONTAINER_TIME = (500_000, 500_000)
 LESSON_ENGINE_START_TIME = (1_000_000, 6_000_000)
+
+_TOPICS = {"gossip": Need.GOSSIP, "caught_up": Need.LOG_HISTORY, "term": Need.ELECTIONS}
 
 
 def needs_gossip(scenario: Scenario) -> bool:
@@ -35,9 +35,8 @@ def needs_gossip(scenario: Scenario) -> bool:
 
 def _uses_routes(scenario: Scenario) -> bool:
     """Return True if an expectation, a condition, an uptime or a container's `needs` depends on routes."""
-    for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
-        if isinstance(e, Expectation) and e.subject == "service" and e.property in ("serving", *RECOVERY_KEYS):
-            return True
+    if Need.ROUTES in scenario.needs:
+        return True
     limits_uptime = any(e.property == "uptime" and e.subject == "service" for e in scenario.expect)
     if limits_uptime and uptime_counts_routes(scenario):
         return True
@@ -101,29 +100,18 @@ def _has_key(data: object, key: str) -> bool:
 
 def _reads_gossip_members(scenario: Scenario) -> bool:
     """Return True if an expectation, a trigger or a lesson needs the `PeersListed` events."""
-    for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
-        if getattr(e, "property", "") == "gossip" or getattr(e, "event", "") in ("PeersListed", "SuspicionListed"):
-            return True
-    return _has_key(scenario.data.get("x-lesson"), "gossip")
+    return Need.GOSSIP_MEMBERS in scenario.needs or _has_key(scenario.data.get("x-lesson"), "gossip")
 
 
 def _asks_about(scenario: Scenario) -> tuple[str, ...]:
     """Return the topics of the expectations and triggers. The run or the report then has more of them."""
-    conditions = (*scenario.expect, *(entry.when for entry in scenario.timeline))
-    used = {getattr(e, "property", "") or getattr(e, "event", "") for e in conditions}
-    if any(kind.__name__ in used for kind in GOSSIP_EVENTS):
-        used.add("gossip")
-    if not used.isdisjoint(LOG_KEYS):
-        used.add("caught_up")
-    if any(getattr(e, "is_about_raft_role", False) for e in conditions):
-        used.add("term")
-    return tuple(topic for topic in ("gossip", "caught_up", "term") if topic in used)
+    return tuple(topic for topic, need in _TOPICS.items() if need in scenario.needs)
 
 
 def observes_gossip(scenario: Scenario) -> bool:
     """Return True if the run depends on gossip even while no route is lost.
 
-    Gossip decides where load balancers send requests, an entry may wait for a gossip event, and a user's component may
+    Gossip decides where load balancers send requests, a condition may be about gossip, and a user's component may
     inspect anything. Some faults also let gossip traffic affect other traffic, because they draw a random number per
     packet, or queue all of a host's packets together.
     """
@@ -131,11 +119,11 @@ def observes_gossip(scenario: Scenario) -> bool:
     is_inspected = scenario.checks_endpoints and (scenario.components or scenario.by_invariants)
     if has_own_invariant or is_inspected or scenario.cluster.probes == "exact" or _reads_gossip_members(scenario):
         return True
-    gossip_events = {kind.__name__ for kind in GOSSIP_EVENTS}
+    if Need.GOSSIP in scenario.needs:
+        return True
     for entry in scenario.timeline:
         is_sensitive_fault = isinstance(entry.action, Fault) and not entry.action.independent_of_gossip
-        awaits_gossip = isinstance(entry.when, EventCondition) and entry.when.event in gossip_events
-        if isinstance(entry.action, Request) or is_sensitive_fault or awaits_gossip:
+        if isinstance(entry.action, Request) or is_sensitive_fault:
             return True
     return False
 

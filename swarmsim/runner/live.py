@@ -33,6 +33,7 @@ from swarmsim.components.loader import attribute_errors_to
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.files.hidden_values import has_hidden_values
 from swarmsim.scenario.language.expectation import Expectation
+from swarmsim.scenario.language.properties import Need
 from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.language.selectors import KnownNames
 from swarmsim.scenario.loader import Scenario
@@ -103,9 +104,9 @@ class Simulation:
             self.cluster.dependencies.quorums = quorums_for_needs(self.scenario)
         self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)
         self.manager_list = ManagerListRecorder(self.cluster)
+        if Need.MANAGER_LIST in scenario.needs:
+            self.manager_list.start()
         for e in (*scenario.expect, *(entry.when for entry in scenario.timeline)):
-            if getattr(e, "property", "") == "reachability" or getattr(e, "event", "") == "ManagersListed":
-                self.manager_list.start()
             if isinstance(e, Expectation) and (e.subject, e.property) == ("service", "labels"):
                 self.cluster.store_recorder.expected_labels.setdefault(e.target, []).extend(e.value.items())
         self.env = self.cluster.env

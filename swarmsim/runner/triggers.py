@@ -25,6 +25,7 @@ from swarmsim.analysis.history import History
 from swarmsim.analysis.history.node_views import MAX_LAG
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
+from swarmsim.scenario.language.properties import Need
 from swarmsim.scenario.language.resolved import EventCondition, Expectation, TimelineEntry
 from swarmsim.trace.events import EntriesApplied
 from swarmsim.trace.recorder import Recorded
@@ -34,9 +35,6 @@ from .progress import LATE_PRIORITY
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
     from swarmsim.world.cluster import Cluster
-
-#: The events of an election that fails.
-ELECTION_EVENTS = ("BecameCandidate", "BecameFollower", "VoteGranted", "VoteRefused")
 
 
 class Triggers:
@@ -53,10 +51,8 @@ class Triggers:
         self._check_scheduled = False
         self._timer_at: Micros = FOREVER  # the time of the next check that no event calls for
         cluster.trace.listeners.append(self.on_event)
-        if any(isinstance(e.when, Expectation) and e.when.property == "caught_up" for e in scenario.timeline):
+        if any(e.when and Need.LAG_CHECK in e.when.needs for e in scenario.timeline):
             cluster.trace.listeners.append(self._watch_commits)
-        awaited = {entry.when.event for entry in scenario.timeline if isinstance(entry.when, EventCondition)}
-        cluster.standstill.skips_elections &= awaited.isdisjoint(ELECTION_EVENTS)
 
     def on_event(self, recorded: Recorded) -> None:
         self.history.on_event(recorded)

@@ -27,7 +27,7 @@ import simpy
 from swarmsim.analysis.checks import FailingContainers
 from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.scenario.language.properties import NODE_VIEW_KEYS
+from swarmsim.scenario.language.properties import Need
 from swarmsim.trace.events import ALL_DECIDED, NodeChanged, ServiceChanged, SteadyReached
 from swarmsim.trace.recorder import Recorded
 from swarmsim.world.sim.clock import call_later
@@ -71,7 +71,7 @@ class RunWatcher:
         self._event_types = {NodeChanged, ServiceChanged, *convergence.event_types}
         self._event_types.update(self._failing.handlers, bound.handlers, self._pending_work.handlers)
         self._overtime = Overtime(cluster.trace, bound, self._pending_work)
-        self._awaits_node_view = any(getattr(e.when, "property", "") in NODE_VIEW_KEYS for e in scenario.timeline)
+        self._awaits_node_view = any(e.when and Need.EXTRA_TIME in e.when.needs for e in scenario.timeline)
         self._rest = RestWatch(cluster, bound)
         self._check_scheduled = False
         self._changed = simpy.Event(self.env)  # wakes `_end_when_decided` after each check
@@ -256,7 +256,7 @@ class RunWatcher:
                     latest = max(latest, start + expectation.within[1] + 1)
                 elif start is not None:
                     latest = max(latest, start + (expectation.restored_within or 0) + 1)
-            if expectation.property in NODE_VIEW_KEYS and not (expectation.after or expectation.until):
+            if Need.EXTRA_TIME in expectation.needs and not (expectation.after or expectation.until):
                 latest = max(latest, self.bound.last_disturbance + MAX_WAIT)
             if expectation.until:
                 latest = max(latest, self.timeline.time_of(expectation.until) or 0)

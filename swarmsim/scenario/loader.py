@@ -32,6 +32,7 @@ from .files.header import header_comments
 from .files.stamp import SESSION, Stamp, read_stamp
 from .language.cluster_schema import ClusterConfig, HostConfig
 from .language.problems import ProblemCollector, no_line, yaml_syntax_hint
+from .language.properties import Need
 from .language.repetition import EntryDraft
 from .language.resolved import Expectation, TimelineEntry
 from .language.runbooks import literal_each_warnings
@@ -410,6 +411,14 @@ class Scenario:
             restored=tuple(rule for rule in self.restored if rule not in scenario.without),
             origin=self.origin._replace(is_changed=self.origin.is_changed or keys != self.data),
         )
+
+    @property
+    def needs(self) -> Need:
+        """What the expectations and the `when` conditions need from the run."""
+        needs = Need.NOTHING
+        for condition in (*self.expect, *(entry.when for entry in self.timeline if entry.when)):
+            needs |= condition.needs
+        return needs
 
     @property
     def has_rates(self) -> bool:

@@ -8,7 +8,7 @@ from typing import Any
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
-from .properties import LOG_KEYS, PROPERTIES, RAFT_ROLES, RECOVERY_KEYS, PropertyKind
+from .properties import LOG_KEYS, PROPERTIES, RAFT_ROLES, RECOVERY_KEYS, Need, PropertyKind
 from .time_refs import TimeRef
 
 
@@ -53,6 +53,12 @@ class Expectation:
     def kind(self) -> PropertyKind | None:
         """The kind of its property; None for `convergence` and `violates`, which modify a check."""
         return PROPERTIES[self.subject][self.property].kind if self.subject in PROPERTIES else None
+
+    @builtins.property
+    def needs(self) -> Need:
+        """What the run must simulate or record, so that it can be judged."""
+        needs = PROPERTIES[self.subject][self.property].needs if self.subject in PROPERTIES else Need.NOTHING
+        return needs | Need.ELECTIONS if self.is_about_raft_role else needs
 
     @builtins.property
     def counts(self) -> tuple[int, int | None] | None:

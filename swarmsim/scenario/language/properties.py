@@ -4,7 +4,7 @@
 `analysis/checks/expectations/properties.py` has one judge for each `PropertyKind`.
 """
 
-from enum import Enum, auto
+from enum import Enum, Flag, auto
 from typing import NamedTuple
 
 
@@ -44,6 +44,20 @@ class PropertyKind(Enum):
         return not self.is_counter and self not in (PropertyKind.RECOVERY_TIME, PropertyKind.UPTIME)
 
 
+class Need(Flag):
+    """What a condition needs from the run. A run saves this work unless an expectation or a `when` needs it."""
+
+    NOTHING = 0
+    GOSSIP = auto()  # gossip is simulated
+    GOSSIP_MEMBERS = auto()  # each node's list of peers is recorded
+    ROUTES = auto()  # gossip is simulated if a route can be lost
+    ELECTIONS = auto()  # elections that cannot succeed are simulated too
+    MANAGER_LIST = auto()  # the managers' status in `docker node ls` is recorded
+    LOG_HISTORY = auto()  # the history follows each server's log
+    LAG_CHECK = auto()  # a `when` is also checked when a commit becomes a second old
+    EXTRA_TIME = auto()  # the value can change in a swarm that has converged, so the run lasts five more minutes
+
+
 class PropertyRow(NamedTuple):
     """The declaration of one property."""
 
@@ -51,6 +65,7 @@ class PropertyRow(NamedTuple):
     description: str = ""  # for the reference and for editors
     noun: str = ""  # what it counts, in the singular; `{state}` is the expectation's `state`, `{s}` the plural's s
     value_type: str = "counts"  # a key of `_VALUE_FIELDS` in schema.py
+    needs: Need = Need.NOTHING
 
 
 _SERVICE_PROPERTIES = {
@@ -65,6 +80,7 @@ _SERVICE_PROPERTIES = {
         "The tasks that get traffic and can answer it: the container runs, accepts connections, is not failing, has "
         "passed its health check if it has one, and a client on another node has a route to it.",
         noun="serving task",
+        needs=Need.ROUTES,
     ),
     "pending": PropertyRow(
         PropertyKind.PENDING_TASKS,
@@ -101,11 +117,13 @@ _SERVICE_PROPERTIES = {
         PropertyKind.RECOVERY_TIME,
         "Every outage of the service ends within this time of its beginning.",
         value_type="duration",
+        needs=Need.ROUTES,
     ),
     "reachable_within": PropertyRow(
         PropertyKind.RECOVERY_TIME,
         "Like `restored_within`, but a replica counts only while a client on another node gets an answer from it.",
         value_type="duration",
+        needs=Need.ROUTES,
     ),
     "uptime": PropertyRow(
         PropertyKind.UPTIME,
@@ -125,6 +143,7 @@ _NODE_PROPERTIES = {
         "A manager's status in `docker node ls`. The leader is `reachable`. Neither value holds for a worker, or while "
         "there is no leader.",
         value_type="status",
+        needs=Need.MANAGER_LIST,
     ),
     "role": PropertyRow(
         PropertyKind.NODE_VIEW,
@@ -133,6 +152,7 @@ _NODE_PROPERTIES = {
         "`leader`, `follower` and `candidate` are what a running Raft server itself believes, so two can be `leader` "
         "at once. A pre-candidate is a follower.",
         value_type="role",
+        needs=Need.EXTRA_TIME,
     ),
     "gossip": PropertyRow(
         PropertyKind.NODE_VIEW,
@@ -140,15 +160,19 @@ _NODE_PROPERTIES = {
         "for a node outside the swarm. A node that has just started does not yet believe that any other is alive. "
         "`suspect` needs only one node that suspects it, and a suspected node is still `alive`.",
         value_type="belief",
+        needs=Need.GOSSIP | Need.GOSSIP_MEMBERS | Need.EXTRA_TIME,
     ),
     "caught_up": PropertyRow(
         PropertyKind.NODE_VIEW,
         "Whether a manager is running, and has applied every entry that was committed at least a second ago. Neither "
         "value holds for a worker. It also works with `only: raft`.",
         value_type="boolean",
+        needs=Need.LOG_HISTORY | Need.LAG_CHECK | Need.EXTRA_TIME,
     ),
     "term": PropertyRow(
-        PropertyKind.NODE_VIEW, "The server's own Raft term. No term holds for a worker, or a server that is off."
+        PropertyKind.NODE_VIEW,
+        "The server's own Raft term. No term holds for a worker, or a server that is off.",
+        needs=Need.ELECTIONS | Need.EXTRA_TIME,
     ),
     "log": PropertyRow(
         PropertyKind.NODE_VIEW,
@@ -156,11 +180,13 @@ _NODE_PROPERTIES = {
         "snapshot. Raft's own entries do not count. A `propose` without a `value` adds `entry`. Values are "
         "compared as they are spelled, so `1.10` is not `1.1`.",
         value_type="values",
+        needs=Need.LOG_HISTORY | Need.EXTRA_TIME,
     ),
     "committed": PropertyRow(
         PropertyKind.NODE_VIEW,
         "The part of its `log` that the server knows to be committed. A server that is off keeps its last list.",
         value_type="values",
+        needs=Need.LOG_HISTORY | Need.EXTRA_TIME,
     ),
 }
 _LEADER_PROPERTIES = {
@@ -192,8 +218,6 @@ SUBJECTLESS_KEYS = (*RECOVERY_KEYS, "uptime")
 
 #: The properties of a node that only managers have.
 MANAGER_KEYS = ("reachability", "caught_up")
-#: The properties that depend on what the nodes themselves know.
-NODE_VIEW_KEYS = ("role", "gossip", "caught_up", "term", "log", "committed")
 #: The properties that list proposed values, and the values of `role` that are about Raft.
 LOG_KEYS = ("log", "committed")
 RAFT_ROLES = ("leader", "follower", "candidate")

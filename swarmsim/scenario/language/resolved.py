@@ -14,7 +14,9 @@ from swarmsim.trace.recorder import to_json_value
 from swarmsim.world.sim.registry import pull_errors
 from ..faults.base import Fault
 from ..steps.base import Step
+from .event_needs import EVENT_NEEDS
 from .expectation import Expectation
+from .properties import Need
 from .rates import Rate
 from .time_refs import RunbookStep, TimeRef, entry_path
 
@@ -33,6 +35,11 @@ class EventCondition:
     def text(self) -> str:
         fields = "".join(f" {key} {value}" for key, value in self.fields)
         return f"event {self.event}{fields}" + (f", {self.count} times" if self.count > 1 else "")
+
+    @property
+    def needs(self) -> Need:
+        """What the run must simulate or record, so that no matching event is left out."""
+        return EVENT_NEEDS.get(self.event, Need.NOTHING)
 
     def matches(self, event: object) -> bool:
         return type(event).__name__ == self.event and all(_has_value(event, key, value) for key, value in self.fields)
