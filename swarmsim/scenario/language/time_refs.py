@@ -17,6 +17,7 @@ from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros, format_duration, format_times, is_integer, parse_duration, parse_duration_range
 from swarmsim.text import format_names, suggest
+from ..moment import Moment
 
 STEADY = "steady"
 _ANCHOR = re.compile(r"[A-Za-z][\w-]*(?:\.end)?")
@@ -165,7 +166,7 @@ class AnchorResolver:
         self._by_name = {e.name: e for e in entries if e.name}
         self._by_label = {e.label: e for e in entries}
         from_file = (e for e in entries if not isinstance(e.name, OptionEntryName) and not e.live)
-        self._by_verb = group_by(from_file, lambda e: e.verb)
+        self._by_verb = group_by((e for e in from_file if e.verb != Moment.verb), lambda e: e.verb)
         self._later_repetitions = group_by((e for e in entries if e.repeats), lambda e: e.repeats)
         #: The steps of each round of the runbooks that have a name.
         self.runbooks = group_pairs((e.step.round_name, e) for e in entries if e.step and e.step.runbook)
@@ -191,7 +192,7 @@ class AnchorResolver:
             raise ValueError(
                 f"`{anchor}` occurs {len(matches)} times; give the entry that you mean a `name:` and refer to that name"
             )
-        names = [*self.runbooks, *self._by_name, *dict.fromkeys(e.verb for e in self.entries)]
+        names = [*self.runbooks, *self._by_name, *dict.fromkeys(e.verb for e in self.entries if e.verb != Moment.verb)]
         raise ValueError(_unknown_anchor_message(anchor, names))
 
     def steps_of(self, name: str) -> list[Anchorable]:
@@ -288,5 +289,7 @@ def _cycle_message(chain: list[str], label: str) -> str:
 
 
 def _unknown_anchor_message(anchor: str, names: list[str]) -> str:
-    hint = f"the anchors are steady, {format_names(names)}" if names else "the timeline is empty"
+    hint = "the timeline is empty"
+    if names:
+        hint = f"the anchors are steady, {format_names(names)}, and the ends of entries, written as NAME.end"
     return f"no timeline entry is called `{anchor}`; {suggest(anchor, [*names, STEADY], hint)}"

@@ -422,7 +422,7 @@ def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath,
         return value
     if subject == "leader" and isinstance(value, list | tuple):
         if word := next((word for word in ("any", "none") if word in value and word not in known.names), None):
-            hint = "to rule out a server, write {node: NAME, role: follower}"
+            hint = "to rule out a server, write {event: BecameLeader, node: NAME, count: 0}"
             problems.add(path, f"`leader`: `{word}` must stand alone, not in a list; {hint}")
             return None
     if subject in ("node", "leader"):
