@@ -1,10 +1,8 @@
 # Question: how does a cluster choose a leader?
 cluster:
   managers: 5
-  only: raft
   probes: exact
-  network: {latency: 10ms..15ms}
-  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s, elected: false}
+  raft: {rules: textbook, elected: false}
 duration: 1s
 timeline:
   - {at: 0s, set_timer: m1, left: 50ms}

@@ -1,10 +1,8 @@
 # Question: what happens when the network splits a cluster in two?
 cluster:
   managers: 5
-  only: raft
   probes: exact
-  network: {latency: 10ms..15ms}
-  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: textbook
 duration: 1600ms
 timeline:
   - {at: 20ms, propose: m1, value: x=1}

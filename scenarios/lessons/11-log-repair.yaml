@@ -2,10 +2,9 @@
 # Source:   Raft paper, section 5.3 and Figure 7.
 cluster:
   managers: [s1, s2, s3]
-  only: raft
   probes: exact
   network: {latency: 10ms}
-  raft: {rules: paper, start: empty, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s}
+  raft: textbook
 duration: 800ms
 expect:
   - {leader: any}

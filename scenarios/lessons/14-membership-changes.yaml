@@ -2,10 +2,9 @@
 # Source:   Raft paper, section 6 and Figures 10 and 11; Ongaro's thesis, chapter 4.
 cluster:
   managers: [s1, s2, s3, s4, s5]
-  only: raft
   probes: exact
   network: {latency: 10ms}
-  raft: {rules: paper, start: empty, membership: appended, tick: clock, election: 150ms..300ms, heartbeat: 50ms, check_quorum: false, transport: datagrams, fsync: 0s, spare: [s4, s5]}
+  raft: {rules: textbook, membership: appended, spare: [s4, s5]}
 duration: 800ms
 expect:
   - {leader: any}

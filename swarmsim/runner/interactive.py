@@ -35,6 +35,7 @@ from swarmsim.scenario.faults.base import HostFault
 from swarmsim.scenario.faults.crash import Crash
 from swarmsim.scenario.files.hidden_values import Hidden
 from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths
+from swarmsim.scenario.language.network_and_raft import expand_textbook
 from swarmsim.scenario.language.selectors import flatten, parse_nodes
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
@@ -105,7 +106,7 @@ class Cluster(VerbMethods):
         data = _to_scenario_data({"managers": managers, "workers": workers, **settings}, seed)
         if scenario is None:
             defaults = {"managers": 3, "workers": 3, "digests": True}
-            if settings.get("only"):
+            if expand_textbook({"cluster": settings})["cluster"].get("only"):
                 defaults = {"managers": 3, "workers": 0}
             cluster = defaults | data.pop("cluster", {})
             initial = Scenario(cluster=cluster, **data)

@@ -31,6 +31,7 @@ from .files.file_kinds import is_stack_data
 from .files.header import header_comments
 from .files.stamp import SESSION, Stamp, read_stamp
 from .language.cluster_schema import ClusterConfig, HostConfig
+from .language.network_and_raft import expand_textbook
 from .language.problems import ProblemCollector, no_line, yaml_syntax_hint
 from .language.properties import Need
 from .language.repetition import EntryDraft
@@ -160,7 +161,7 @@ class Scenario:
         file, line = problems.file, problems.line
         top_keys.check_keys(data, problems)
         self.file, self.line = file, line
-        self.data = dict(data)
+        self.data = data = expand_textbook(data)
         self.origin = Origin(file, is_changed=True)
         header = header_comments(text)
         self.question = header.get("question") or header.get("rule", "")

@@ -22,7 +22,7 @@ from swarmsim.api.values import format_duration, is_integer, is_number, parse_du
 from swarmsim.text import describe_value, quoted_number_error
 from ..faults.base import Times
 from ..steps.base import HistoryLimit
-from .network_and_raft import NETWORKS, NetworkField, RaftSettings, timer_ticks
+from .network_and_raft import NETWORKS, NetworkField, RaftSettings, reject_unknown_preset, timer_ticks
 from .schema import DURATION_SCHEMA, DurationField, ScenarioModel, as_list
 from .vocabulary import check_host
 
@@ -299,7 +299,10 @@ class ClusterConfig(ScenarioModel):
         description="How long an engine takes to start after a crash or a stop. For the default, see "
         "docs/fidelity.md#assumed-times.",
     )
-    raft: RaftSettings = Field(default=RaftSettings(), description="Settings for experiments with Raft itself.")
+    raft: Annotated[RaftSettings, BeforeValidator(reject_unknown_preset)] = Field(
+        default=RaftSettings(),
+        description="Settings for experiments with Raft itself. `textbook` is short for `{rules: textbook}`.",
+    )
     only: Literal["raft"] | None = Field(
         default=None, description="The managers run Raft without a swarm. See docs/raft.md."
     )

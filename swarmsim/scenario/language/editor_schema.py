@@ -17,6 +17,7 @@ from swarmsim._compat import renamed_in
 from swarmsim.api.behaviour import DURATIONS_SCHEMA
 from swarmsim.swarm.ablation import RULES
 from ..compose.editor_schema import SERVICE_REFERENCE, JsonSchema, section_schema, service_schema
+from ..moment import MOMENT_KEYS
 from .cluster_schema import ClusterConfig
 from .network_and_raft import NETWORKS
 from .now_schema import ServiceKeys
@@ -86,7 +87,8 @@ ENTRY_KEYS = {
     "wait": _key(DURATIONS_SCHEMA, "A further delay after `when` has become true, or before a step of `do`."),
     "name": _key(
         {**_STRING, "pattern": "^([A-Za-z][A-Za-z0-9_-]*|--[a-z_]+[ 0-9]*)$"},
-        "The name by which other entries and expectations refer to the entry.",
+        "The name by which other entries and expectations refer to the entry. With `when` and without a verb, "
+        "the entry only names a moment.",
     ),
     "times": _key(
         {"type": "integer", "minimum": 2, "maximum": MAX_REPETITIONS},
@@ -144,7 +146,7 @@ def json_schema() -> dict[str, Any]:
         return schema
 
     cluster = schema_of(ClusterConfig)
-    for key, short_forms in (("network", list(NETWORKS)), ("swarm", ["none"])):
+    for key, short_forms in (("network", list(NETWORKS)), ("swarm", ["none"]), ("raft", ["textbook"])):
         value = cluster["properties"][key]
         value["anyOf"] = [{"$ref": value.pop("$ref")}, {"enum": short_forms}]
     entries = [_entry_schema(schema_of(VERBS[verb]), verb) for verb in VERBS]
@@ -154,6 +156,8 @@ def json_schema() -> dict[str, Any]:
     }
     keys = {key: (ENTRY_KEYS | FOR_EACH_KEYS)[key] for key in RUNBOOK_KEYS}
     entries.append({**_MAPPING, "properties": keys, "required": ["for_each", "do"], "additionalProperties": False})
+    keys = {key: ENTRY_KEYS[key] for key in MOMENT_KEYS}
+    entries.append({**_MAPPING, "properties": keys, "required": ["name", "when"], "additionalProperties": False})
     all_services = schema_of(AllServices) | {"anyOf": [{"required": [key]} for key in SUBJECTLESS_KEYS]}
     expectations = [*map(schema_of, SUBJECTS.values()), all_services]
     sections = {

@@ -155,17 +155,50 @@ _BEHIND = {"type": "object", "description": "manager: entries"}
 BehindField = Annotated[dict[str, int], BeforeValidator(_parse_behind), WithJsonSchema(_BEHIND)]
 
 
+#: The keys of `cluster` that `raft: textbook` stands for.
+TEXTBOOK: Mapping[str, Any] = {
+    "only": "raft",
+    "network": {"latency": "10ms..15ms"},
+    "raft": {
+        "rules": "paper",
+        "tick": "clock",
+        "election": "150ms..300ms",
+        "heartbeat": "50ms",
+        "check_quorum": False,
+        "transport": "datagrams",
+        "fsync": "0s",
+        "start": "empty",
+    },
+}
+
+
+def expand_textbook(data: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a scenario's keys with `raft: textbook` written out. The cluster's own keys take precedence."""
+    match data.get("cluster"):
+        case {"raft": "textbook", **cluster}:
+            raft = {}
+        case {"raft": {"rules": "textbook", **raft}, **cluster}:
+            pass
+        case _:
+            return dict(data)
+    network = cluster.get("network", {})
+    if isinstance(network, Mapping):
+        network = {**TEXTBOOK["network"], **network}
+    return {**data, "cluster": {"only": "raft", **cluster, "network": network, "raft": TEXTBOOK["raft"] | raft}}
+
+
 class RaftSettings(ScenarioModel):
     """Raft settings; the defaults are SwarmKit's."""
 
-    rules: Literal["swarmkit", "paper", "refloated"] = Field(
+    rules: Literal["swarmkit", "paper", "refloated", "textbook"] = Field(
         default="swarmkit",
         description="What to follow where Raft leaves a choice. `swarmkit` follows etcd, and considers a vote request "
         "only after the candidate has answered a health check. `paper` takes elections and timers from "
         "Figure 2 of the Raft paper and Ongaro's thesis, but replicates as etcd does. Unlike Figure 2, "
         "a server refuses its vote in a term whose leader it already knows, as in etcd; nobody else can win that term. "
         "`refloated` follows "
-        "the simulator of the paper Raft Refloated.",
+        "the simulator of the paper Raft Refloated. `textbook` is `paper` with other defaults; see "
+        "docs/raft.md#settings.",
     )
     tick: Annotated[Micros, BeforeValidator(parse_tick), WithJsonSchema(_TICK)] = Field(
         default=1_000_000,
@@ -263,6 +296,7 @@ class RaftSettings(ScenarioModel):
         return None if times is None else (times[0] // self.unit, times[1] // self.unit)
 
     def spec(self, behind: Mapping[str, int], spare: tuple[str, ...] = ()) -> RaftSpec:
+        assert self.rules != "textbook", "`expand_textbook` was not applied"
         election = self.ticks(self.election)
         return RaftSpec(
             rules=self.rules,
@@ -282,6 +316,12 @@ class RaftSettings(ScenarioModel):
             latest_configuration=self.membership == "appended",
             datagrams=self.transport == "datagrams",
         )
+
+
+def reject_unknown_preset(value: Any) -> Any:
+    if isinstance(value, str):
+        raise ValueError(f"`{value}` is not valid here; write textbook, or a mapping such as {{rules: paper}}")
+    return value
 
 
 def timer_ticks(raft: RaftSettings, heartbeat_tick: int, election_tick: int) -> tuple[int, int]:

@@ -24,6 +24,7 @@ from ..files.file_kinds import TOP_KEYS
 from ..files.hidden_values import hide, hide_environment, with_placeholders
 from ..files.writer import as_flow
 from ..language.cluster_schema import ClusterConfig
+from ..language.network_and_raft import expand_textbook
 from ..language.schema import COMPOSE_KEYS
 from .arguments import wrong_argument
 from .class_text import ClassText, reference_to, with_classes_of
@@ -142,6 +143,8 @@ def with_settings(data: Mapping[str, Any], settings: Sequence[Setting], keep: Se
         if keys[0] not in TOP_KEYS:
             raise SwarmsimError(f"{setting}: {_unknown_path_message(keys, result)}")
         _reject_extension(setting)
+        if keys[:-1] == ["cluster", "raft"]:
+            result = expand_textbook(result)  # the word alone has no keys to set
         if keys[0] == "services" and len(keys) > 2 and keys[2] in _UNDER_DEPLOY and setting.value is not None:
             suggestion = setting._replace(path=".".join([*keys[:2], "deploy", _UNDER_DEPLOY[keys[2]], *keys[3:]]))
             raise SwarmsimError(f"{setting}: a service has no key `{keys[2]}`; write {suggestion}")

@@ -16,7 +16,7 @@ It adds these operations to `session.Session`:
                                         files that it `reads`; with `copy`, it carries the `own_files` instead
     continue_test                       after `stepwise`, do one run, and return the `runs_left` or else the test
 
-The Raft example sets `start: empty`, like the Raft lessons, so the first term and index are 1. It also sets
+The Raft example is textbook Raft, like the Raft lessons, so the first term and index are 1. It also sets
 `membership: appended`, so a configuration applies once it is in the log. m1 is its first leader, whereas
 `swarmsim play --raft` starts before the first election.
 """
@@ -40,7 +40,7 @@ from swarmsim.text import join_and
 from .nodes import node_settings, read_rows, row_of, with_nodes, with_shared_defaults
 from .own_stack import OwnStack, empty_file_notes, read_own_stack
 from .pasted import scenario_of_text
-from .session import EXAMPLE, RAFT, Session, with_heartbeats
+from .session import EXAMPLE, Session, with_heartbeats
 from .viewer import Answer, Request, required
 
 if TYPE_CHECKING:
@@ -49,11 +49,11 @@ if TYPE_CHECKING:
 #: Begins the comment in which a link tells its receiver which variables have other values.
 _REPLACED = "Replaced variables: "
 MODULES = ("storage.js", "progress.js", "links.js", "nodes.js", "opening.js", "saving.js", "playground.js")
-_CLUSTER: Mapping[str, Any] = RAFT["cluster"]
+_CLUSTER = {"managers": 5, "probes": "exact"}
 #: The Raft example, which starts and changes its members as the lessons do.
-PAPER_RAFT = {"cluster": {**_CLUSTER, "raft": _CLUSTER["raft"] | {"start": "empty", "membership": "appended"}}}
+PAPER_RAFT = {"cluster": {**_CLUSTER, "raft": {"rules": "textbook", "membership": "appended"}}}
 #: `swarmsim play --raft`, which starts as the first lesson does.
-UNELECTED_RAFT = {"cluster": {**_CLUSTER, "raft": _CLUSTER["raft"] | {"start": "empty", "elected": False}}}
+UNELECTED_RAFT = {"cluster": {**_CLUSTER, "raft": {"rules": "textbook", "elected": False}}}
 
 
 class Playground(Session):

@@ -39,8 +39,10 @@ from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.deployment.deploys import has_contents
 from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths
+from swarmsim.scenario.language.network_and_raft import TEXTBOOK
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.options.settings import merged
 from swarmsim.scenario.portable import without_secrets
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.raft.ablation import RULES as RAFT_RULES
@@ -66,24 +68,8 @@ EXAMPLE = {
     "cluster": {"managers": 3, "workers": 3},
     "services": {"web": {"image": "nginx:1.27", "ports": ["8080:80"], "deploy": {"replicas": 6}}},
 }
-#: Raft as the paper describes it, with the paper's timeouts.
-RAFT = {
-    "cluster": {
-        "managers": 5,
-        "only": "raft",
-        "probes": "exact",
-        "network": {"latency": "10ms..15ms"},
-        "raft": {
-            "rules": "paper",
-            "tick": "clock",
-            "election": "150ms..300ms",
-            "heartbeat": "50ms",
-            "check_quorum": False,
-            "transport": "datagrams",
-            "fsync": "0s",
-        },
-    }
-}
+#: Textbook Raft, except that the logs begin with a snapshot, as in a swarm.
+RAFT = {"cluster": {"managers": 5, "probes": "exact", **merged(TEXTBOOK, {"raft": {"start": None}})}}
 
 _Time = NonNegativeInt
 #: Validates the arguments of `resume`: the actions as (at, data, ended), the ended faults as (at, label), and the time.
