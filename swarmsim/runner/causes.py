@@ -137,6 +137,7 @@ class CauseSearch:
         own = failing[0]
         named = {position for e in own.scenario.expect if e.text == name for position in premises(own.scenario, e)}
         started = {entry.index for entry in own.scenario.timeline if entry.label in own.entries.began}
+        started -= {entry.index for entry in own.scenario.timeline if entry.names_moment}
         entries = [entry for entry in written_entries(own.scenario) if entry.position in started]
         candidates = [entry for entry in entries if entry.position not in named]
         states: dict[Chosen, list[State]] = {}  # of the verdict with each failing seed, as far as they were tried
@@ -201,17 +202,23 @@ class CauseSearch:
     def _without(self, name: str, whole: Trial, chosen: Chosen) -> Trial:
         """Run without these entries, and without the later ones that then cannot take place.
 
-        An earlier entry whose `when` no longer fires gets the time that it had.
+        An earlier entry whose `when` no longer fires gets the time that it had. A moment that no longer comes is
+        removed, unless the verdict needs it.
         """
         later, positions = whole.later_than(name), {entry.position for entry in chosen}
+        named = {p for e in whole.scenario.expect if e.text == name for p in premises(whole.scenario, e)}
         fixed: list[str] = []
         while True:
             trial = self._repeat(whole, positions, fixed)
             lost = _left_out(whole, trial)
             if trial.state_of(name) is UNKNOWN:
                 lost += (entry for entry in trial.scenario.timeline if entry.label in trial.entries.not_fired)
+            moments = {entry.index for entry in lost if entry.names_moment} - named
+            lost = [entry for entry in lost if not entry.names_moment]
             waiting = [e.label for e in lost if e.when and e.index not in later and e.label in trial.entries.not_fired]
-            if waiting := [label for label in waiting if label in whole.entries.began and label not in fixed]:
+            if moments:
+                positions |= moments
+            elif waiting := [label for label in waiting if label in whole.entries.began and label not in fixed]:
                 fixed.append(min(waiting, key=whole.entries.began.__getitem__))
             elif further := later.intersection(entry.index for entry in lost):
                 positions |= further

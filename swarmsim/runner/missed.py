@@ -6,6 +6,8 @@ if neither `until` nor `duration` is set, and the run ends before a container ha
 A period that begins at `steady` leaves out earlier entries. A fault, or a command that stops containers, *began too
 early* if it came before that. One at 0s is taken to describe the conditions of the whole run.
 
+An expectation is also untested if its period ends at a named moment that came before the first fault or command.
+
 A fault *misses* if an expectation about a service lacks `nothing_happens`, and the fault touches neither a service that
 has an expectation nor one that such a service needs. It touches a service if it hits one of its tasks or a node that
 has one, or had one when it was drained, or if the service has an outage while the fault is active. A fault never misses
@@ -28,6 +30,7 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.time_refs import STEADY
+from swarmsim.scenario.moment import Moment
 from swarmsim.text import format_seconds, join_and
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import ClientStarted, FaultStarted, StepSent
@@ -46,16 +49,32 @@ def find_missed(scenario: Scenario, history: History, verdicts: Sequence[Verdict
     if not scenario.expect:
         return []
     expectations = ScenarioBinding(scenario, history).expectations()
-    untested = {verdict.name for verdict in verdicts if verdict.undisturbed}
-    warnings = [
+    warnings = list(_ended_at_early_moment(scenario, history, expectations))
+    early = {warning.subject for warning in warnings}
+    untested = early | {verdict.name for verdict in verdicts if verdict.undisturbed}
+    warnings += [
         Unused(EXPECTATION, e.text, _why_untested(e, scenario, history), e.line)
         for e in expectations
-        if e.text in untested
+        if e.text in untested - early
     ]
     passed = {verdict.name for verdict in verdicts if verdict.passed}
     sources = [source for source in scenario.expect if source.text in passed - untested]
     warnings += [*_before_steady(scenario, history, sources), *_ended_before_exit(scenario, history, sources)]
     return warnings or list(_missed_faults(scenario, history, expectations))
+
+
+def _ended_at_early_moment(scenario: Scenario, history: History, bound: Sequence[BoundExpectation]) -> Iterator[Unused]:
+    if not history.entries.actions:
+        return
+    first = history.entries.actions[0]
+    for source, e in zip(scenario.expect, bound, strict=True):
+        written, end = (source.after, e.after) if source.is_moment else (source.until, e.until)
+        if written is None or written.entry is None or end is None or end >= first.at or e.nothing_happens:
+            continue
+        if scenario.anchors.find(written.entry).verb == Moment.verb:
+            start = first.label if first.label.isidentifier() else format_duration(first.at)  # `crash 2` is no anchor
+            reason = f"its period ended at {format_seconds(end)}, before the first fault or command"
+            yield Unused(EXPECTATION, e.text, f"{reason}; add at: {start} to `{written.entry}`", e.line)
 
 
 def _before_steady(scenario: Scenario, history: History, passed: Sequence[Expectation]) -> Iterator[Unused]:

@@ -33,6 +33,12 @@ def premises(scenario: Scenario, e: Expectation) -> set[int]:
     names = [time.entry for time in (e.after, e.from_, e.until) if time is not None and time.entry]
     names += [part.entry for part in (*flatten(e.target), *flatten(e.nodes)) if isinstance(part, TargetOf)]
     positions = {scenario.anchors.find(name).index for name in names}
+    moments = {entry.index: entry for entry in scenario.timeline if entry.names_moment}
+    pending = list(positions)
+    while pending:  # a moment also stands for the entry from which it is awaited
+        if (moment := moments.get(pending.pop())) and moment.at.entry:
+            pending.append(scenario.anchors.find(moment.at.entry).index)
+            positions.add(pending[-1])
     for entry in scenario.timeline:
         creates_subject = entry.verb == "create" and entry.targets.get("create") == e.target
         if creates_subject or (entry.verb == "request" and e.property == "lost"):
@@ -50,7 +56,8 @@ def with_their_repairs(scenario: Scenario, history: EntryHistory, positions: Col
 def without(scenario: Scenario, history: EntryHistory, removed: Collection[TimelineEntry]) -> Scenario:
     """Return the scenario without these entries, and without the expectations that name them.
 
-    An entry that waited for one of them counts from the time at which that wait ended. If it never did, it goes too.
+    An entry that waited for one of them counts from the time at which that wait ended. If it never did, it goes too,
+    and so does a moment.
     """
     labels, positions = {entry.label for entry in removed}, {entry.index for entry in removed}
     ordinals = {(entry.verb, entry.ordinal) for entry in removed}
@@ -65,7 +72,7 @@ def without(scenario: Scenario, history: EntryHistory, removed: Collection[Timel
         times = history.ended if at.at_end else history.began
         if labels.isdisjoint(awaited):
             timeline.append(entry)
-        elif all(label in times for label in awaited):
+        elif not entry.names_moment and all(label in times for label in awaited):
             since = max(times[label] for label in awaited)
             timeline.append(replace(entry, at=TimeRef(None, since + at.low, since + at.high)))
         else:

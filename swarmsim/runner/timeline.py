@@ -3,7 +3,7 @@
 An entry is a *fault*, such as a crash, a *repair* that ends faults, or a *step*, which is an operator's command. Read
 `_run_entry` first: an entry waits for its time, chooses its targets (`choices.py`) and *fires*. A fault is then active
 for its `for` duration, and a step ends when it gets a response. `progress.py` keeps track of that, and records an entry
-that cannot fire as `EntryNotFired`.
+that cannot fire as `EntryNotFired`. An entry without a verb names a *moment*, and fires without doing anything.
 
 A fault changes only the simulated hosts and links. The managers are not told, and must notice it themselves.
 
@@ -30,7 +30,7 @@ from swarmsim.scenario.language.time_refs import STEADY, TimeRef
 from swarmsim.scenario.steps.base import SentSpecs, Step, StepContext
 from swarmsim.scenario.steps.init_swarm import InitSwarm
 from swarmsim.trace.disturbs import Effect
-from swarmsim.trace.events import RepairMade
+from swarmsim.trace.events import MomentReached, RepairMade
 from swarmsim.world.sim.clock import ImmediateProcess, trigger
 from .choices import EntryChoices
 from .first_services import create_first_services
@@ -106,6 +106,8 @@ class TimelineRunner(TimelineProgress):
 
     def _prepare(self, entry: TimelineEntry, choices: EntryChoices) -> Callable[[EntryState], ProcessBody]:
         """Choose the entry's targets, and return a function that fires it. Raise `NoMatch` if it cannot fire."""
+        if entry.names_moment:
+            return self._run_moment
         if isinstance(entry.action, Repair):  # like the end of a `for`, it is never left out
             return partial(self._run_repair, self._new_injection(entry, entry.action, choices))
         if self.env.now >= self.no_entries_from:
@@ -116,6 +118,12 @@ class TimelineRunner(TimelineProgress):
                 raise NoMatch(reason)
             return partial(self._run_fault, injection)
         return partial(self._run_step, choices.resolve_step(self.sent_specs))
+
+    def _run_moment(self, state: EntryState) -> ProcessBody:
+        self.trace.record(MomentReached(state.entry.label), self.env.now, 0)
+        self._mark_fired(state)
+        self._mark_ended(state)
+        yield from ()
 
     # -- faults and repairs --
     def _run_fault(self, injection: Injection, state: EntryState) -> ProcessBody:
@@ -247,7 +255,7 @@ class TimelineRunner(TimelineProgress):
             priority = END_PRIORITY + entry.order  # a planned repair takes the place of the end of a `for`
         yield self.event_at(due, priority)
         is_request_of_program = entry.live and self.scenario.command
-        if not is_request_of_program:
+        if not is_request_of_program and not entry.names_moment:
             yield from self._make_up_for_pause(since, priority)
 
     def event_at(self, when: Micros, priority: float) -> simpy.Event:

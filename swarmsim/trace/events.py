@@ -94,6 +94,12 @@ class EntryNotFired(NamedTuple):
     reason: str
 
 
+class MomentReached(NamedTuple):
+    """The `when` of a timeline entry without a verb has come true. Nothing changes. Emitted by runner/timeline."""
+
+    entry: str
+
+
 class StepSent(NamedTuple):
     """The client sent an operator's command to the manager `via`. Emitted by workload."""
 

@@ -135,7 +135,7 @@ def _gossip_changes(history: History) -> list[Micros]:
 def _other_changes(history: History, rows: Sequence[VerdictRow], has_nodes: bool) -> Iterator[Micros]:
     """Yield the times at which an entry, a client, a row or a node's status changes."""
     yield from (action.at for action in history.entries.actions)
-    marked = ev.SteadyReached, ev.EntryNotFired, ev.ComponentCommand, ev.ClientStarted
+    marked = ev.SteadyReached, ev.EntryNotFired, ev.MomentReached, ev.ComponentCommand, ev.ClientStarted
     yield from (recorded.at for recorded in history.trace.of(*marked))
     ends = [action.ended_at for action in history.entries.actions if type(action.event) is not ev.StepSent]
     ends += [client.until for client in history.clients]

@@ -14,6 +14,7 @@ from swarmsim.trace.events import (
     ClientStarted,
     EntryNotFired,
     FaultStarted,
+    MomentReached,
     NodeChanged,
     RepairMade,
     StepAnswered,
@@ -42,6 +43,7 @@ class TimelineCheck:
         self.handlers: Handlers = {
             EntryNotFired: self._on_not_fired,
             FaultStarted: self._on_entry_started,
+            MomentReached: self._on_entry_started,
             RepairMade: self._on_entry_started,
             ClientStarted: self._on_entry_started,
             StepSent: self._on_step_sent,

@@ -76,6 +76,7 @@ class EntryHistory:
             events.FailuresEnded: self._on_failures_ended,
             events.StateRestored: self._on_restored,
             events.EntryNotFired: self._on_not_fired,
+            events.MomentReached: self._on_moment,
             events.ClientStarted: self._on_client_started,
             events.FaultStarted: self._on_entry_started,
             events.FaultEnded: self._on_fault_ended,
@@ -109,6 +110,9 @@ class EntryHistory:
         self.affected_nodes[e.entry] = e.nodes
         if e.until is not None:
             self.ended[e.entry] = e.until
+
+    def _on_moment(self, recorded: Recorded) -> None:
+        self.began[recorded.event.entry] = recorded.at
 
     def _on_not_fired(self, recorded: Recorded) -> None:
         self.not_fired[recorded.event.entry] = recorded.event.reason

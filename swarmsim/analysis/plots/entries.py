@@ -13,7 +13,7 @@ from typing import NamedTuple
 from matplotlib.axes import Axes
 
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ComponentCommand, EntryNotFired, HostCrashed, SteadyReached, StepSent
+from swarmsim.trace.events import ComponentCommand, EntryNotFired, HostCrashed, MomentReached, SteadyReached, StepSent
 from ..history import History, StepFunction, TraceSource, read
 from ..history.entries import TimelineAction, describe_command, format_groups, format_step
 from ..history.step_function import running_total
@@ -34,6 +34,7 @@ MARKERS = {
     "step": LegendKey("operator command", BLUE, marker="v"),
     "component": LegendKey("component's command", BLUE, marker="^"),
     "steady": LegendKey("steady", "white", marker="D"),
+    "moment": LegendKey("named moment", "white", marker="o"),
     "missed": LegendKey("skipped", YELLOW, marker="X"),
 }
 
@@ -45,7 +46,7 @@ class EntryWindow(NamedTuple):
     #: None for an instantaneous entry.
     until: Micros | None
     #: "fault", "step" (an operator's command), "component" (a component's command), "steady" (the swarm first
-    #: converged), "missed" (skipped) or "client" (of a `request` entry).
+    #: converged), "moment" (a named one), "missed" (skipped) or "client" (of a `request` entry).
     kind: str
     label: str
     nodes: tuple[str, ...] = ()
@@ -70,6 +71,7 @@ def entry_windows(history: History, end: Micros) -> list[EntryWindow]:
             windows.append(EntryWindow(recorded.at, None, "missed", f"{recorded.event.entry} skipped"))
         elif recorded.at:
             windows.append(EntryWindow(recorded.at, None, "steady", "steady"))
+    windows += [EntryWindow(r.at, None, "moment", r.event.entry) for r in history.trace.of(MomentReached)]
     for recorded in history.trace.of(ComponentCommand):
         windows.append(EntryWindow(recorded.at, None, "component", describe_command(recorded.event)))
     for client in history.clients:
@@ -114,7 +116,8 @@ def shade_faults(axes: Axes, windows: Sequence[EntryWindow]) -> None:
             axes.axvspan(start / 1e6, until / 1e6, alpha=alpha, facecolor=VERMILLION, linewidth=0, zorder=0.4)
     edges = [edge for w in windows if w.until is not None for edge in (w.start, w.until)]
     _draw_verticals(axes, edges, VERMILLION, (4, 3))
-    for kind, color in (("fault", VERMILLION), ("step", BLUE), ("component", BLUE), ("steady", BLACK)):
+    colors = {"fault": VERMILLION, "step": BLUE, "component": BLUE, "steady": BLACK, "moment": BLACK}
+    for kind, color in colors.items():
         _draw_verticals(axes, [w.start for w in windows if w.kind == kind and w.until is None], color, (1, 2))
 
 

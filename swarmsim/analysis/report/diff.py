@@ -31,6 +31,7 @@ COMPARED_FIELDS: dict[type, tuple[tuple[str, ...], tuple[str, ...]]] = {
     ev.FaultStarted: (("entry",), ("kind", "nodes", "tasks", "detail")),
     ev.FaultEnded: (("entry",), ()),
     ev.RepairMade: (("entry",), ("nodes",)),
+    ev.MomentReached: (("entry",), ()),
     ev.EntryNotFired: (("entry",), ()),
     ev.StepAnswered: (("entry", "verb", "target"), ("error",)),
     ev.BecameLeader: ((), ("node",)),

@@ -31,6 +31,7 @@ SENTENCES: dict[type, str] = {
     ev.RunEnded: "the run ends[: {why}]",
     ev.DrawMade: "{entry}: {what} {value}, chosen at random from the seed",
     ev.EntryNotFired: "{entry} is skipped: {reason}",
+    ev.MomentReached: "the moment `{entry}` is reached",
     ev.StepSent: "the operator runs {verb} {target}[ ({detail})][ on {via}]",
     ev.StepAnswered: "the command {verb} {target} returns[: {error}]",
     ev.ComponentCommand: "the component {component} runs {verb} {target}[ ({detail})]",

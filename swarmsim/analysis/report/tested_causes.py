@@ -58,7 +58,7 @@ def describe_cause(result: RunResult, name: str, cause: Cause, offers_why: bool 
 def summarize_cause(result: RunResult, cause: Cause) -> list[str]:
     """Return the same for a report without `--all`, which has a sentence only where it tells something."""
     sentences = _passing_seed(cause)
-    entries = {entry.index for entry in result.scenario.timeline}
+    entries = {entry.index for entry in result.scenario.timeline if not entry.names_moment}
     if cause.removals is None or (sentences and len(cause.seeds) == 1):
         return sentences
     if not (cause.removals or cause.premises or cause.lucky or cause.undecided) and entries:

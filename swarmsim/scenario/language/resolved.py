@@ -13,6 +13,7 @@ from swarmsim.trace.events import TaskChanged
 from swarmsim.trace.recorder import to_json_value
 from swarmsim.world.sim.registry import pull_errors
 from ..faults.base import Fault
+from ..moment import Moment
 from ..steps.base import Step
 from .event_needs import EVENT_NEEDS
 from .expectation import Expectation
@@ -63,7 +64,7 @@ class TimelineEntry:
     label: str  # `name` if there is one; otherwise the verb, plus the ordinal if the verb occurs more than once
     name: str | None
     at: TimeRef
-    action: Fault | Step
+    action: Fault | Step | Moment
     targets: dict[str, Any]  # field name -> parsed selector, or a service's full name
     via: str | None = None  # the manager to which a step sends its command
     when: Expectation | EventCondition | None = None  # a condition to wait for, starting at `at`
@@ -108,6 +109,10 @@ class TimelineEntry:
     @property
     def is_fault(self) -> bool:
         return isinstance(self.action, Fault)
+
+    @property
+    def names_moment(self) -> bool:
+        return isinstance(self.action, Moment)
 
     @property
     def is_crash_point(self) -> bool:

@@ -359,7 +359,7 @@ def _parse_target(entry: str, known: KnownNames) -> TargetOf:
     if known.entries.steps_of(entry) or entry.endswith(".end"):
         raise ValueError(f"`{entry}.target`: `{entry}` is not a step or a fault; name one, or write the nodes")
     referenced = known.entries.find(entry)
-    if referenced.action.selector_fields[referenced.verb] not in ("nodes", "host", "tasks"):
+    if referenced.action.selector_fields.get(referenced.verb) not in ("nodes", "host", "tasks"):
         raise ValueError(f"`{entry}.target`: `{entry}` does not target nodes; refer to a fault or a drain")
     return TargetOf(referenced.label, entry)
 

@@ -29,7 +29,7 @@ def check_verbs(cluster: ClusterConfig, timeline: list[TimelineEntry], problems:
     for entry in timeline:
         path = entry.path
         is_raft_step = isinstance(entry.action, RaftStep)
-        is_swarm_step = not entry.is_fault and not is_raft_step
+        is_swarm_step = not (entry.is_fault or entry.names_moment or is_raft_step)
         targets_tasks = "tasks" in entry.action.selector_fields.values()
         if cluster.only and (is_swarm_step or targets_tasks):
             raft_verbs = ", ".join(verb for verb, kind in VERBS.items() if issubclass(kind, RaftStep))

@@ -1,8 +1,9 @@
 """Parses and validates the entries of a timeline (docs/scenarios.md#timeline).
 
-Each entry has one verb, such as `crash` or `scale`, with its settings and a start time. The work has two passes.
-`parse_drafts` validates each entry alone. `resolve_entries` and `check_anchors` then resolve the references to nodes,
-services and other entries. An anchor is an entry's name used as a time, as in `at: crash + 5s`.
+Each entry has one verb, such as `crash` or `scale`, with its settings and a start time. One without a verb names a
+moment. The work has two passes. `parse_drafts` validates each entry alone. `resolve_entries` and `check_anchors` then
+resolve the references to nodes, services and other entries. An anchor is an entry's name used as a time, as in
+`at: crash + 5s`.
 """
 
 from __future__ import annotations
@@ -32,6 +33,7 @@ from ..language.runbooks import RUNBOOK_KEYS, expand_runbook, parse_period
 from ..language.selectors import EACH, NODE_OF_EVENT, KnownNames, TargetOf, flatten
 from ..language.time_refs import AnchorResolver, RunbookStep, entry_path
 from ..language.vocabulary import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name
+from ..moment import MOMENT_KEYS, Moment
 from ..steps.deploy import Deploy
 from ..steps.join import Join
 from ..steps.leave import Leave
@@ -157,6 +159,15 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
     if "live" in data:  # a valid `live: true` has been removed already
         problems.add((*path, "live"), f"`live` must be true, not {describe_value(data['live'])}; otherwise remove it")
         return None
+    if data.get("when") is not None and all(key in MOMENT_KEYS for key in data):
+        return _read_moment(index, data, problems)
+    return _read_action(index, data, problems, step)
+
+
+def _read_action(
+    index: int, data: Mapping[Any, Any], problems: ProblemCollector, step: RunbookStep | None
+) -> EntryDraft | None:
+    path = entry_path(index, step)
     verb = _find_verb(data, path, problems)
     if verb is None:
         return None
@@ -207,6 +218,26 @@ def read_draft(index: int, data: Any, problems: ProblemCollector, step: RunbookS
         step=step,
         rate=rate,
     )
+
+
+def _read_moment(index: int, data: Mapping[Any, Any], problems: ProblemCollector) -> EntryDraft | None:
+    path, problems_before = ("timeline", index), len(problems.collected)
+    if "name" not in data:
+        problems.add(path, f"an entry needs a verb, or a `name` for its moment; write one of {likely_keys(VERBS)}")
+        return None
+    draft = EntryDraft(
+        index=index,
+        verb=Moment.verb,
+        ordinal=0,
+        label="",
+        name=problems.check_key((*path, "name"), check_name, data["name"]),
+        at=_parse_start(Moment.verb, data, path, problems),
+        action=Moment(),
+        when=data["when"],
+        wait=_parse_wait(data, path, problems),
+        has_own_at="at" in data,
+    )
+    return draft if len(problems.collected) == problems_before else None
 
 
 def _parse_start(verb: str, data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> Any:

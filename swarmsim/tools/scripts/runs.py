@@ -143,7 +143,8 @@ class CommandRunner:
     ) -> CommandRun:
         # Require a deployment only if the scenario gives the command no other purpose, such as steps to watch or a
         # declared state to confirm.
-        has_steps = any(not entry.is_fault and not isinstance(entry.action, ApiRequest) for entry in scenario.timeline)
+        actions = (entry.action for entry in scenario.timeline if not (entry.is_fault or entry.names_moment))
+        has_steps = any(not isinstance(action, ApiRequest) for action in actions)
         has_purpose = has_steps or scenario.data.get("expect") or (scenario.command and scenario.command.deploys)
         run = command_run_of(Judge(done, goal, must_deploy=not has_purpose), scenario.file)
         recorded = run.result.scenario.copy_with(origin=scenario.origin, stamp=scenario.stamp)

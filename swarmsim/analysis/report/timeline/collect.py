@@ -102,6 +102,7 @@ class NoteCollector:
             ev.RunEnded: self._add_event,
             ev.DrawMade: self._on_draw,
             ev.EntryNotFired: self._on_not_fired,
+            ev.MomentReached: lambda recorded: self.add_note(recorded, recorded.event, recorded.event.entry),
             ev.StepSent: self._on_step,
             ev.ComponentCommand: self._add_event,
             ev.StepAnswered: self._on_answer,

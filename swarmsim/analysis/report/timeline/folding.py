@@ -23,7 +23,7 @@ from .notes import FaultNote, MissedDeadline, NotFired, StepNote
 #: A timeline with at most this many rows keeps its repetitions.
 MAX_ROWS_WITH_REPETITIONS = 35
 
-_OF_ENTRIES = (ev.FaultStarted, ev.FaultEnded, ev.StepSent, ev.ClientStarted, ev.EntryNotFired)
+_OF_ENTRIES = (ev.FaultStarted, ev.FaultEnded, ev.StepSent, ev.ClientStarted, ev.EntryNotFired, ev.MomentReached)
 
 Rows = Sequence[NoteGroup[Any]]
 
