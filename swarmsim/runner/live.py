@@ -98,7 +98,8 @@ class Simulation:
         if on_event is not None:
             self.trace.listeners.append(on_event)
         description = describe(scenario)
-        description = replace(description, gossip=gossip or description.records_members, **(overrides or {}))
+        gossip = gossip or description.records_members or Need.GOSSIP in scenario.needs
+        description = replace(description, gossip=gossip, **(overrides or {}))
         with infrequent_gc():
             self.cluster = self._create_cluster(description)
             self.cluster.dependencies.quorums = quorums_for_needs(self.scenario)

@@ -14,7 +14,8 @@ default 16.5 s, or 33 s if a manager was affected). An entry does not fire if it
 when the bound is over and the swarm is at rest.
 
 A node's views, such as `role` and `gossip`, can still change in a swarm that has converged. A `when` on them, and an
-expectation that lasts to the end of the run, therefore get five more minutes after the last disturbance.
+expectation that lasts to the end of the run, therefore get five more minutes after the last disturbance. So does
+a count of the events of Raft or gossip.
 """
 
 from __future__ import annotations
@@ -27,6 +28,7 @@ import simpy
 from swarmsim.analysis.checks import FailingContainers
 from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState
 from swarmsim.api.values import Micros, format_duration
+from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.properties import Need
 from swarmsim.trace.events import ALL_DECIDED, NodeChanged, ServiceChanged, SteadyReached
 from swarmsim.trace.recorder import Recorded
@@ -71,7 +73,8 @@ class RunWatcher:
         self._event_types = {NodeChanged, ServiceChanged, *convergence.event_types}
         self._event_types.update(self._failing.handlers, bound.handlers, self._pending_work.handlers)
         self._overtime = Overtime(cluster.trace, bound, self._pending_work)
-        self._awaits_node_view = any(e.when and Need.EXTRA_TIME in e.when.needs for e in scenario.timeline)
+        awaited_states = (entry.when for entry in scenario.timeline if isinstance(entry.when, Expectation))
+        self._awaits_node_view = any(Need.EXTRA_TIME in when.needs for when in awaited_states)
         self._rest = RestWatch(cluster, bound)
         self._check_scheduled = False
         self._changed = simpy.Event(self.env)  # wakes `_end_when_decided` after each check
