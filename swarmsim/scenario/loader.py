@@ -31,6 +31,7 @@ from .files.file_kinds import is_stack_data
 from .files.header import header_comments
 from .files.stamp import SESSION, Stamp, read_stamp
 from .language.cluster_schema import ClusterConfig, HostConfig
+from .language.event_needs import RAFT_EVENTS
 from .language.network_and_raft import expand_textbook
 from .language.problems import ProblemCollector, no_line, yaml_syntax_hint
 from .language.properties import Need
@@ -297,10 +298,14 @@ class Scenario:
     def _check_across_sections(self, problems: ProblemCollector) -> None:
         if self.cluster:
             cross_checks.check_verbs(self.cluster, self.timeline, problems)
+            cross_checks.check_counted_events(self.cluster, self.expect, problems)
             if self.cluster.only:
                 cross_checks.check_raft_only(self.data, self.cluster, self.expect, problems)
             else:
                 cross_checks.check_log_conditions(self.timeline, self.expect, problems)
+        may_scale = self.known.has_own_logic or "now" in self.data
+        cross_checks.check_counted_tasks(self.timeline, self.expect, self.services, may_scale, problems)
+        self._check_counts_are_recorded(problems)
         cross_checks.check_crash_point(self.timeline, self.command, problems)
         planned_entries = [entry for entry in self.timeline if not entry.live]
         cross_checks.check_disk_faults(planned_entries, self.known, problems)
@@ -311,6 +316,15 @@ class Scenario:
             from .sections.rates import check_rates
 
             check_rates(self, problems)
+
+    def _check_counts_are_recorded(self, problems: ProblemCollector) -> None:
+        """Reject counts of Raft's events if the trace will stop following some managers."""
+        if not any(getattr(entry.action, "force_new_cluster", False) for entry in self.timeline):
+            return
+        for item in self.expect:
+            if item.subject == "event" and item.target.event in RAFT_EVENTS:
+                why = "the managers that `force_new_cluster` leaves behind do not record it"
+                problems.add(("expect", item.index), f"{item.target.event} cannot be counted: {why}; expect `leader`")
 
     def _stack_warnings(self, from_options: bool) -> list[str]:
         """Return the warnings about services. With `from_options`, they suggest command-line options, not keys."""

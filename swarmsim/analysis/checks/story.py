@@ -58,9 +58,9 @@ def find_story(history: History, rows: Sequence[VerdictRow], end: Micros) -> Sto
     def has_changed(times: list[Micros]) -> bool:
         return any(max(0, deployed) < at <= end for at in times)
 
-    asked = {_panel_of(row) for row in rows if row.subject}
+    asked = {_panel_of(row) for row in rows if row.subject not in ("", "event")}
     panels = {panel for panel, times in changes.items() if has_changed(times) or (times and panel in asked)}
-    named = {name for row in rows if row.subject in ("service", "") for name in row.names}
+    named = {name for row in rows if row.subject in ("service", "event", "") for name in row.names}
     services = [name for name, times in by_service.items() if has_changed(times) or name in named]
     services += [name for name in by_service if name not in services and not history.downtime[name].recovered]
     if SERVICES in asked:

@@ -76,6 +76,7 @@ class Explanation(NamedTuple):
     remarks: tuple[str, ...] = ()  # sentences that are not from the trace, such as advice
     points_to: str = ""  # for a check that adds nothing to another verdict's explanation: the name of that verdict
     held_until: Micros | None = None  # if the condition was met by its deadline: when it stopped holding
+    surplus: Recorded | None = None  # for a count of the trace's events: the first one too many
 
     @property
     def sentences(self) -> tuple[str, ...]:
@@ -126,6 +127,7 @@ class Verdict:
     sentence: str = field(default="", repr=False)  # for an expectation that passed: the measure and the limit
     exceeded_at: Micros | None = field(default=None, repr=False)  # for a count of events: when it became too high
     is_cut_short: bool = field(default=False, repr=False)  # for UNKNOWN: a violation ended the run while it was open
+    counted: tuple[int, ...] = field(default=(), repr=False)  # for a count of the trace's events: the `seq` of each
 
     @property
     def text(self) -> str:
@@ -174,7 +176,7 @@ class BoundExpectation:
     If the scenario gives none of these, `at_end` is set. A time that never occurred is None, and `missing` says why.
     """
 
-    subject: str  # service, node, leader, leader_changes, convergence, violates
+    subject: str  # service, node, leader, leader_changes, event, convergence, violates
     names: tuple[str, ...] = ()  # the service or the nodes; for `leader` also ("any",) or ("none",)
     property: str = ""  # a key of `scenario.language.properties.PROPERTIES[subject]`
     expected: Any = None  # `Expectation.value`, such as counts, a duration, a state, or the name of a check
@@ -203,6 +205,8 @@ class BoundExpectation:
     entry: str = ""  # the label of the entry that `after` names, if any
     is_moment: bool = False  # for `at`: only the state at `after` counts, and `within` is zero
     seen_by: tuple[str, ...] | None = None  # if set, only the beliefs of these nodes count for `gossip`
+    events: Any = None  # for `event`: the `EventCondition`, with names in place of selectors
+    includes_start: bool = False  # for `event`: the period begins with the run, and not at an anchor
 
     def parts(self) -> list[BoundExpectation]:
         """Return the expectation of each batch or repetition. Without batches, return this expectation alone."""

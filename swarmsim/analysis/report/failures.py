@@ -10,7 +10,8 @@ from swarmsim.api.grouping import group_pairs
 from swarmsim.blocks import WIDTH, Excerpt, block_lines, margin_of, paragraph
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.swarm.ablation import RULES
-from swarmsim.text import capitalize_first, join_and, strip_error, with_short_digests
+from swarmsim.text import capitalize_first, format_seconds, join_and, strip_error, with_short_digests
+from swarmsim.trace.recorder import Recorded
 from ..checks.conclusion import verdicts_to_explain
 from ..checks.consent import LastState, services_accepted
 from ..checks.convergence.check import Convergence
@@ -20,7 +21,10 @@ from ..checks.explanations import explain_all
 from ..checks.outcome import Finding, Outcome
 from ..checks.result import RunResult
 from ..checks.verdict import FAIL, PINS, STRICT, Explanation, Verdict
+from ..history import History
 from ..history.constraints import explain_unplaced_services
+from ..history.tasks import with_readable_name
+from .sentences import describe
 from .settings import settings_of_wait
 from .stopped_managers import stopped_managers
 from .tested_causes import Statement, describe_cause, statement_lines, summarize_cause
@@ -77,6 +81,8 @@ def find_failures(result: RunResult, is_brief: bool = False) -> list[Failure]:
     for verdict, explanation in explained:
         if explanation.points_to and is_brief:
             continue
+        if explanation.surplus is not None:
+            explanation = explanation.with_fact(_describe_surplus(explanation.surplus, result.history))
         checks = folded.pop(verdict.name, [])
         own = tuple(f for f in left if verdict.name != PINS and any(_explains(f, v) for v in (verdict, *checks)))
         left = [finding for finding in left if finding not in own]
@@ -107,6 +113,11 @@ def find_failures(result: RunResult, is_brief: bool = False) -> list[Failure]:
         explanation = explanation._replace(causes=tuple(causes), remarks=tuple(remarks))
         failures.append(failure._replace(explanation=explanation))
     return failures
+
+
+def _describe_surplus(surplus: Recorded, history: History) -> str:
+    text = describe(with_readable_name(surplus.event, history), history.actions.get(surplus.seq))
+    return f"The first one too many was at {format_seconds(surplus.at)}: {text}."
 
 
 def _describe_folded(check: Verdict) -> str:

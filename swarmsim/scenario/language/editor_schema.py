@@ -19,6 +19,7 @@ from swarmsim.swarm.ablation import RULES
 from ..compose.editor_schema import SERVICE_REFERENCE, JsonSchema, section_schema, service_schema
 from ..moment import MOMENT_KEYS
 from .cluster_schema import ClusterConfig
+from .event_fields import KINDS, keys_of
 from .network_and_raft import NETWORKS
 from .now_schema import ServiceKeys
 from .properties import SUBJECTLESS_KEYS
@@ -159,7 +160,8 @@ def json_schema() -> dict[str, Any]:
     keys = {key: ENTRY_KEYS[key] for key in MOMENT_KEYS}
     entries.append({**_MAPPING, "properties": keys, "required": ["name", "when"], "additionalProperties": False})
     all_services = schema_of(AllServices) | {"anyOf": [{"required": [key]} for key in SUBJECTLESS_KEYS]}
-    expectations = [*map(schema_of, SUBJECTS.values()), all_services]
+    subjects = {subject: schema_of(model) for subject, model in SUBJECTS.items()}
+    expectations = [*(subjects | {"event": _with_event_fields(subjects["event"])}).values(), all_services]
     sections = {
         "cluster": _key(cluster, "The nodes, the network and the swarm's settings."),
         "now": _key(
@@ -245,6 +247,21 @@ def _other_top_keys() -> JsonSchema:
             {"type": ["string", "number"]}, "The name in reports. The default is the file's name without its extension."
         ),
     }
+
+
+def _with_event_fields(schema: JsonSchema) -> JsonSchema:
+    """Add the names of the events, and the fields of each, to the schema of a count."""
+    keys = schema["properties"]
+    keys["event"]["enum"] = list(KINDS)
+    del schema["additionalProperties"]
+    schema["allOf"] = [
+        {
+            "if": {"properties": {"event": {"const": name}}},
+            "then": {"propertyNames": {"enum": list(dict.fromkeys([*keys, *keys_of(kind)]))}},
+        }
+        for name, kind in KINDS.items()
+    ]
+    return schema
 
 
 def _entry_schema(schema: JsonSchema, verb: str) -> JsonSchema:

@@ -20,8 +20,9 @@ class Expectation:
     index: int
     line: int
     text: str  # for reports, such as `web running 12 within 25s after crash`
-    subject: str  # service, node, leader, leader_changes, convergence, violates
-    #: A service's full name; a node selector; for `leader` a selector, "any" or "none"; the `services` of a waiver.
+    subject: str  # service, node, leader, leader_changes, event, convergence, violates
+    #: A service's full name; a node selector; for `leader` a selector, "any" or "none"; the `services` of a waiver;
+    #: for `event` an `EventCondition`.
     target: Any = None
     property: str = ""  # a key of `PROPERTIES[subject]`; "" if the subject needs none
     value: Any = None  # the parsed value of the property's key, or of the subject's key if there is no property
@@ -34,7 +35,7 @@ class Expectation:
     nothing_happens: bool = False  # the author confirms that the condition is never disturbed
     must_last: bool = True  # False for `reached_within`, whose time is in `within`
     batches: tuple[TimeRef, ...] = ()  # if `after` names a repeated entry: `after` for each batch or repetition
-    nodes: Any = None  # a selector; only the containers on these nodes are counted
+    nodes: Any = None  # a selector; only the containers on these nodes are counted. For `event`: its selectors
     per: str = ""  # a label, or `node`; the condition must hold for each of its values
     #: True for `at`, which is stored as a deadline of 0s `after` that time. `at: end` is stored as no time at all.
     is_moment: bool = False
@@ -57,6 +58,8 @@ class Expectation:
     @builtins.property
     def needs(self) -> Need:
         """What the run must simulate or record, so that it can be judged."""
+        if self.subject == "event" and self.target is not None:
+            return Need(self.target.needs)
         needs = PROPERTIES[self.subject][self.property].needs if self.subject in PROPERTIES else Need.NOTHING
         return needs | Need.ELECTIONS if self.is_about_raft_role else needs
 

@@ -29,6 +29,7 @@ class PropertyKind(Enum):
     NODE_CONTAINERS = auto()
     LEADER = auto()
     LEADER_CHANGES = auto()
+    TRACE_EVENTS = auto()
     RECOVERY_TIME = auto()
     UPTIME = auto()
 
@@ -36,7 +37,7 @@ class PropertyKind(Enum):
     def is_counter(self) -> bool:
         """True if it counts events in a period, so that `within` does not apply to it."""
         of_services = (PropertyKind.EVENT_COUNT, PropertyKind.LOST_REQUESTS, PropertyKind.STARTS_WITHOUT_DATA)
-        return self in (*of_services, PropertyKind.LEADER_CHANGES)
+        return self in (*of_services, PropertyKind.LEADER_CHANGES, PropertyKind.TRACE_EVENTS)
 
     @property
     def is_state(self) -> bool:
@@ -209,6 +210,7 @@ PROPERTIES = {
     "node": _NODE_PROPERTIES,
     "leader": _LEADER_PROPERTIES,
     "leader_changes": {"": PropertyRow(PropertyKind.LEADER_CHANGES, noun="leader change")},
+    "event": {"": PropertyRow(PropertyKind.TRACE_EVENTS, noun="event")},
 }
 
 #: The properties that limit the length of outages. Without a subject, they cover all services.

@@ -15,6 +15,7 @@ from swarmsim.world.sim.registry import pull_errors
 from ..faults.base import Fault
 from ..moment import Moment
 from ..steps.base import Step
+from .event_fields import has_one_of
 from .event_needs import EVENT_NEEDS
 from .expectation import Expectation
 from .properties import Need
@@ -31,6 +32,9 @@ class EventCondition:
     event: str
     fields: tuple[tuple[str, str], ...]  # field names and their required values, formatted as in the trace
     count: int
+    #: The fields that `has_one_of` compares, with their values. In `expect`, these are all fields, and binding replaces
+    #: the node selectors among the values by names.
+    accepted: tuple[tuple[str, tuple[Any, ...]], ...] = ()
 
     @property
     def text(self) -> str:
@@ -43,7 +47,13 @@ class EventCondition:
         return EVENT_NEEDS.get(self.event, Need.NOTHING)
 
     def matches(self, event: object) -> bool:
-        return type(event).__name__ == self.event and all(_has_value(event, key, value) for key, value in self.fields)
+        if type(event).__name__ != self.event:
+            return False
+        accepted = dict(self.accepted)
+        return all(
+            has_one_of(event, key, accepted[key]) if key in accepted else _has_value(event, key, value)
+            for key, value in self.fields
+        )
 
 
 def _has_value(event: object, key: str, value: str) -> bool:

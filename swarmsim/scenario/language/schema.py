@@ -297,6 +297,16 @@ class LeaderChangesExpectation(PeriodKeys):
     leader_changes: CountsField = Field(description="Counts how often a manager became the leader.")
 
 
+class EventExpectation(PeriodKeys):
+    """The keys of a count of events, except for the event's own fields."""
+
+    event: StrictStr = Field(
+        description="Counts the events of this name that have the values of the other keys, such as `node: m3`. "
+        "`service` also selects the events that name a task of that service. See docs/reference/events.md."
+    )
+    count: CountsField = Field(default=(1, None), description="How many there must be. The default is `1..`.")
+
+
 def _parse_bound(value: Any) -> Any:
     if value == "waived":
         return value
@@ -330,6 +340,7 @@ SUBJECTS: dict[str, type[ScenarioModel]] = {
     "node": NodeExpectation,
     "leader": LeaderExpectation,
     "leader_changes": LeaderChangesExpectation,
+    "event": EventExpectation,
     "convergence": ConvergenceExpectation,
     "violates": ViolatesExpectation,
 }

@@ -6,9 +6,12 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, cast
 
-from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.specs import Global, GlobalJob, Replicated, ServiceSpec
+from swarmsim.text import count_of
 from ..language import selectors
 from ..language.cluster_schema import CSI, ClusterConfig, HostConfig
+from ..language.event_fields import KINDS, names_task
+from ..language.event_needs import why_not_countable
 from ..language.problems import ProblemCollector
 from ..language.properties import LOG_KEYS
 from ..language.resolved import Expectation, TimelineEntry
@@ -53,6 +56,35 @@ def check_raft_only(
             hint = "use leader, leader_changes, or a node's Raft role, term, log, committed or caught_up"
             text = f"`{item.subject}` needs a swarm, which `only: raft` does not have; {hint}"
             problems.add(("expect", item.index), text)
+
+
+def check_counted_events(cluster: ClusterConfig, expect: list[Expectation], problems: ProblemCollector) -> None:
+    """Reject a count of an event that this kind of cluster cannot have, or that a run cannot record."""
+    for item in expect:
+        if item.subject == "event" and (reason := why_not_countable(item.target.event, bool(cluster.only))):
+            problems.add(("expect", item.index, "event"), reason)
+
+
+def check_counted_tasks(
+    timeline: list[TimelineEntry],
+    expect: list[Expectation],
+    services: Mapping[str, ServiceSpec],
+    may_scale: bool,
+    problems: ProblemCollector,
+) -> None:
+    """Reject a count of the events of a task that its service cannot have. With `may_scale`, any slot can exist."""
+    may_scale = may_scale or any(entry.verb in ("scale", "update", "deploy", "create", "api") for entry in timeline)
+    for item in (item for item in expect if item.subject == "event" and names_task(KINDS[item.target.event])):
+        for name in dict(item.target.accepted).get("name", ()):
+            service, _, slot = name.partition(".")
+            mode = services[service].mode if slot and service in services else None
+            if isinstance(mode, Global | GlobalJob) and slot.isdigit():
+                hint = f"the tasks of a global service are named after their nodes, as in {service}.NODE"
+            elif isinstance(mode, Replicated) and not (slot.isdigit() and (may_scale or int(slot) <= mode.replicas)):
+                hint = f"{service} has {count_of(mode.replicas, 'replica')}, so write {service}.1 or {service}"
+            else:
+                continue
+            problems.add(("expect", item.index, "name"), f"`name`: unknown task `{name}`; {hint}")
 
 
 def check_log_conditions(timeline: list[TimelineEntry], expect: list[Expectation], problems: ProblemCollector) -> None:

@@ -9,25 +9,23 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from copy import copy
-from enum import Enum, EnumType
-from types import NoneType, UnionType
-from typing import Any, cast, get_args, get_type_hints
+from typing import Any
 
 from swarmsim.api.values import format_duration, format_times
 from swarmsim.text import closest_match, describe_value, format_names, quoted_number_error, suggest
-from swarmsim.trace.events import EVENTS
-from swarmsim.trace.recorder import to_json_value
 from ..compose.reader import KeyPath
 from ..language import selectors
+from ..language.event_fields import KINDS, impossible_value, why_no_field
 from ..language.expectation import format_spec_field
 from ..language.hints import intended_word, likely_keys
 from ..language.problems import ProblemCollector, allowed_keys
 from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS, SUBJECTLESS_KEYS
 from ..language.resolved import EventCondition, Expectation
-from ..language.schema import SUBJECTS, AllServices, TimingKeys, format_counts
+from ..language.schema import SUBJECTS, AllServices, EventExpectation, TimingKeys, format_counts
 from ..language.selectors import KnownNames
 from ..language.time_refs import STEADY, AnchorResolver, TimeRef
 from ..language.vocabulary import FUTURE_KEYS
+from .event_counts import parse_counted_events
 
 _OLD_TEST = re.compile(r"(?:#.*\n)*# Played by hand\.\r?\n((?:#.*\n)*)# Saved by swarmsim 0\.6\.0: scenario\.")
 _END = TimeRef("end")
@@ -43,7 +41,7 @@ def parse_condition(
         problems.add(path, text)
         return None
     if "event" in data:
-        return _parse_event_condition(data, path, problems)
+        return _parse_event_condition(data, known, path, problems)
     timing_keys = [key for key in (*_PERIOD_KEYS, "at") if key in data]
     if timing_keys:
         key = timing_keys[0]
@@ -58,44 +56,69 @@ def parse_condition(
     return expectation
 
 
-def _parse_event_condition(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> EventCondition | None:
-    kinds: dict[Any, Any] = {kind.__name__: kind for kind in EVENTS}
+def _parse_event_condition(
+    data: Mapping[Any, Any], known: KnownNames, path: KeyPath, problems: ProblemCollector
+) -> EventCondition | None:
     name, count = data["event"], data.get("count", 1)
-    if name not in kinds:
-        hint = suggest(str(name), kinds, "`swarmsim list events` shows them all")
-        problems.add((*path, "event"), f"unknown event `{name}`; {hint}")
+    if not _is_event(name, path, problems):
         return None
     if type(count) is not int or count < 1:
         text = quoted_number_error(count) or f"`count: {count}` is not a valid number of events; write count: 3"
         problems.add((*path, "count"), text)
+    kind, accepted = KINDS[name], []
     fields = {key: value for key, value in data.items() if key not in ("event", "count")}
     for key, value in fields.items():
-        if key not in kinds[name]._fields:
-            field_names = format_names(kinds[name]._fields)
-            problems.add((*path, key), f"`{name}` has no field `{key}`; its fields are {field_names}")
-        elif error := _impossible_value(get_type_hints(kinds[name])[key], str(value)):
+        if error := why_no_field(kind, key):
+            problems.add((*path, key), error)
+        elif key not in kind._fields:
+            accepted.append((key, (problems.check_key((*path, key), known.service, value, True),)))
+        elif error := impossible_value(kind.__annotations__[key], str(value)):
             problems.add((*path, key), f"`{key}`: {error}")
-    return EventCondition(name, tuple((str(key), str(value)) for key, value in fields.items()), count)
+    return EventCondition(name, tuple((str(key), str(value)) for key, value in fields.items()), count, tuple(accepted))
 
 
-def _impossible_value(field_type: Any, value: str) -> str:
-    """Return an error if an event's field of this type can never have the value, and otherwise ""."""
-    allowed: list[str] = []
-    alternatives = get_args(field_type) if isinstance(field_type, UnionType) else (field_type,)
-    for kind in alternatives:
-        if kind is int and re.fullmatch(r"-?\d+", value):
-            return ""
-        if kind is bool or kind is NoneType:
-            allowed += ["True", "False"] if kind is bool else ["None"]
-        elif isinstance(kind, EnumType):
-            allowed += [str(to_json_value(member)) for member in cast(type[Enum], kind)]
-        elif kind is not int:
-            return ""  # a text or a list can have any value
-    if value in allowed:
-        return ""
-    close = closest_match(value, allowed) or closest_match(value.upper(), allowed)
-    hint = f"did you mean `{close}`?" if close else f"write {format_names(allowed) or 'an integer'}"
-    return f"`{value}` never occurs in this field; {hint}"
+def _is_event(name: Any, path: KeyPath, problems: ProblemCollector) -> bool:
+    if str(name) not in KINDS:
+        hint = suggest(str(name), KINDS, "`swarmsim list events` shows them all")
+        problems.add((*path, "event"), f"unknown event `{name}`; {hint}")
+    return str(name) in KINDS
+
+
+def _parse_event_count(
+    index: int, data: Any, known: KnownNames | None, path: KeyPath, problems: ProblemCollector, check_anchors: bool
+) -> Expectation | None:
+    """Parse an item of `expect` that has the key `event`. The keys that its model lacks are the event's fields."""
+    problems_before = len(problems.collected)
+    if key := next((key for key in ("at", "within", "reached_within", "after") if key in data), None):
+        text = f"`event` is a counter and cannot be used with `{key}`; use from: and until: to set the period"
+        problems.add((*path, key), text)
+        return None
+    if not _is_event(data["event"], path, problems):
+        return None
+    fields = {key: value for key, value in data.items() if key not in allowed_keys(EventExpectation)}
+    model = problems.validate(EventExpectation, {k: v for k, v in data.items() if k not in fields}, path, "`event`")
+    if model is None or known is None:
+        return None
+    events = parse_counted_events(model.event, fields, known, path, problems)
+    if check_anchors:
+        _check_time_refs(model, known.entries, path, problems)
+    _check_period(model, path, problems)
+    if len(problems.collected) > problems_before:
+        return None
+    period = [f"{key} {time}" for key, time in (("from", model.from_), ("until", model.until)) if time]
+    nodes = tuple(value for _, values in events.accepted for value in values if not isinstance(value, str))
+    return Expectation(
+        index=index,
+        line=problems.line(path),
+        text=" ".join([events.text, "count", format_counts(model.count), *period]),
+        subject="event",
+        target=events,
+        value=model.count,
+        from_=model.from_,
+        until=model.until,
+        nothing_happens=model.nothing_happens,
+        nodes=selectors.SelectorList(nodes) if nodes else None,
+    )
 
 
 def parse_expectations(
@@ -147,6 +170,8 @@ def _parse_expectation(
         text = f"an expectation must be a mapping, not {describe_value(data)}; write - {{service: web, running: 3}}"
         problems.add(path, text)
         return None
+    if "event" in data:
+        return _parse_event_count(index, data, known, path, problems, check_anchors)
 
     recovery_key = next((key for key in RECOVERY_KEYS if key in data), "")
     subjectless_key = next((key for key in SUBJECTLESS_KEYS if key in data), "")

@@ -161,8 +161,8 @@ def _harmless(fault: Fault) -> Fault:
 
 
 def _never_rejoining(scenario: Scenario) -> Scenario | None:
-    """Let faults outlast their ends. This tests only the views of nodes, whose recovery nothing else breaks."""
-    expect = [e for e in scenario.expect if e.is_about_raft or e.property == "gossip"]
+    """Let faults outlast their ends. This tests only events and the views of nodes, whose recovery nothing else breaks."""
+    expect = [e for e in scenario.expect if e.is_about_raft or e.property == "gossip" or e.subject == "event"]
     return _with_entries(_is_fault, _lasting, scenario.copy_with(expect=expect)) if expect else None
 
 

@@ -13,6 +13,7 @@ from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import PROPERTIES
 from swarmsim.text import format_run_time, format_seconds
+from swarmsim.trace.recorder import Recorded
 from ..related import Disturbance
 from ..verdict import UNKNOWN, BoundExpectation, Counts, Explanation, State, format_counts
 from .recoveries import RecoveryPeriod
@@ -40,6 +41,7 @@ class Answer(NamedTuple):
     sentence: str = ""  # for PASS: the measure and the limit
     exceeded_at: Micros | None = None  # for the FAIL of a count of events: when it became too high
     met_at: Micros | None = None  # for a PASS of `within`: when the condition became true, unless it was already
+    counted: tuple[Recorded, ...] = ()  # for a count of the trace's events
 
     def with_caveat(self, kind: str, text: str) -> Answer:
         return self._replace(seen=f"{self.seen}, but {text}", caveat=text, caveat_kind=kind)

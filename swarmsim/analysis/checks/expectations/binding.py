@@ -12,6 +12,7 @@ from typing import Any, Protocol
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
+from swarmsim.scenario.language.event_fields import KINDS, SERVICE_FIELDS, names_task
 from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.time_refs import TimeRef
 from swarmsim.text import format_seconds
@@ -93,7 +94,8 @@ class ScenarioBinding:
         missing: list[str] = []  # the reasons why a time or a name could not be resolved
         anchor = batch or source.after
         names = self._resolve_names(source, batch, missing)
-        nodes = None if source.nodes is None else self._resolve_nodes(source.nodes, batch, missing)
+        events = self._resolve_events(source.target, missing) if source.subject == "event" else None
+        nodes = None if source.nodes is None or events else self._resolve_nodes(source.nodes, batch, missing)
         seen_by = None if source.seen_by is None else self._resolve_nodes(source.seen_by, batch, missing)
         # A node does not observe itself, so the only observer is judged only if no other node is named. It then fails.
         names = tuple(name for name in names if seen_by != (name,)) or names
@@ -110,6 +112,7 @@ class ScenarioBinding:
         if source.restored_within is not None and anchor is not None and anchor.entry:
             # Outages count from the beginning of the entry, even if the deadline counts from its end.
             from_ = self.entry_history.disturbed_since(self._label(anchor.entry))
+        services = names if source.subject in ("service", "event") else ()
         return BoundExpectation(
             subject=source.subject,
             names=names,
@@ -136,7 +139,9 @@ class ScenarioBinding:
             seen_by=seen_by,
             is_moment=source.is_moment,
             entry=self._label(anchor.entry) if anchor is not None and anchor.entry else "",
-            not_measured=self._why_unknown(names[0]) if source.subject == "service" and names else "",
+            not_measured=next(filter(None, map(self._why_unknown, services)), ""),
+            events=events,
+            includes_start=source.from_ is None or source.from_.anchor is None,
         )
 
     def _why_unknown(self, service: str) -> str:
@@ -176,9 +181,23 @@ class ScenarioBinding:
             return ()
         if source.subject == "service":
             return (self._resolve_service(source.target),)
+        if source.subject == "event":
+            values = (v for key, values in source.target.accepted if _names_service(source.target, key) for v in values)
+            return tuple(dict.fromkeys(self._resolve_service(value.partition(".")[0]) for value in values if value))
         if isinstance(source.target, str):
             return (source.target,)  # `leader: any` or `leader: none`
         return self._resolve_nodes(source.target, batch, missing)
+
+    def _resolve_events(self, events: Any, missing: list[str]) -> Any:
+        """Return the `EventCondition` of a count with the names of its nodes, and the full names of its services."""
+
+        def resolve(key: str, value: Any) -> tuple[str, ...]:
+            if not isinstance(value, str):
+                return self._resolve_nodes(value, None, missing)
+            return (self._resolve_service(value) if _names_service(events, key) else value,)
+
+        accepted = ((key, tuple(name for v in values for name in resolve(key, v))) for key, values in events.accepted)
+        return replace(events, accepted=tuple(accepted))
 
     def _resolve_nodes(self, selector: Any, batch: TimeRef | None, missing: list[str]) -> tuple[str, ...]:
         """Return the selected nodes. For a `.target` whose entry did not fire, add the reason to `missing`."""
@@ -212,6 +231,10 @@ class ScenarioBinding:
     def _did_not_fire(self, label: str) -> str:
         reason = self.entry_history.not_fired.get(label)
         return f"`{label}` did not fire: {reason}" if reason is not None else f"`{label}` did not fire"
+
+
+def _names_service(events: Any, key: str) -> bool:
+    return key in SERVICE_FIELDS or (key == "name" and names_task(KINDS[events.event]))
 
 
 def _flatten(selector: Any) -> list[Any]:

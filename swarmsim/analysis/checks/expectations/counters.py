@@ -24,7 +24,7 @@ class EventCount(Property):
         return list(getattr(service_in(e, history), e.property))
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
-        return _judge_count(e, self.times(e, history), end)
+        return judge_count(e, self.times(e, history), end)
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
         from .counter_texts import explain_count
@@ -155,7 +155,7 @@ def count_between(times: list[Micros], start: Micros, end: Micros) -> int:
     return bisect_left(times, end) - bisect_left(times, start)
 
 
-def _judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answer:
+def judge_count(e: BoundExpectation, times: list[Micros], end: Micros) -> Answer:
     if (unknown := empty_period(e, end)) is not None:
         return unknown
     counts = counts_of(e)

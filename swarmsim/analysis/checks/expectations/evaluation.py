@@ -62,7 +62,7 @@ def _without_failure(e: BoundExpectation, answers: list[Answer], history: Histor
     verdict = Verdict(
         e.text, answer.state, answer.seen, e.line, deadline=answer.deadline, hidden_from=answer.hidden_from
     )
-    verdict = replace(verdict, sentence=answer.sentence)
+    verdict = replace(verdict, sentence=answer.sentence, counted=tuple(r.seq for r in answer.counted))
     return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
 
 
@@ -91,12 +91,13 @@ def _failure(e: BoundExpectation, answer: Answer, explanation: Explanation, hist
         facts |= {"cause": answer.decision, "task": placed.task, "node": placed.node}
     problem = violation(EXPECTATION, "{wanted}: {seen}", lacks_replicas=answer.lacks_replicas, **facts)
     verdict = Verdict(e.text, FAIL, seen, e.line, at=answer.failed_at, deadline=answer.deadline)
+    verdict = replace(verdict, counted=tuple(recorded.seq for recorded in answer.counted))
     return replace(verdict, violations=(problem,), explanation=explanation, exceeded_at=answer.exceeded_at)
 
 
 def _assumed_route(e: BoundExpectation, history: History) -> RouteAssumed | None:
     """Return the first route that was not simulated, and on which a service of the expectation relied in time."""
-    if e.subject != "service":
+    if e.subject not in ("service", "event") or (e.subject == "event" and not e.names):
         return None
     for recorded in history.trace.of(RouteAssumed):
         assumed: RouteAssumed = recorded.event

@@ -25,6 +25,7 @@ from .answer import Answer, Property, counts_of, nodes_in, outage_view, service_
 from .cause_texts import describe_stalled_leader
 from .caveats import NO_COMMIT
 from .counters import EventCount, LeaderChanges, LostRequests, StartsWithoutData
+from .event_counts import TraceEvents
 from .later_entries import LaterEntries
 from .levels import LevelProperty, is_counted
 from .node_views import NodeView
@@ -241,6 +242,7 @@ JUDGES: dict[PropertyKind, Property] = {
     PropertyKind.NODE_CONTAINERS: NodeContainers(),
     PropertyKind.LEADER: LeaderProperty(),
     PropertyKind.LEADER_CHANGES: LeaderChanges(),
+    PropertyKind.TRACE_EVENTS: TraceEvents(),
     PropertyKind.RECOVERY_TIME: RestoredWithin(),
     PropertyKind.UPTIME: UptimeLimit(),
 }

@@ -22,6 +22,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..lost_data import MissingData
+from ..sentences import predicate
 from . import notes as kinds
 from . import text_applications
 from .notes import ANY_ROOT, Note
@@ -72,6 +73,18 @@ def verdict_notes(history: History, verdicts: Sequence[Verdict]) -> list[Note[An
             seq = bisect_right(history.trace.events, at, key=lambda recorded: recorded.at)
             fact = kinds.MissedDeadline(verdict.name, verdict.line, was_met=bool(held_until))
             notes.append(Note(at, seq, fact, key=verdict.name))
+    return notes
+
+
+def counted_notes(history: History, verdicts: Sequence[Verdict], others: Sequence[Note[Any]]) -> list[Note[Any]]:
+    """Return a note for each event that an expectation counts, unless one of the `others` is about it."""
+    counted = {seq for verdict in verdicts for seq in verdict.counted}
+    if counted:
+        counted -= {note.seq for note in others if note.is_about_its_event(history.trace)}
+    notes: list[Note[Any]] = []
+    for recorded in (history.trace[seq] for seq in sorted(counted)):
+        key = predicate(type(recorded.event), history.actions.get(recorded.seq))
+        notes.append(Note(recorded.at, recorded.seq, kinds.CountedEvent(), key=key))
     return notes
 
 

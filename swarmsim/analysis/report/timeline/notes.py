@@ -69,6 +69,10 @@ class MissedDeadline(NamedTuple):
     was_met: bool  # the condition was met in time, and the note is at the time when it stopped holding
 
 
+class CountedEvent(NamedTuple):
+    """An event that an expectation counts, and that has no other note."""
+
+
 # ---- nodes and leaders -----------------------------------------------------------------------------------
 class NodeNote(NamedTuple):
     """The base class for changes to a node object in the store."""

@@ -20,7 +20,7 @@ from swarmsim.trace import events as ev
 from ..lost_data import MissingData
 from ..sentences import actor
 from . import notes, text_applications, text_cluster, text_raft, text_run, text_services, text_tasks
-from .collect import collect_notes, verdict_notes
+from .collect import collect_notes, counted_notes, verdict_notes
 from .gossip_notes import GossipNote, format_declared_dead, format_gossip, gossip_notes
 from .lines import DEFAULT_WINDOW, Detail, NoteGroup, format_plain, group_notes, times_suffix
 from .task_notes import availability_notes
@@ -45,7 +45,8 @@ def timeline_rows(
     changes = list(availability_notes(history, sorted(note.at for note in shown)))
     if with_details or history.asks_about("gossip"):
         changes = [*changes, *gossip_notes(history)]
-    groups = group_notes([*(all_notes if with_details else shown), *changes], history.trace)
+    kept = [*(all_notes if with_details else shown), *changes]
+    groups = group_notes([*kept, *counted_notes(history, verdicts, kept)], history.trace)
     return [group for group in groups if with_details or not _is_plain_setup(group, history)]
 
 
