@@ -163,9 +163,9 @@ def _experiments() -> list[tuple[str, str]]:
 
 
 def _events() -> list[tuple[str, str]]:
-    from swarmsim.trace.recorder import describe_events
+    from swarmsim.scenario.language.event_list import event_rows
 
-    return describe_events()
+    return event_rows()
 
 
 _LISTS = {

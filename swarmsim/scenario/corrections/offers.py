@@ -21,9 +21,10 @@ from ..language.problems import MAX_PROBLEMS, ProblemCollector, allowed_keys, va
 from ..language.properties import PROPERTIES
 from ..language.selectors import KnownNames
 from ..language.vocabulary import FUTURE_KEYS, VERBS
+from .event_counts import EXAMPLES, Keys
 from .keywords import SECTIONS, expectation_keywords, section_keywords, setting_keywords, verb_keywords
 from .lines import HIDDEN, line_fixes, part_lines, with_changes
-from .rewrites import Keys, Rewrite, moved, subject_of, verb_of, with_renamed_verbs
+from .rewrites import Rewrite, moved, subject_of, verb_of, with_renamed_verbs
 
 _CLUSTER = ("cluster",)
 #: The message for an unknown word, with a hint that candidates can replace.
@@ -130,10 +131,16 @@ class _Offers:
         loaded = {part: values for part, values in self.changes.items() if part not in self.remaining}
         sure = self._with_references({part: loaded[part] for part in loaded if self._is_sure(part)})
         guessed = self._with_references(loaded)
+        is_key_moved = any(not values for values in loaded.values())
         result = []
         for part, problems in list(self.problems.items())[:MAX_PROBLEMS]:
+            if is_key_moved and part not in self.changes and part not in self.remaining:
+                continue  # it only follows from the misplaced key
             if part in loaded:
                 result.append(self._offer(part, sure if self._is_sure(part) else guessed))
+                continue
+            if part[:1] == ("expect",) and (word := _word_with_example(self.parts.get(part, {}))):
+                result.append(replace(problems[0], text=f"an expectation has no `{word}`", offer=EXAMPLES[word]))
                 continue
             if part in self.changes and (reasons := self.rewrites[part].reasons):
                 problems = [replace(problems[0], text="; ".join([*reasons, self.remaining[part][0].text]))]
@@ -205,6 +212,11 @@ def _parts(data: Keys) -> dict[KeyPath, Keys]:
     if isinstance(data.get("services"), dict):
         parts |= {("services", name): item for name, item in data["services"].items()}
     return {part: keys for part, keys in parts.items() if isinstance(keys, dict)}
+
+
+def _word_with_example(keys: Keys) -> str:
+    """Return the key that has an example. With `event`, `before` can be a field."""
+    return next((word for word in keys if word in EXAMPLES and not (word == "before" and "event" in keys)), "")
 
 
 def _part_of(problem: Problem) -> KeyPath:

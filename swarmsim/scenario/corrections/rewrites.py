@@ -17,9 +17,8 @@ from ..language.properties import PROPERTIES, SUBJECTLESS_KEYS
 from ..language.schema import SUBJECTS
 from ..language.vocabulary import VERBS
 from ..sections.entries import entry_keys
+from .event_counts import Keys, as_event_count
 from .keywords import declared_vocabulary
-
-Keys = dict[Any, Any]
 
 _TARGET_KEYS = ("service", "node", "nodes", "task", "target")
 _DEPLOY_KEYS = ("replicas", "mode", "placement", "resources", "restart_policy", "update_config", "rollback_config")
@@ -132,6 +131,12 @@ class Rewrite:
 
     def expectations(self, keys: Keys) -> list[Keys]:
         """Return one expectation for each property."""
+        keys = self._with_fault_end(keys)
+        if guess := as_event_count(keys):
+            count, reason, difference = guess
+            self.reasons.append(reason)
+            self.differences.append(difference)
+            return [count]
         keys = self._with_times(self._condition(keys))
         rows = PROPERTIES.get(subject_of(keys), {})
         present = [key for key in keys if key in rows]
@@ -158,8 +163,23 @@ class Rewrite:
                     self.differences.append(
                         "`within` only waits for the count; `from` and `until` require it all along"
                     )
+            elif "service" in keys and (spread := re.fullmatch(r"(max_)?(?:replicas_|tasks_)?per_(\w+)", str(key))):
+                self.reasons.append(f"there is no `{key}`")
+                self.differences.append(f"this counts the running containers of each {spread[2]}")
+                keys = _replaced(keys, key, {"running": f"..{value}" if spread[1] else value, "per": spread[2]})
         subject = subject_of(keys)
         return self._with_known_keys(keys, allowed_keys(SUBJECTS[subject])) if subject else keys
+
+    def _with_fault_end(self, keys: Keys) -> Keys:
+        """Rewrite `after: heal` if no entry has that name, and a fault ends by its `for`."""
+        lasting = [entry.get("name") or verb_of(entry) for entry in self.timeline if "for" in entry]
+        names = [name for entry in self.timeline for name in (entry.get("name"), verb_of(entry))]
+        for key, value in keys.items():
+            if lasting and key in _TIME_KEYS and value in ("heal", "recover") and value not in names:
+                self.reasons.append(f"no timeline entry is called `{value}`")
+                self.differences.append(f"this is when the `for` of `{lasting[-1]}` is over")
+                keys = keys | {key: f"{lasting[-1]}.end"}
+        return keys
 
     def _with_times(self, keys: Keys) -> Keys:
         if keys.keys() & set(_TIME_KEYS) in ({"within"}, {"reached_within"}):
