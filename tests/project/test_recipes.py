@@ -64,3 +64,12 @@ def test_the_examples_in_the_readmes_table_load(topic: str, tmp_path: Path) -> N
     for example in examples:
         text = BEGINNING + ROWS[topic] if ROWS[topic] else "cluster: {managers: 3, workers: 3, %}"
         load(text.replace("%", example), tmp_path)
+
+
+def test_the_readmes_examples_for_events_load_together(tmp_path: Path) -> None:
+    (row,) = re.findall(r"^\| \[Events\](.*)", README, re.MULTILINE)
+    count, until, moment = (code for code in re.findall(r"`(.*?)`", row) if ": " in code)
+
+    scenario = load(f"{BEGINNING}timeline: [{moment}]\nexpect: [{{{count}, {until}}}]", tmp_path)
+
+    assert scenario.timeline[0].names_moment

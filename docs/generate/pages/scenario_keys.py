@@ -180,7 +180,7 @@ def _expectations() -> Iterator[str]:
     yield key_table(TimingKeys)
     for subject, model in SUBJECTS.items():
         yield f"### `{subject}`"
-        yield key_table(model, without=keys_of(TimingKeys))
+        yield key_table(model, without=keys_of(TimingKeys), defaults={"count": "1.."})
     yield "### Without a subject"
     yield key_table(AllServices, without=keys_of(TimingKeys))
     yield CONDITION_RULES
