@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -146,6 +147,47 @@ def test_a_period_that_ends_at_a_moment_before_the_first_fault_was_not_tested(pe
     assert not run([BACK], expect).unused
 
 
+def state_of_order(first: Data, then: Data, *timeline: Data, since: str = "0s") -> str:
+    """Return the state of a run that expects both events, and `then` only after `first`."""
+    moment = {"name": "first", "at": since, "when": first}
+    return run(
+        [*timeline, moment], then | {"count": 0, "from": since, "until": "first"}, then | {"from": "first"}
+    ).state
+
+
+def test_a_node_is_suspected_before_it_is_declared_dead() -> None:
+    suspected, dead = ({"event": event, "peer": "w1"} for event in ("PeerSuspected", "PeerDeclaredDead"))
+
+    assert (state_of_order(suspected, dead, CRASH), state_of_order(dead, suspected, CRASH)) == ("PASS", "FAIL")
+
+
+@pytest.mark.parametrize("states", list(pairwise(["NEW", "PENDING", "ASSIGNED", "RUNNING"])), ids=str)
+def test_a_task_passes_through_its_states_in_order(states: tuple[str, str]) -> None:
+    earlier, later = ({"event": "TaskChanged", "name": "web.1", "now": state} for state in states)
+
+    assert (state_of_order(earlier, later), state_of_order(later, earlier)) == ("PASS", "FAIL")
+
+
+def test_a_task_is_replaced_only_after_its_node_is_marked_down() -> None:
+    down, placed = {"event": "NodeChanged", "node": "w1", "state": "DOWN"}, {"event": "TaskPlaced", "service": "web"}
+
+    assert state_of_order(down, placed, CRASH, since="crash") == "PASS"
+    assert state_of_order(placed, down, CRASH, since="crash") == "FAIL"
+
+
+def test_a_majority_stores_an_entry_before_it_is_committed() -> None:
+    stored, committed = {"node": "m2", "log": ["x=1"]}, {"node": "m1", "committed": ["x=1"]}
+    timeline = [{"at": "0s", "crash": "m3"}, {"at": "5s", "propose": "m1", "value": "x=1"}]
+    cluster = {"managers": 3, "raft": "textbook"}
+
+    states = [
+        run([*timeline, {"name": "then", "when": then}], first | {"at": "then"}, cluster=cluster).state
+        for first, then in ((stored, committed), (committed, stored))
+    ]
+
+    assert states == ["PASS", "FAIL"]
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", nightly.first(4, range(200)))
 def test_a_named_moment_changes_no_other_verdict(seed: int) -> None:
@@ -156,7 +198,7 @@ def test_a_named_moment_changes_no_other_verdict(seed: int) -> None:
     plain = swarmsim.run(swarmsim.Scenario.from_data(data, "plain.yaml"), seed)
     kinds = [type(r.event).__name__ for r in plain.trace.of(FaultStarted, StepSent, NodeChanged) if r.at]
     conditions = [{"leader": "any"}, *({"event": kind} for kind in dict.fromkeys(kinds))]
-    moments = [{"name": f"moment-{n}", "when": when} for n, when in enumerate(conditions)]
+    moments = [{"name": f"moment-{n}", "at": "0s", "when": when} for n, when in enumerate(conditions)]
 
     named = swarmsim.run(swarmsim.Scenario.from_data(data | {"timeline": moments + data["timeline"]}, "b.yaml"), seed)
 
