@@ -9,6 +9,7 @@ from swarmsim.analysis.history.long_runs import LONG_RUN
 from swarmsim.api.objects import NodeCsiInfo
 from swarmsim.api.specs import ClusterSpec, ServiceSpec
 from swarmsim.api.states import Availability
+from swarmsim.api.values import Micros
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.faults.base import Fault, has_effect
 from swarmsim.scenario.language.cluster_schema import CSI, HostConfig
@@ -16,9 +17,11 @@ from swarmsim.scenario.language.network_and_raft import timer_ticks
 from swarmsim.scenario.language.properties import Need
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.steps.request import Request
+from swarmsim.swarm.gossip.config import GossipConfig
 from swarmsim.trace.application import PathStep
 from swarmsim.trace.disturbs import Effect
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
+from swarmsim.world.sim.links import Normal
 
 #: A lesson's steps and facts are tied to the clock, so its assumed times must not change when the defaults are fitted
 #: to new recordings.
@@ -140,6 +143,18 @@ def may_lose_routes(scenario: Scenario) -> bool:
     return False
 
 
+def _counts_on_slow_network(scenario: Scenario, raft_margin: Micros) -> bool:
+    """Return True if the file counts events, and latency alone may make a heartbeat or a probe late.
+
+    `probes: lazy` would skip these as certain to succeed. `raft_margin` is the election timeout less one heartbeat.
+    """
+    if not any(e.subject == "event" for e in scenario.expect):
+        return False
+    latencies = filter(None, (scenario.cluster.network.latency, *(link.latency for link in scenario.link_overrides)))
+    longest = max(each.mean + 6 * each.deviation if isinstance(each, Normal) else each[1] for each in latencies)
+    return 2 * longest >= (raft_margin if scenario.cluster.only else min(raft_margin, GossipConfig().probe_timeout))
+
+
 def describe(scenario: Scenario) -> ClusterDescription:
     config = scenario.cluster
     heartbeat, election = timer_ticks(config.raft, config.swarm.heartbeat_tick, config.swarm.election_tick)
@@ -170,7 +185,9 @@ def describe(scenario: Scenario) -> ClusterDescription:
         network.loss,
         swarm,
         config.raft.fsync or FSYNC_TIME,
-        probes=config.probes,
+        probes="exact"
+        if _counts_on_slow_network(scenario, (election - heartbeat) * swarm.raft.tick)
+        else config.probes,
         requires_spec_versions=scenario.by_invariants,
         keeps_failed_entries=config.failed_node_entries == "keep",
         records_members=_reads_gossip_members(scenario),

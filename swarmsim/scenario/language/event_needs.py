@@ -34,7 +34,8 @@ _REFUSALS = {
         f"{_NOTE} about the run; `swarmsim list events` shows what happens in a cluster"
     ),
     ("SteadyReached",): f"{_NOTE} about the run; expect a state with `at: steady`",
-    ("EndlessLoopFound", "EntryNotFired"): f"{_NOTE}, and a run that has it never passes; remove this expectation",
+    ("EndlessLoopFound", "EntryNotFired"): f"{_NOTE} about the run, which the report shows; remove this expectation",
+    ("MomentReached",): f"{_NOTE} about the timeline; count the event that the entry waits for",
     ("ProxyListsTasks", "ProxySkipsService", "ConnectionsIdle"): f"{_NOTE} about a client; limit a service's `lost`",
     ("OldAddressUsed",): f"{_NOTE} about links; count AddressChanged",
     ("RestartOverruled", "DelayChosen"): f"{_NOTE} about a component; count RestartScheduled or RestartRefused",
