@@ -71,6 +71,7 @@ RECIPES = {
     ("leader", "restored_within"): Recipe({"leader": "any", "restored_within": "5s"}, _outages("m1")),
     ("leader", "uptime"): Recipe({"leader": "any", "uptime": "95%"}, _outages("m1")),
     ("leader_changes", ""): Recipe({"leader_changes": 0}, _outages("m1"), managers=3),
+    ("event", ""): Recipe({"event": "RestartScheduled", "service": "web", "count": 0}, _LOSSES),
 }
 
 

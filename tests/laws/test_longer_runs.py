@@ -29,6 +29,7 @@ def case(seed: int) -> Data:
         {"node": "workers", "state": "ready"},
         {"node": "w1", "state": "down"},
         {"leader_changes": "..1"},
+        {"event": "RestartScheduled", "service": "web", "count": "..3"},
     ]
     if "job" in data["services"]:
         expect.append({"service": "job", "running": 0})

@@ -37,7 +37,9 @@ def wider_ranges(data: Data, rng: Random) -> list[list[Data]]:
     times = [{}, {"from": "first + 40s"}, after | {"within": "45s"}, after | {"reached_within": "45s"}]
     times.append({"at": rng.choice(["end", "80s", f"{after['after']} + 10s"])})
     counted = [(time, rng.choice(["running", "serving"])) for time in times] + [({"from": "first"}, "started")]
-    return [[{"service": "web", key: count} | time for count in (3, "3..4", "2..4", "1..")] for time, key in counted]
+    subjects = [({"service": "web"} | time, key) for time, key in counted]
+    subjects.append(({"event": "TaskPlaced", "service": "web", "from": "first"}, "count"))
+    return [[keys | {key: count} for count in (3, "3..4", "2..4", "1..")] for keys, key in subjects]
 
 
 def is_exception(e: BoundExpectation, history: History) -> bool:

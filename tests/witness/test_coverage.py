@@ -61,6 +61,10 @@ LEFT_OUT = {
     "expectation: node seen_by": "test_raft_views.py compares it with the simulated nodes",
     **dict.fromkeys(("verb: recover", "verb: heal"), "test_repairs.py generates them"),
     "expectation: service starts_without_data": "tests/laws/test_harm.py finds such starts in the trace",
+    **dict.fromkeys(
+        (f"expectation: event {key}".strip() for key in ("", "count", "from", "until", "nothing_happens")),
+        "it reads no replica; tests/laws/test_event_counts.py compares each count with the saved trace",
+    ),
     "expectation: violates": "it inverts the verdict of a check, and reads no replica",
     "expectation: convergence services": "it only limits a waiver to some services; saved tests exercise it",
     **dict.fromkeys(

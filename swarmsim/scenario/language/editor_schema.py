@@ -16,6 +16,7 @@ from pydantic import BaseModel
 from swarmsim._compat import renamed_in
 from swarmsim.api.behaviour import DURATIONS_SCHEMA
 from swarmsim.swarm.ablation import RULES
+from swarmsim.trace.recorder import describe_events
 from ..compose.editor_schema import SERVICE_REFERENCE, JsonSchema, section_schema, service_schema
 from ..moment import MOMENT_KEYS
 from .cluster_schema import ClusterConfig
@@ -256,10 +257,10 @@ def _with_event_fields(schema: JsonSchema) -> JsonSchema:
     del schema["additionalProperties"]
     schema["allOf"] = [
         {
-            "if": {"properties": {"event": {"const": name}}},
-            "then": {"propertyNames": {"enum": list(dict.fromkeys([*keys, *keys_of(kind)]))}},
+            "if": {"properties": {"event": {"const": name, "description": meaning}}},
+            "then": {"propertyNames": {"enum": list(dict.fromkeys([*keys, *keys_of(KINDS[name])]))}},
         }
-        for name, kind in KINDS.items()
+        for name, meaning in describe_events()
     ]
     return schema
 

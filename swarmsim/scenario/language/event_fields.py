@@ -68,7 +68,8 @@ def keys_of(kind: Any) -> tuple[str, ...]:
 
 def why_no_field(kind: Any, key: Any) -> str:
     keys = keys_of(kind)
-    hint = suggest(str(key), keys, f"its fields are {format_names(keys, len(keys))}" if keys else "it has none")
+    listed = f"its fields are {format_names(keys, len(keys))}" if keys else "it has none"
+    hint = suggest(str(key), (*keys, "count"), listed)
     return "" if key in keys else f"`{kind.__name__}` has no field `{key}`; {hint}"
 
 

@@ -161,7 +161,7 @@ def _harmless(fault: Fault) -> Fault:
 
 
 def _never_rejoining(scenario: Scenario) -> Scenario | None:
-    """Let faults outlast their ends. This tests only events and the views of nodes, whose recovery nothing else breaks."""
+    """Let faults outlast their ends. Nothing else breaks the recovery that events and the views of nodes show."""
     expect = [e for e in scenario.expect if e.is_about_raft or e.property == "gossip" or e.subject == "event"]
     return _with_entries(_is_fault, _lasting, scenario.copy_with(expect=expect)) if expect else None
 
@@ -173,6 +173,13 @@ def _lasting(fault: Fault) -> Fault:
 
     lasting: Fault = Lasting.model_construct(**dict(fault))
     return lasting
+
+
+def _for_counted_events(changes: Mapping[str, Any], scenario: Scenario) -> Scenario | None:
+    """Change the services in a way that is only meant to break an upper limit on their events."""
+    expect = [e for e in scenario.expect if e.subject == "event"]
+    broken = _override_services(changes, scenario) if expect else None
+    return broken and broken.copy_with(expect=[e for e in broken.expect if e.subject == "event"])
 
 
 def _deploy_mutant(key: str, **settings: Any) -> Mutant:
@@ -203,5 +210,7 @@ MUTANTS: dict[str, Mutant] = {
         f"without {rule}": partial(_without, rule)
         for rule in ("restart-delay", "stop-before-start", "max-attempts", "dirty-slots", "history-limit")
     },
+    "containers ignore SIGTERM": partial(_for_counted_events, {"x-sim": {"stop": "24h"}}),
+    "containers keep exiting": partial(_for_counted_events, {"x-sim": {"run": "5s", "exit": 1}}),
     "commands have no effect": partial(_with_entries, _is_command, _ignored),
 }

@@ -1,6 +1,8 @@
-"""Judges a count of the trace's events that have certain values, such as `{event: BecameLeader, node: m3, count: 0}`."""
+"""Judges a count of the events that have certain values, such as `{event: BecameLeader, node: m3, count: 0}`."""
 
 from __future__ import annotations
+
+from typing import Any
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.step_function import FOREVER
@@ -27,7 +29,12 @@ class TraceEvents(EventCount):
         n, others = len(counted), len(in_period) - len(counted)
         sentence = f"there {'was' if n == 1 else 'were'} {_describe(e, (n, n))}{_including(counted, history)}"
         remark = f"; {others} had other values" if others and not n else ""
-        return answer._replace(sentence=f"{sentence} (expected {format_counts(counts_of(e))}{remark})")
+        sentence += f" (expected {format_counts(counts_of(e))}{remark})"
+        # Every ready cluster has these at 0 s, so they do not show that anything happened.
+        are_given = all(_is_first_role(r, history) or (not r.at and type(r.event) is ev.RaftRestarted) for r in counted)
+        return answer._replace(
+            sentence=sentence, undisturbed=are_given and counts_of(e)[0] > 0 and not e.nothing_happens
+        )
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
         n, (_, maximum) = len(answer.counted), counts_of(e)
@@ -55,9 +62,9 @@ def _first_roles(kind: type, history: History) -> list[Recorded]:
     if ready is None or not (leader := ready.event.leader):
         return []
     term = next((r.event.term for r in history.trace.of(ev.RaftRestarted) if r.event.node == leader), 0)
-    roles = [ev.BecameLeader(leader, term), ev.LeadershipGained(leader, term)]
-    followers = [ev.BecameFollower(name, term, leader) for name in ready.event.managers if name != leader]
-    return [ready._replace(event=event) for event in (*roles, *followers) if type(event) is kind]  # type: ignore
+    roles: list[Any] = [ev.BecameLeader(leader, term), ev.LeadershipGained(leader, term)]
+    roles += [ev.BecameFollower(name, term, leader) for name in ready.event.managers if name != leader]
+    return [ready._replace(event=event) for event in roles if type(event) is kind]
 
 
 def _is_first_role(recorded: Recorded, history: History) -> bool:

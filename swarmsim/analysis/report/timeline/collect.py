@@ -22,7 +22,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..lost_data import MissingData
-from ..sentences import predicate
+from ..sentences import SENTENCES, predicate
 from . import notes as kinds
 from . import text_applications
 from .notes import ANY_ROOT, Note
@@ -83,7 +83,10 @@ def counted_notes(history: History, verdicts: Sequence[Verdict], others: Sequenc
         counted -= {note.seq for note in others if note.is_about_its_event(history.trace)}
     notes: list[Note[Any]] = []
     for recorded in (history.trace[seq] for seq in sorted(counted)):
-        key = predicate(type(recorded.event), history.actions.get(recorded.seq))
+        event, action = recorded.event, history.actions.get(recorded.seq)
+        has_plural = action is not None or "<" in SENTENCES.get(type(event), "")
+        node = "" if has_plural else getattr(event, "node", "")
+        key = f"{predicate(type(event), action)} {node} {getattr(event, 'peer', '')}"
         notes.append(Note(recorded.at, recorded.seq, kinds.CountedEvent(), key=key))
     return notes
 
