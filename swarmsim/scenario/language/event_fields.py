@@ -25,7 +25,8 @@ ID_FIELDS = ("task", "tasks", "replacement", "id", "never_suitable")
 
 _WAYS_OFF = ("power", "process", "engine", "stopped")
 _OBJECTS = ("network", "secret", "config", "volume")
-_FAULTS = tuple(verb for verb, kind in VERBS.items() if issubclass(kind, Fault))
+_REPAIRS = ("recover", "heal")
+_FAULTS = tuple(verb for verb, kind in VERBS.items() if issubclass(kind, Fault) and verb not in _REPAIRS)
 #: The values of the text fields that have only a few, by `field` or by `Event.field`.
 _TEXT_VALUES = {
     "action": ("CREATE", "UPDATE", "REMOVE"),
@@ -40,14 +41,14 @@ _TEXT_VALUES = {
     "reaction": ("exit", "unhealthy", "fail"),
     "rule": ("voted", "older log", "has leader", "old term", "deposed"),
     "scope": ("limit", "node"),
-    "verb": tuple(verb for verb in VERBS if verb not in _FAULTS),
+    "verb": tuple(verb for verb in VERBS if verb not in (*_FAULTS, *_REPAIRS, "request")),
     "ClientSaid.kind": ("service", *_OBJECTS),
     "ConnectionDelayed.how": ("retransmits", "dials again"),
     "ContainerExited.why": ("exited", "killed", "stopped", "crash"),
     "HostCrashed.how": _WAYS_OFF,
     "ObjectChanged.kind": _OBJECTS,
     "PullDenied.why": ("no credentials", "expired credentials"),
-    "RepairMade.kind": ("recover", "heal"),
+    "RepairMade.kind": _REPAIRS,
 }
 
 
@@ -106,11 +107,18 @@ def has_one_of(event: Any, key: str, values: tuple[str, ...]) -> bool:
     if key == "values":
         return any(text in values for _, text in actual)
     if key == "name" and names_task(kind):
-        return actual in values or actual.partition(".")[0] in values
+        return _without_join_number(actual) in values or actual.partition(".")[0] in values
     texts = [str(to_json_value(member)) for member in (actual if isinstance(actual, tuple) else [actual])]
-    if key in (*NODE_FIELDS, *SERVICE_FIELDS, "entry") or text_values(kind, key) or member_type(kind, key) is not str:
+    if key in NODE_FIELDS:
+        return any(_without_join_number(text) in values for text in texts)
+    if key in (*SERVICE_FIELDS, "entry") or text_values(kind, key) or member_type(kind, key) is not str:
         return any(text in values for text in texts)
     return any(_is_part(value, text) for value in values for text in texts)
+
+
+def _without_join_number(name: str) -> str:
+    """A host that has joined again is the node `w1~2` in the store."""
+    return name.partition("~")[0]
 
 
 def _is_part(part: str, text: str) -> bool:

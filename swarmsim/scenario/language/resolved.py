@@ -15,7 +15,7 @@ from swarmsim.world.sim.registry import pull_errors
 from ..faults.base import Fault
 from ..moment import Moment
 from ..steps.base import Step
-from .event_fields import has_one_of
+from .event_fields import KINDS, SERVICE_FIELDS, has_one_of, names_task
 from .event_needs import EVENT_NEEDS
 from .expectation import Expectation
 from .properties import Need
@@ -45,6 +45,18 @@ class EventCondition:
     def needs(self) -> Need:
         """What the run must simulate or record, so that no matching event is left out."""
         return EVENT_NEEDS.get(self.event, Need.NOTHING)
+
+    @property
+    def kind(self) -> Any:
+        return KINDS[self.event]
+
+    @property
+    def is_about_tasks(self) -> bool:
+        return names_task(self.kind)
+
+    def names_service(self, key: str) -> bool:
+        """Return whether the values of this field are services, or tasks of services."""
+        return key in SERVICE_FIELDS or (key == "name" and self.is_about_tasks)
 
     def matches(self, event: object) -> bool:
         if type(event).__name__ != self.event:

@@ -10,7 +10,6 @@ from swarmsim.api.specs import Global, GlobalJob, Replicated, ServiceSpec
 from swarmsim.text import count_of
 from ..language import selectors
 from ..language.cluster_schema import CSI, ClusterConfig, HostConfig
-from ..language.event_fields import KINDS, names_task
 from ..language.event_needs import why_not_countable
 from ..language.problems import ProblemCollector
 from ..language.properties import LOG_KEYS
@@ -74,7 +73,7 @@ def check_counted_tasks(
 ) -> None:
     """Reject a count of the events of a task that its service cannot have. With `may_scale`, any slot can exist."""
     may_scale = may_scale or any(entry.verb in ("scale", "update", "deploy", "create", "api") for entry in timeline)
-    for item in (item for item in expect if item.subject == "event" and names_task(KINDS[item.target.event])):
+    for item in (item for item in expect if item.subject == "event" and item.target.is_about_tasks):
         for name in dict(item.target.accepted).get("name", ()):
             service, _, slot = name.partition(".")
             mode = services[service].mode if slot and service in services else None

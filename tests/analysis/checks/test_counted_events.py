@@ -103,6 +103,7 @@ def test_the_default_is_at_least_once() -> None:
         ({"event": "ContainerExited", "why": "kiled"}, "killed"),
         ({"event": "NodeChanged", "labels": "zone=a"}, "remove"),
         ({"event": "FaultStarted", "entry": "kil"}, "kill"),
+        ({"event": "FaultStarted", "kind": "heal"}, "never occurs"),
         ({"event": "ReadAnswered"}, "raft"),
     ],
     ids=str,
@@ -116,6 +117,15 @@ def test_a_slot_that_a_command_can_add_may_be_counted() -> None:
     timeline = [{"at": "10s", "scale": "web", "replicas": 3}]
 
     assert run({"event": "TaskPlaced", "name": "web.3", "count": 0}, timeline=timeline).verdicts[0].state == "FAIL"
+
+
+def test_a_host_that_has_joined_again_keeps_its_name() -> None:
+    timeline = [{"at": "10s", "leave": "w1"}, {"at": "20s", "join": "w1"}]
+    fields = [{"event": "NodeChanged", "node": "w1"}, {"event": "TaskChanged", "name": "agent.w1"}]
+
+    result = run(*(each | {"action": "CREATE", "count": 0, "from": "join"} for each in fields), timeline=timeline)
+
+    assert [verdict.state for verdict in result.verdicts[:2]] == ["FAIL", "FAIL"]
 
 
 def test_a_service_of_a_stack_has_its_short_name() -> None:

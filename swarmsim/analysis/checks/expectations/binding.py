@@ -12,7 +12,6 @@ from typing import Any, Protocol
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
-from swarmsim.scenario.language.event_fields import KINDS, SERVICE_FIELDS, names_task
 from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.time_refs import TimeRef
 from swarmsim.text import format_seconds
@@ -182,7 +181,7 @@ class ScenarioBinding:
         if source.subject == "service":
             return (self._resolve_service(source.target),)
         if source.subject == "event":
-            values = (v for key, values in source.target.accepted if _names_service(source.target, key) for v in values)
+            values = (v for key, values in source.target.accepted if source.target.names_service(key) for v in values)
             return tuple(dict.fromkeys(self._resolve_service(value.partition(".")[0]) for value in values if value))
         if isinstance(source.target, str):
             return (source.target,)  # `leader: any` or `leader: none`
@@ -194,7 +193,7 @@ class ScenarioBinding:
         def resolve(key: str, value: Any) -> tuple[str, ...]:
             if not isinstance(value, str):
                 return self._resolve_nodes(value, None, missing)
-            return (self._resolve_service(value) if _names_service(events, key) else value,)
+            return (self._resolve_service(value) if events.names_service(key) else value,)
 
         accepted = ((key, tuple(name for v in values for name in resolve(key, v))) for key, values in events.accepted)
         return replace(events, accepted=tuple(accepted))
@@ -231,10 +230,6 @@ class ScenarioBinding:
     def _did_not_fire(self, label: str) -> str:
         reason = self.entry_history.not_fired.get(label)
         return f"`{label}` did not fire: {reason}" if reason is not None else f"`{label}` did not fire"
-
-
-def _names_service(events: Any, key: str) -> bool:
-    return key in SERVICE_FIELDS or (key == "name" and names_task(KINDS[events.event]))
 
 
 def _flatten(selector: Any) -> list[Any]:

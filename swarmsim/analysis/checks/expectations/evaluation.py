@@ -18,7 +18,6 @@ from typing import Any
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.step_function import FOREVER, Period, merge_periods, period_at
 from swarmsim.api.values import Micros
-from swarmsim.scenario.language.event_fields import KINDS, names_task
 from swarmsim.text import join_and
 from swarmsim.trace.events import RouteAssumed
 from ..applications import describe_assumed_route
@@ -98,7 +97,7 @@ def _failure(e: BoundExpectation, answer: Answer, explanation: Explanation, hist
 
 def _assumed_route(e: BoundExpectation, history: History) -> RouteAssumed | None:
     """Return the first route that was not simulated, and on which a service of the expectation relied in time."""
-    if e.subject != "service" and not (e.events and names_task(KINDS[e.events.event])):
+    if e.subject != "service" and not (e.events and e.events.is_about_tasks):
         return None
     for recorded in history.trace.of(RouteAssumed):
         assumed: RouteAssumed = recorded.event

@@ -7,7 +7,6 @@ from typing import Any
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.values import Micros
-from swarmsim.scenario.language.event_fields import KINDS
 from swarmsim.text import join_and
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
@@ -47,7 +46,7 @@ class TraceEvents(EventCount):
 
 def _events(e: BoundExpectation, history: History) -> list[Recorded]:
     """Return all events that have the expectation's name."""
-    kind = KINDS[e.events.event]
+    kind = e.events.kind
     return [*(_first_roles(kind, history) if e.includes_start else ()), *history.trace.of(kind)]
 
 
@@ -58,7 +57,7 @@ def _in_period(e: BoundExpectation, history: History, end: Micros) -> list[Recor
 
 def _first_roles(kind: type, history: History) -> list[Recorded]:
     """Return the events of the Raft roles that a ready cluster has at 0 s. Its election precedes the trace."""
-    ready = next(history.trace.of(ev.SwarmReady), None)
+    ready: Any = next(history.trace.of(ev.SwarmReady), None)
     if ready is None or not (leader := ready.event.leader):
         return []
     term = next((r.event.term for r in history.trace.of(ev.RaftRestarted) if r.event.node == leader), 0)

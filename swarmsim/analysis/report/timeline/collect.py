@@ -84,9 +84,10 @@ def counted_notes(history: History, verdicts: Sequence[Verdict], others: Sequenc
     notes: list[Note[Any]] = []
     for recorded in (history.trace[seq] for seq in sorted(counted)):
         event, action = recorded.event, history.actions.get(recorded.seq)
-        has_plural = action is not None or "<" in SENTENCES.get(type(event), "")
+        kind: Any = type(event)
+        has_plural = action is not None or "<" in SENTENCES.get(kind, "")
         node = "" if has_plural else getattr(event, "node", "")
-        key = f"{predicate(type(event), action)} {node} {getattr(event, 'peer', '')}"
+        key = f"{predicate(kind, action)} {node} {getattr(event, 'peer', '')}"
         notes.append(Note(recorded.at, recorded.seq, kinds.CountedEvent(), key=key))
     return notes
 
