@@ -14,7 +14,7 @@ from swarmsim.tools.play.playground import UNELECTED_RAFT
 
 TIMERS = {"tick": "clock", "election": "150ms..300ms", "heartbeat": "50ms", "fsync": "0s"}
 RAFT = {"rules": "paper", "check_quorum": False, "transport": "datagrams", "start": "empty", **TIMERS}
-WRITTEN_OUT = {"managers": 5, "only": "raft", "network": {"latency": "10ms..15ms"}, "raft": RAFT}
+WRITTEN_OUT = {"managers": 5, "only": "raft", "probes": "exact", "network": {"latency": "10ms..15ms"}, "raft": RAFT}
 
 
 def textbook(raft: Any = "textbook", **keys: Any) -> Scenario:

@@ -12,6 +12,8 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.trace.routes import Obstacle
 from .step_function import StepFunction
 
+KILLED_STARTING = "it is killed as unhealthy before it has finished starting; raise healthcheck.start_period"
+
 
 class Reason(Enum):
     """The state of a replica.
@@ -200,6 +202,6 @@ def _previous_failure(task: TaskRecord) -> str:
     if ev.OutOfMemory in previous.latest:
         return "the last task ran out of memory"
     if previous.was_killed_starting:
-        return "it is killed as unhealthy before it has finished starting; raise healthcheck.start_period"
+        return KILLED_STARTING
     text = f"the last task ended with `{previous.stored.error}`"
     return f"{text} when it got no answer from {previous.fatal_need}" if previous.fatal_need else text

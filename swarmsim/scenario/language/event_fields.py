@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from enum import Enum, EnumType
+from functools import cache
 from types import NoneType, UnionType
 from typing import Any, cast, get_args, get_origin
 
@@ -26,7 +27,6 @@ ID_FIELDS = ("task", "tasks", "replacement", "id", "never_suitable")
 _WAYS_OFF = ("power", "process", "engine", "stopped")
 _OBJECTS = ("network", "secret", "config", "volume")
 _REPAIRS = ("recover", "heal")
-_FAULTS = tuple(verb for verb, kind in VERBS.items() if issubclass(kind, Fault) and verb not in _REPAIRS)
 #: The values of the text fields that have only a few, by `field` or by `Event.field`.
 _TEXT_VALUES = {
     "action": ("CREATE", "UPDATE", "REMOVE"),
@@ -35,13 +35,11 @@ _TEXT_VALUES = {
     "direction": ("both", "in", "out"),
     "disk_problem": ("full", "corrupt"),
     "health": ("starting", "healthy", "unhealthy"),
-    "kind": _FAULTS,
     "mode": ("replicated", "global", "replicated-job", "global-job"),
     "off": _WAYS_OFF,
     "reaction": ("exit", "unhealthy", "fail"),
     "rule": ("voted", "older log", "has leader", "old term", "deposed"),
     "scope": ("limit", "node"),
-    "verb": tuple(verb for verb in VERBS if verb not in (*_FAULTS, *_REPAIRS, "request")),
     "ClientSaid.kind": ("service", *_OBJECTS),
     "ConnectionDelayed.how": ("retransmits", "dials again"),
     "ContainerExited.why": ("exited", "killed", "stopped", "crash"),
@@ -54,7 +52,15 @@ _TEXT_VALUES = {
 
 def text_values(kind: Any, key: str) -> tuple[str, ...]:
     """Return the values of a text field that has only a few, and otherwise ()."""
-    return _TEXT_VALUES.get(f"{kind.__name__}.{key}") or _TEXT_VALUES.get(key, ())
+    values = _TEXT_VALUES.get(f"{kind.__name__}.{key}") or _TEXT_VALUES.get(key, ())
+    return values or (_verbs(of_faults=key == "kind") if key in ("kind", "verb") else ())
+
+
+@cache
+def _verbs(of_faults: bool) -> tuple[str, ...]:
+    """Return the verbs of the faults or of the steps. That imports all of them, so it is done only on demand."""
+    verbs = (verb for verb, kind in VERBS.items() if issubclass(kind, Fault) == of_faults)
+    return tuple(verb for verb in verbs if verb not in (*_REPAIRS, "request"))
 
 
 def names_task(kind: Any) -> bool:

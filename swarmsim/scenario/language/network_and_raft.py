@@ -158,6 +158,7 @@ BehindField = Annotated[dict[str, int], BeforeValidator(_parse_behind), WithJson
 #: The keys of `cluster` that `raft: textbook` stands for.
 TEXTBOOK: Mapping[str, Any] = {
     "only": "raft",
+    "probes": "exact",  # with timeouts this short, latency alone can make a heartbeat late
     "network": {"latency": "10ms..15ms"},
     "raft": {
         "rules": "paper",
@@ -184,7 +185,7 @@ def expand_textbook(data: Mapping[str, Any]) -> dict[str, Any]:
     network = cluster.get("network", {})
     if isinstance(network, Mapping):
         network = {**TEXTBOOK["network"], **network}
-    return {**data, "cluster": {"only": "raft", **cluster, "network": network, "raft": TEXTBOOK["raft"] | raft}}
+    return {**data, "cluster": {**TEXTBOOK, **cluster, "network": network, "raft": TEXTBOOK["raft"] | raft}}
 
 
 class RaftSettings(ScenarioModel):

@@ -79,7 +79,10 @@ def _parse_event_condition(
 
 def _is_event(name: Any, path: KeyPath, problems: ProblemCollector) -> bool:
     if str(name) not in KINDS:
-        hint = suggest(str(name), KINDS, "`swarmsim list events` shows them all")
+        of_container = str(name).replace("Task", "Container")  # a task's container starts and exits
+        hint = suggest(
+            of_container if of_container in KINDS else str(name), KINDS, "`swarmsim list events` shows them all"
+        )
         problems.add((*path, "event"), f"unknown event `{name}`; {hint}")
     return str(name) in KINDS
 

@@ -69,7 +69,7 @@ EXAMPLE = {
     "services": {"web": {"image": "nginx:1.27", "ports": ["8080:80"], "deploy": {"replicas": 6}}},
 }
 #: Textbook Raft, except that the logs begin with a snapshot, as in a swarm.
-RAFT = {"cluster": {"managers": 5, "probes": "exact", **merged(TEXTBOOK, {"raft": {"start": None}})}}
+RAFT = {"cluster": {"managers": 5, **merged(TEXTBOOK, {"raft": {"start": None}})}}
 
 _Time = NonNegativeInt
 #: Validates the arguments of `resume`: the actions as (at, data, ended), the ended faults as (at, label), and the time.

@@ -153,7 +153,7 @@ def test_report_names_outages_and_repeats_the_worst_run(file: str, capsys: pytes
     again = re.search(r"again: swarmsim (run .*)", out)
     assert again is not None
     assert app.main([*shlex.split(again[1]), "--out", "", "--quiet"]) == 1
-    assert "shop_db.1: its" in capsys.readouterr().out
+    assert "shop_db.1 is PENDING" in capsys.readouterr().out
     suite = ElementTree.parse("j.xml").getroot()
     assert [case.get("name") for case in suite][:2] == ["gone:w1, seed 1", "gone:w1, seed 2"]
     rows = json.loads(Path("j.json").read_text())["failures"]

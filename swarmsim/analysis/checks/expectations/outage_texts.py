@@ -10,7 +10,7 @@ from swarmsim.analysis.history.constraints import explain_for_service
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.entries import TimelineAction
 from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, entry_of_loss, outage_causes
-from swarmsim.analysis.history.reasons import ON_A_LOST_NODE, Reason
+from swarmsim.analysis.history.reasons import KILLED_STARTING, ON_A_LOST_NODE, Reason
 from swarmsim.analysis.history.rollbacks import explain_useless_rollback
 from swarmsim.analysis.history.services import should_run
 from swarmsim.analysis.history.step_function import FOREVER, Period, period_at
@@ -226,8 +226,11 @@ def _explain_phase(
 ) -> Iterator[str]:
     """Yield a clause for the phase, and then any that explain it. `named` has the entries named so far."""
     reason, further = phase.status.reason, [entry for entry in phase.entries if entry not in named]
-    if reason is Reason.NOT_LISTENING:  # the detail of a start is the error of the task before
-        phase = phase._replace(status=phase.status._replace(detail=""))
+    if reason is Reason.NOT_LISTENING:  # the detail of a start is about the task before, and seldom explains this one
+        last = history.replicas.of(service).tasks[-1]
+        is_killed = last.predecessor is not None and last.predecessor.was_killed_starting
+        detail = KILLED_STARTING if is_killed and outage.until > history.end else ""
+        phase = phase._replace(status=phase.status._replace(detail=detail))
     # A clause that names any entry names them all, so that none gets the blame alone.
     entries = phase.entries if further or (in_full and reason is Reason.NO_LEADER) else []
     yield describe_blocker(phase._replace(entries=entries), in_full and bool(further), until)
