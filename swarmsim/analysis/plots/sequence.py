@@ -86,7 +86,11 @@ class _Page:
                 marker, back = (">", -0.07) if x > source else ("<", 0.07)
                 self.axes.plot(x + back, y, marker, color=style.BLUE, markersize=10)
         nearest = min(xs, key=lambda x: abs(x - source))
-        self._label(arrow.label, (source + nearest) / 2, y, "white", "none")
+        x, room = (source + nearest) / 2, text_width(arrow.label, self.size) + 0.4
+        if room > abs(nearest - source):  # the label would hide the arrow, so it goes beside it if there is room
+            beside = (span[1] + room / 2, span[0] - room / 2)
+            x = next((side for side in beside if self.left <= side - room / 2 <= WIDTH - room), x)
+        self._label(arrow.label, x, y, "white", "none")
 
     def _label(self, text: str, x: float, y: float, fill: str, edge: str) -> None:
         text = truncate(text, WIDTH - MARGIN - self.left, self.size)
