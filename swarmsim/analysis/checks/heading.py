@@ -10,6 +10,8 @@ from .reservations import qualifiers
 from .result import RunResult
 from .rows import VerdictRow, verdict_rows
 
+MAX_ANSWER = 330  # characters, or about three lines
+
 
 class Heading(NamedTuple):
     """The text above the panels, and the rows of the expectations."""
@@ -18,7 +20,7 @@ class Heading(NamedTuple):
     facts: tuple[str, ...] = ()
     #: PASS, FAIL, UNKNOWN or "". The fact that equals it is highlighted.
     state: str = ""
-    #: Further paragraphs of text.
+    #: Paragraphs directly below the question, such as its answer.
     reasons: tuple[str, ...] = ()
     #: Further deadlines, in seconds. Each gets a row.
     deadlines: tuple[float, ...] = ()
@@ -33,12 +35,16 @@ class Heading(NamedTuple):
 
 
 def make_heading(result: RunResult) -> Heading:
-    """Return a heading with the scenario's question, the facts that identify the run, and its rows."""
+    """Return a heading with the scenario's question, the facts that identify the run, and its rows.
+
+    A row whose sentence is the heading's answer keeps only its name.
+    """
     name, question = result.scenario.name, capitalize_first(result.scenario.question)
     facts = (name, f"seed {result.seed}", result.state, f"digest {result.digest[:12]}")
     expected = dict.fromkeys(verdict.violates for verdict in result.verdicts if verdict.violates and verdict.passed)
     notes = (*(f"VIOLATED: {check}, as expected" for check in expected), *qualifiers(result))
-    reasons, rows = (conclude(result).text(),), verdict_rows(result)
+    answer = conclude(result).text(MAX_ANSWER)
+    rows = tuple(row._replace(result="") if row.result in answer else row for row in verdict_rows(result))
     return Heading(
-        question or name, facts if question else facts[1:], result.state, reasons, qualifiers=notes, rows=rows
+        question or name, facts if question else facts[1:], result.state, (answer,), qualifiers=notes, rows=rows
     )

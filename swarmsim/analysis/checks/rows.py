@@ -1,7 +1,7 @@
 """Describes each verdict as a row on a time axis, for the figure and the HTML report.
 
-A row has the periods that were judged, the *gaps* in which the condition did not hold, and the time of the failure. The
-judge of each property supplies the first two, so no property has drawing code of its own.
+A row has the periods that were judged, the *gaps* in them in which the condition did not hold, and the time of the
+failure. The judge of each property supplies the first two, so no property has drawing code of its own.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
+from swarmsim.text import strip_error, with_short_digests
 from ..history import History
 from ..history.step_function import Period
 from .expectations.answer import Gap
@@ -17,6 +18,7 @@ from .expectations.binding import ScenarioBinding
 from .expectations.counters import EventCount
 from .expectations.properties import judge_of
 from .result import RunResult
+from .timeline import TimelineCheck
 from .verdict import FAIL, PASS, BoundExpectation, Verdict
 
 #: With more expectations, those that passed are only counted.
@@ -28,7 +30,7 @@ MAX_GAPS = 200
 class VerdictRow(NamedTuple):
     state: str  # PASS, FAIL or UNKNOWN; "" for a row that only counts others
     name: str
-    result: str = ""  # what was measured
+    result: str = ""  # the verdict's sentence, which a figure shows in place of the name
     judged: tuple[Period, ...] = ()  # a moment is a period without length
     gaps: tuple[Gap, ...] = ()  # those that failed come first, and then the longest
     deadlines: tuple[Micros, ...] = ()
@@ -62,10 +64,10 @@ def verdict_rows(result: RunResult) -> tuple[VerdictRow, ...]:
 
 
 def _plain_row(verdict: Verdict, history: History) -> VerdictRow:
-    result = verdict.seen if verdict.caveat or verdict.violates else verdict.sentence or verdict.seen
-    if verdict.explanation is not None:
-        result = verdict.explanation.headline
-    times = (verdict.certain_at, verdict.at, history.end)
+    result = ("" if verdict.caveat or verdict.violates else verdict.sentence) or f"{verdict.name}: {verdict.seen}"
+    result = with_short_digests(strip_error(result if verdict.explanation is None else verdict.explanation.headline))
+    is_refused = verdict.name == TimelineCheck.name and verdict.state is FAIL and verdict.violations
+    times = (verdict.violations[0].at if is_refused else verdict.certain_at, verdict.at, history.end)
     ended_at = None if verdict.passed else next(at for at in times if at is not None)
     return VerdictRow(str(verdict.state), verdict.name, result, ended_at=ended_at, has_caveat=bool(verdict.caveat))
 
@@ -78,14 +80,12 @@ def _expectation_row(verdict: Verdict, e: BoundExpectation, history: History) ->
         if part.missing:
             continue
         judge = judge_of(part)
-        period = judge.period(part, history.end)
-        judged.append(period)
-        if part.within is not None and not part.is_moment:
-            deadlines.add(period.until)
+        judged.append(judge.period(part, history))
+        if part.within is not None and part.after is not None and not part.is_moment:
+            deadlines.add(part.after + part.within[1])
         is_failure = verdict.state is FAIL and (not e.batches or judge.judge(part, history, history.end).state is FAIL)
         for gap in judge.gaps(part, history):
-            is_judged = gap.since <= period.until and (period.since < gap.until or period.since == gap.since)
-            has_failed[gap] = has_failed.get(gap, False) or (is_failure and is_judged and gap.is_failure)
+            has_failed[gap] = has_failed.get(gap, False) or (is_failure and gap.is_failure)
     gaps = [gap._replace(until=min(gap.until, history.end), is_failure=failed) for gap, failed in has_failed.items()]
     gaps.sort(key=lambda gap: (not gap.is_failure, gap.since - gap.until))
     row = _plain_row(verdict, history)._replace(subject=e.subject, property=e.property, names=e.names)

@@ -15,7 +15,6 @@ from swarmsim.trace import events as ev
 from ..history import History, View
 from ..history.beliefs import read_beliefs
 from ..history.elections import failed_pre_votes
-from ..history.long_runs import is_long
 from .rows import VerdictRow
 
 MANAGERS, LOGS, SERVICES, NODES, GOSSIP = "managers", "logs", "services", "nodes", "gossip"
@@ -70,7 +69,7 @@ def find_story(history: History, rows: Sequence[VerdictRow], end: Micros) -> Sto
     times = [at for panel in panels for at in changes[panel]]
     times += _other_changes(history, rows, NODES in panels)
     last = max((at for at in times if at < end), default=0)
-    has_break = 0 < last < 2 / 3 * end and end not in times and not is_long(history)
+    has_break = 0 < last < 2 / 3 * end and end not in times
     return Story(panels, services, last + last // 5 if has_break else end, end)
 
 
@@ -107,7 +106,7 @@ def _has_lost_write(history: History) -> bool:
 
 def _service_changes(history: History, name: str) -> Iterator[Micros]:
     service, counts = history.services.by_name[name], history.replicas.of(name).counts
-    for steps in (service.serving, service.desired, service.listed, service.update, *map(counts.get, View)):
+    for steps in (service.serving, service.desired, service.update, *map(counts.get, View)):
         yield from steps.times if steps else ()
     for client in history.clients:
         if client.event.service == name:
@@ -139,7 +138,8 @@ def _other_changes(history: History, rows: Sequence[VerdictRow], has_nodes: bool
     yield from (recorded.at for recorded in history.trace.of(*marked))
     ends = [action.ended_at for action in history.entries.actions if type(action.event) is not ev.StepSent]
     ends += [client.until for client in history.clients]
-    ends += [at for row in rows for gap in row.gaps for at in (gap.since, gap.until)]
+    for row in rows:  # nothing changes where a gap is only cut off by the judged period
+        ends += {at for gap in row.gaps for at in (gap.since, gap.until)}.difference(*row.judged)
     yield from (at for at in ends if at is not None and at < history.end)
     if has_nodes:
         yield from (node.state.times[-1] for node in history.nodes.by_name.values())

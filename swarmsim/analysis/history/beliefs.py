@@ -1,8 +1,8 @@
 """Counts, for each node that gossip had doubts about, how many of the other running nodes believed what.
 
-Unlike `node_views.beliefs`, this needs no `PeersListed` events, and counts as it goes. The trace has a suspicion only
-for the nodes whose own probe failed, so a node that merely heard of one counts as believing that the peer is alive. A
-node whose gossip starts while the peer is off has no belief about it.
+Unlike `node_views.beliefs`, this needs no `PeersListed` events, and counts as it goes. Without `SuspicionListed`
+events, a node that merely heard of a suspicion counts as believing that the peer is alive. A node whose gossip
+starts while the peer is off has no belief about it.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ def read_beliefs(history: History) -> dict[str, list[Tally]]:
     for listed in trace.of(ev.PeersListed):
         counter.tallies.update({peer: [] for peer in listed.event.peers if not listed.event.is_alive})
     counter.tallies.update({peer: [] for peer in counter.newcomers})
-    for recorded in trace.of(ev.SwarmReady, ev.PeersListed, *_BELIEFS, *_NODE_EVENTS):
+    for recorded in trace.of(ev.SwarmReady, ev.PeersListed, ev.SuspicionListed, *_BELIEFS, *_NODE_EVENTS):
         for peer in counter.apply(recorded):
             counter.count(recorded, peer)
     return counter.tallies
@@ -63,6 +63,10 @@ class _Counter:
         e = recorded.event
         if type(e) in _BELIEFS:
             return self._believe(e.node, [e.peer], _BELIEFS[type(e)])
+        if type(e) is ev.SuspicionListed:
+            if not e.is_suspected and e.node not in self._holders[e.peer]["suspected"]:
+                return []  # it has already declared the peer dead
+            return self._believe(e.node, [e.peer], "suspected" if e.is_suspected else "alive")
         if type(e) is ev.PeersListed:
             return self._believe(e.node, list(e.peers), "alive" if e.is_alive else "dead")
         if type(e) is ev.SwarmReady:

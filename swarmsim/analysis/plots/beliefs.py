@@ -5,7 +5,7 @@ from __future__ import annotations
 from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
 
-from swarmsim.trace.events import FaultStarted
+from swarmsim.trace.events import FaultStarted, SuspicionListed
 from ..history import History
 from ..history.beliefs import Tally, read_beliefs
 from . import style
@@ -16,12 +16,9 @@ from .style import GREEN, SMALL, VERMILLION, YELLOW, LegendKey
 from .time_axis import draw_time_axis, plot_end
 
 MAX_ROWS, ROW_HEIGHT = 6, 0.5
+SUSPECTED = LegendKey("suspected", YELLOW, hatch="//////")
 #: The look of each belief, from the bottom of the stack to the top.
-KEYS = (
-    LegendKey("dead", VERMILLION, hatch="xxxx"),
-    LegendKey("suspected after own probe", YELLOW, hatch="//////"),
-    LegendKey("alive", GREEN),
-)
+KEYS = (LegendKey("dead", VERMILLION, hatch="xxxx"), SUSPECTED, LegendKey("alive", GREEN))
 
 
 def belief_rows(history: History) -> dict[str, list[Tally]]:
@@ -64,6 +61,7 @@ def beliefs(history: History, axes: Axes, end: float, labels: bool = True) -> No
         for count in (0, peak):
             style.draw_scale_label(axes, bottom - scale * count, str(count), SMALL)
     shown = f" ({len(rows)} of {len(all_rows)} shown)" if len(all_rows) > len(rows) else ""
-    style.draw_header(
-        axes, f"Gossip: how many nodes believed what{shown}", [key for key in reversed(KEYS) if key in used]
-    )
+    keys = [key for key in reversed(KEYS) if key in used]
+    if not any(history.trace.of(SuspicionListed)):  # the trace lacks the suspicions that gossip has spread
+        keys = [key._replace(label="suspected after own probe") if key is SUSPECTED else key for key in keys]
+    style.draw_header(axes, f"Gossip: how many nodes believed what{shown}", keys)

@@ -1,8 +1,7 @@
-"""Draws a strip for each service, with its serving tasks, its desired tasks, and the count in the store.
+"""Draws a strip for each service, with its serving tasks and its desired tasks.
 
-The store's count, which `docker service ls` shows, is often too high or too low for a while. For example, a dead node's
-tasks stay RUNNING in the store until the node returns and reports them. The outages come from `history.downtime`. If
-there are many services, only those that were under-replicated or changed get a strip, and the others are counted.
+The outages come from `history.downtime`. If there are many services, only those that were under-replicated or changed
+get a strip, and the others are counted.
 """
 
 from __future__ import annotations
@@ -43,11 +42,10 @@ SERVING_FILL = "#BFE5D8"  # pale green, for serving tasks
 UNREACHABLE_FILL = "#F7DFAA"  # pale orange, for tasks that serve on a node that is cut off
 TOP_MARGIN = 0.2  # the fraction of a strip that stays free above the highest count
 LABEL_SIZE, SCALE_SIZE = SMALL + 0.5, SMALL
-DOTTED, DASHED = (0, (1, 0.7)), (0, (3, 2))
+DASHED = (0, (3, 2))
 
 SERVING_KEY = LegendKey("serving", SERVING_FILL, GREEN)
 DESIRED_KEY = LegendKey("desired", BLACK, line=DASHED)
-STORE_KEY = LegendKey("RUNNING in the store", PURPLE, line=DOTTED)
 OUTAGE_KEY = LegendKey("under-replicated", "white", VERMILLION, hatch="//////")
 UNREACHABLE_KEY = LegendKey("unreachable", UNREACHABLE_FILL, ORANGE, hatch="+++")
 PARTLY_KEY = LegendKey("partly unreachable", "#FCF1D6", ORANGE, hatch="\\\\\\")
@@ -60,7 +58,6 @@ VERSION_FILLS = (("#CFE3F5", "#7FB0DB", "||"), ("#F0D9E6", PURPLE, "--"))
 class TaskCounts(NamedTuple):
     serving: int  # not counting unreachable tasks
     desired: int
-    listed: int  # tasks whose state in the store is RUNNING
     unreachable: int = 0
 
 
@@ -79,8 +76,8 @@ CountToY = Callable[[float], float]  # maps a count to its y position in the ser
 
 
 def count_spans(service: ServiceHistory, unreachable: StepFunction[int], end: Micros) -> list[CountSpan]:
-    spans = joint_spans(0, end, service.serving, service.desired, service.listed, unreachable)
-    return [(a, b, TaskCounts(serving - cut, desired, listed, cut)) for a, b, (serving, desired, listed, cut) in spans]
+    spans = joint_spans(0, end, service.serving, service.desired, unreachable)
+    return [(a, b, TaskCounts(serving - cut, desired, cut)) for a, b, (serving, desired, cut) in spans]
 
 
 def choose_services(
@@ -125,7 +122,7 @@ def replicas(
     *,
     ax: Axes | None = None,
 ) -> Axes:
-    """Plot each service's serving tasks, desired tasks, and tasks that are RUNNING in the store."""
+    """Plot each service's serving tasks and desired tasks."""
     history = read(trace)
     until = plot_end(history, end)
     axes = style.panel_axes(axes or ax, replicas_height(len(history.services.by_name)))
@@ -146,7 +143,7 @@ def draw_services(
         style.draw_placeholder(axes, "no services in this run")
         style.draw_header(axes, "Services")
         return axes
-    scale_width = max(style.text_width(str(max(_scale_max(s), *s.listed.values)), SCALE_SIZE) for s in shown) + 0.04
+    scale_width = max(style.text_width(str(max(_scale_max(s), *s.serving.values)), SCALE_SIZE) for s in shown) + 0.04
     style.set_up_rows(axes, [s.name for s in shown], scale_width)
     style.draw_row_lines(axes, len(shown))
     spans = [count_spans(service, history.without_route(service.name), until) for service in shown]
@@ -159,17 +156,10 @@ def draw_services(
         texts += _draw_versions(axes, history, service.name, y, until)
         _draw_labels(axes, row, texts + _state_labels(service, until), until)
     _draw_others(axes, describe_others(services, shown, outages), len(shown))
-    keys += [STORE_KEY] if any(_store_differs(service, until) for service in shown) else []
     keys += [OUTAGE_KEY] if any(outages[service.name] for service in shown) else []
     keys += [UNREACHABLE_KEY] if any(counts.unreachable for strip in spans for _, _, counts in strip) else []
     style.draw_header(axes, "Services: tasks", list(dict.fromkeys(keys)))
     return axes
-
-
-def _store_differs(service: ServiceHistory, end: Micros) -> bool:
-    """Return whether the store's count differs from the real one for long enough to be visible."""
-    counts = joint_spans(0, end, service.running, service.listed)
-    return any(running != listed and b - a > min_visible_time(end) for a, b, (running, listed) in counts)
 
 
 def _draw_others(axes: Axes, text: str, count: int) -> None:
@@ -196,14 +186,12 @@ def _draw_strip(
     unreachable = [Slab(a, b, y(n.serving), y(n.serving + n.unreachable)) for a, b, n in spans if n.unreachable]
     _fill(axes, unreachable, UNREACHABLE_FILL, ORANGE, UNREACHABLE_KEY.hatch, zorder=1.4)
     _fill(axes, list(_missing_slabs(spans, outages, y)), "none", VERMILLION, "//////", zorder=1.6)
-    if _store_differs(service, end):
-        _draw_line(axes, [(a, b, y(counts.listed)) for a, b, counts in spans], PURPLE, DOTTED, 2.4)
     _draw_line(axes, [(a, b, y(counts.serving)) for a, b, counts in spans], GREEN, "-", 1.6)
     if not service.is_job:
         _draw_line(axes, [(a, b, y(counts.desired)) for a, b, counts in spans], BLACK, DASHED, 0.9)
     lasting = [counts for a, b, counts in spans if b - a > min_visible_time(end)]
     lowest = [outage.lowest for outage in outages]
-    reached = [number for counts in reversed(lasting) for number in (counts.serving, counts.desired, counts.listed)]
+    reached = [number for counts in reversed(lasting) for number in (counts.serving, counts.desired)]
     labeled: list[int] = []
     for number in dict.fromkeys([0, min(peak, _scale_max(service)), *lowest, *reached]):
         if all(abs(y(number) - y(other)) * style.row_height(axes) > 0.11 for other in labeled):

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from matplotlib.axes import Axes
 from matplotlib.transforms import ScaledTranslation
 
-from swarmsim.api.values import Micros
+from swarmsim.api.values import UNITS, Micros
 from swarmsim.text import format_rough, format_run_time, format_seconds
 from ..checks.heading import Heading, make_heading
 from ..checks.result import RunResult
@@ -51,7 +51,8 @@ from .topology import topology
 from .verdicts import STATE_COLORS, draw_verdicts, verdicts_height
 
 #: In inches. `HEADER_HEIGHT` is the space above each panel, and `FOOTER_HEIGHT` the space below the last one.
-HEADER_HEIGHT, FOOTER_HEIGHT, MARGIN, INDENT = 0.44, 0.42, 0.12, 0.2
+HEADER_HEIGHT, FOOTER_HEIGHT, MARGIN = 0.44, 0.42, 0.12
+ANSWER_SIZE = 10.0
 #: A long run with more faults and commands has only the panels of `status`, because the others would be unreadable.
 MAX_DETAILED_ENTRIES = 5
 QUALIFIED = STATE_COLORS["UNKNOWN"]  # for the heading's qualifiers, and a PASS that has any
@@ -81,7 +82,7 @@ def run_figure(trace: TraceSource, heading: Heading | None = None, end: float | 
     heading = heading or Heading(facts=(f"digest {history.trace.digest()[:12]}",))
     until = plot_end(history, end)
     rows = _rows(heading, until)
-    is_detailed = not is_long(history) or until < LONG_RUN or len(history.entries.actions) <= MAX_DETAILED_ENTRIES
+    is_detailed = not is_long(history) or until < LONG_RUN or not _has_many_entries(history)
     story = find_story(history, rows, until) if is_detailed else Story(set(), [], until, until)
     width = AXIS_WIDTH * story.share(story.cut)
     windows = entry_windows(history, story.cut) if is_detailed else []
@@ -123,6 +124,12 @@ def run_figure(trace: TraceSource, heading: Heading | None = None, end: float | 
     return figure
 
 
+def _has_many_entries(history: History) -> bool:
+    """Any number of entries is readable if all are in the first hour, because the axis then breaks."""
+    actions = history.entries.actions
+    return len(actions) > MAX_DETAILED_ENTRIES and actions[-1].at > UNITS["h"]
+
+
 def _rows(heading: Heading, until: Micros) -> Sequence[VerdictRow]:
     """Return the heading's rows, and one for each of its own deadlines and violations."""
     labels = heading.deadline_labels or [f"deadline {format_seconds(round(at * 1e6))}" for at in heading.deadlines]
@@ -160,7 +167,8 @@ def _draw_break(axes: Axes, story: Story) -> None:
     right, placement = 1 / story.share(story.cut), Props(transform=axes.transAxes, clip_on=False)
     axes.plot([1.03, right], [0, 0], color=SOFT, linewidth=0.6, scalex=False, scaley=False, **placement)
     axes.text(1.015, 0, "//", color=SOFT, ha="center", va="center", **placement)
-    note = f"no change\nuntil\n{format_run_time(round(story.end, -5))}\n"
+    end = format_rough(story.end) if story.end >= LONG_RUN else format_run_time(round(story.end, -5))
+    note = f"no change\nuntil\n{end}\n"
     axes.text((1.02 + right) / 2, 0, note, size=SMALL + 0.5, ha="center", va="bottom", **placement)
 
 
@@ -175,6 +183,10 @@ def _draw_heading(figure: Picture, heading: Heading) -> float:
     for line in wrap_text(heading.question, WIDTH - 2 * MARGIN, 2, LARGE, "bold"):
         write(MARGIN, y, line, size=LARGE, weight="bold")
         y -= 0.23
+    for reason in heading.reasons:
+        for line in wrap_text(reason, WIDTH - 2 * MARGIN, inf, ANSWER_SIZE):
+            write(MARGIN, y, line, size=ANSWER_SIZE)
+            y -= 0.2
     x = MARGIN
     state_color = QUALIFIED if heading.qualifiers and heading.state == "PASS" else STATE_COLORS.get(heading.state, INK)
     for fact in heading.facts:
@@ -187,10 +199,6 @@ def _draw_heading(figure: Picture, heading: Heading) -> float:
     for line in wrap_text("; ".join(heading.qualifiers), WIDTH - 2 * MARGIN, inf, NORMAL, "bold"):
         write(MARGIN, y, line, size=NORMAL, weight="bold", color=QUALIFIED)
         y -= 0.19
-    for reason in heading.reasons:
-        for i, line in enumerate(wrap_text(reason, WIDTH - 2 * MARGIN - INDENT, inf, SMALL + 0.5)):
-            write(MARGIN + INDENT if i else MARGIN, y, line, size=SMALL + 0.5, color=INK)
-            y -= 0.16
     return -y
 
 

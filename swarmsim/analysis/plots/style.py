@@ -8,10 +8,9 @@ outlines, so a figure is byte-for-byte the same on every computer.
 from __future__ import annotations
 
 import io
-import warnings
-from bisect import bisect_right
 from collections.abc import Callable, Sequence
 from functools import cache, wraps
+from itertools import accumulate, takewhile
 from pathlib import Path
 from typing import Any, NamedTuple, ParamSpec, TypeVar
 
@@ -19,13 +18,14 @@ from matplotlib import style
 from matplotlib.artist import Artist
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
-from matplotlib.font_manager import FontProperties
+from matplotlib.font_manager import FontProperties, findfont, get_font
 from matplotlib.lines import Line2D
 from matplotlib.patches import Rectangle
 from matplotlib.text import Text
 from matplotlib.textpath import text_to_path
 
 from swarmsim._compat import accepts_old_names
+from swarmsim.blocks import one_line
 from swarmsim.text import printable
 
 P = ParamSpec("P")
@@ -38,7 +38,6 @@ BLUE, VERMILLION, PURPLE, BLACK = "#0072B2", "#D55E00", "#CC79A7", "#000000"
 INK, SOFT, PALE, OFF = "#222222", "#595959", "#E6E6E6", "#C4C4C4"
 
 FONT = "DejaVu Sans"
-MISSING_GLYPH = "(?s)Glyph .* missing"  # matplotlib's warning for a character that the font lacks
 SMALL, NORMAL, LARGE = 7.0, 8.5, 12.0  # font sizes in points
 MEASURING_SIZE = 100.0  # text is measured at this size, and the result is scaled
 
@@ -96,10 +95,8 @@ class Picture(Figure):
         kind = settings.pop("format", None) or Path(str(fname)).suffix.lstrip(".").lower() or "svg"
         settings.setdefault("metadata", _metadata(kind, printable(self.alt_text)))
         for text in self.findobj(Text):  # an SVG file repeats each text in a comment
-            text.set_text(printable(text.get_text()))
-        with warnings.catch_warnings():
-            warnings.filterwarnings("ignore", MISSING_GLYPH)
-            super().savefig(fname, format=kind, transparent=transparent, **settings)
+            text.set_text("\n".join(map(drawable, text.get_text().split("\n"))))
+        super().savefig(fname, format=kind, transparent=transparent, **settings)
 
     def _repr_png_(self) -> bytes:
         out = io.BytesIO()
@@ -145,6 +142,18 @@ def panel_axes(axes: Axes | None, height: float) -> Axes:
 # ---- fitting text -----------------------------------------------------------------------------------------
 
 
+def drawable(text: str) -> str:
+    """Return a text on one line, with an escape such as `\\u65e5` for each character that the font lacks."""
+    known = _font_characters()
+    return "".join(letter if ord(letter) in known else ascii(letter)[1:-1] for letter in one_line(text))
+
+
+@cache
+def _font_characters() -> set[int]:
+    normal, bold = (get_font(findfont(FontProperties(family=FONT, weight=weight))) for weight in ("normal", "bold"))
+    return normal.get_charmap().keys() & bold.get_charmap().keys()
+
+
 def text_width(text: str, size: float = NORMAL, weight: str = "normal") -> float:
     """Estimate a text's width in inches. For speed, this ignores kerning, which makes some texts a little narrower."""
     return sum(_char_width(letter, weight) for letter in text) * size / 72
@@ -153,38 +162,41 @@ def text_width(text: str, size: float = NORMAL, weight: str = "normal") -> float
 @cache
 def _char_width(letter: str, weight: str) -> float:
     """Return a character's width as a multiple of the font size. It is measured between two `|` to avoid kerning."""
-    return (_measure(f"|{letter}|", weight) - _measure("||", weight)) / MEASURING_SIZE
+    return (_measure(f"|{drawable(letter)}|", weight) - _measure("||", weight)) / MEASURING_SIZE
 
 
 def _measure(text: str, weight: str) -> float:
     font = FontProperties(family=FONT, size=MEASURING_SIZE, weight=weight)
-    with warnings.catch_warnings():
-        warnings.filterwarnings("ignore", MISSING_GLYPH)
-        width, _, _ = text_to_path.get_text_width_height_descent(text, font, ismath=False)
+    width, _, _ = text_to_path.get_text_width_height_descent(text, font, ismath=False)
     return float(width)
+
+
+def _fitting(text: str, max_width: float, size: float, weight: str = "normal") -> int:
+    """Return how many characters from the start of a text fit. The others are not measured."""
+    widths = accumulate(text_width(letter, size, weight) for letter in text)
+    return len(list(takewhile(lambda width: width <= max_width + 1e-9, widths)))
 
 
 def truncate(text: str, max_width: float, size: float = NORMAL, weight: str = "normal") -> str:
     """Shorten a text to `max_width` inches, replacing its end with an ellipsis."""
-    if text_width(text, size, weight) <= max_width:
+    text = drawable(text)
+    if _fitting(text, max_width, size, weight) == len(text):
         return text
-    kept = text
-    while kept and text_width(kept + "…", size, weight) > max_width:
-        kept = kept[:-1]
-    return kept.rstrip() + "…"
+    return text[: _fitting(text, max_width - text_width("…", size, weight), size, weight)].rstrip() + "…"
 
 
 def truncate_start(text: str, max_width: float, size: float = NORMAL) -> str:
     """Shorten a text to `max_width` inches, keeping its end, because long names often differ only there."""
-    kept = text
-    while text_width(kept if kept == text else "…" + kept, size) > max_width and len(kept) > 1:
-        kept = kept[1:]
-    return kept if kept == text else "…" + kept
+    text = drawable(text)
+    if len(text) <= max(1, _fitting(text, max_width, size)):
+        return text
+    return "…" + text[-max(1, _fitting(text[::-1], max_width - text_width("…", size), size)) :]
 
 
 def wrap_name(text: str, max_width: float, max_lines: int, size: float = NORMAL) -> str:
     """Wrap a long name into at most `max_lines` lines, breaking after a hyphen or similar character if possible."""
     out: list[str] = []
+    text = drawable(text)
     while text and len(out) < max_lines - 1:
         out.append(_first_line(text, max_width, "-_. ", size))
         text = text.removeprefix(out[-1])
@@ -194,7 +206,7 @@ def wrap_name(text: str, max_width: float, max_lines: int, size: float = NORMAL)
 def wrap_text(text: str, max_width: float, max_lines: float, size: float = NORMAL, weight: str = "normal") -> list[str]:
     """Wrap a text into at most `max_lines` lines, which may be `inf`. If it does not fit, it ends in an ellipsis."""
     out: list[str] = []
-    text = printable(" ".join(text.split()))
+    text = drawable(" ".join(text.split()))
     while text and len(out) < max_lines - 1:
         out.append(_first_line(text, max_width, " ", size, weight).rstrip())
         text = text.removeprefix(out[-1]).lstrip()
@@ -203,7 +215,7 @@ def wrap_text(text: str, max_width: float, max_lines: float, size: float = NORMA
 
 def _first_line(text: str, max_width: float, separators: str, size: float, weight: str = "normal") -> str:
     """Return the longest start of a text that fits. If possible, it ends after one of the `separators`."""
-    length = bisect_right(range(1, len(text) + 1), max_width, key=lambda n: text_width(text[:n], size, weight))
+    length = _fitting(text, max_width, size, weight)
     breaks = [i + 1 for i, letter in enumerate(text[:length]) if letter in separators]
     return text[: breaks[-1] if breaks and length < len(text) else max(length, 1)]
 

@@ -2,12 +2,14 @@
 
 The plot separates what the store says from what really happens. A task counts as running while its container runs. If
 the store still says RUNNING after the container is gone, the task is hatched. Tasks that have ended leave the stack: a
-cross marks a failure, and a ring marks a completion. Tasks without a node have their own row. In a large cluster, the
-nodes that never have a task, a fault or a lasting change of status share one row.
+cross marks a failure, and a ring marks a completion. A row names the services that run on its node. Tasks without a
+node have their own row, with the scheduler's reason. In a large cluster, the nodes that never have a task, a fault or a
+lasting change of status share one row.
 """
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 from math import ceil
 from typing import NamedTuple, TypeVar
@@ -15,10 +17,10 @@ from typing import NamedTuple, TypeVar
 from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
 
-from swarmsim.api.states import NodeState
+from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of
-from swarmsim.trace.events import FaultStarted
+from swarmsim.trace.events import ContainerExited, ContainerStarted, FaultStarted, TaskChanged
 from ..history import History, StepFunction, TraceSource, read
 from ..history.nodes import NodeHistory
 from ..history.tasks_by_node import NO_NODE, ZERO_COUNTS, Counts, NodeTasks, TaskActivity
@@ -45,12 +47,13 @@ FAILED = LegendKey("failed", VERMILLION, marker="X")
 COMPLETED = LegendKey("completed", "white", marker="o")
 
 MAX_ROWS = 40
+MIN_ROOM = 0.35  # in inches, for the names of services
 #: With more nodes than this, the idle ones share a row.
 MAX_ROWS_WITH_IDLE = 12
 
 
 class StatusLabel(NamedTuple):
-    """A one-word label for a change in a node's status."""
+    """A label for a change in a node's status, or for the reason why a task has no node."""
 
     at: Micros
     word: str
@@ -148,8 +151,31 @@ def build_rows(history: History, end: Micros | None = None) -> list[NodeRow]:
     else:
         shown, others = choose_rows(node_rows)
     unassigned = NodeRow(NO_NODE, tasks.get(NO_NODE))
-    has_unassigned = unassigned.tasks.failed or unassigned.peak(end or plot_end(history))
+    end = end or plot_end(history)
+    unassigned.labels = _reason_labels(history, unassigned.tasks, end)
+    has_unassigned = unassigned.tasks.failed or unassigned.peak(end)
     return [*([unassigned] if has_unassigned else []), *shown, *([merge_rows(others)] if others else [])]
+
+
+def services_by_node(history: History) -> dict[str, StepFunction[str]]:
+    """Return the names of the services that have a container on each node, such as `db, web`."""
+    containers: dict[str, Counter[str]] = defaultdict(Counter)
+    names: dict[str, StepFunction[str]] = defaultdict(lambda: StepFunction(""))
+    for recorded in history.trace.of(ContainerStarted, ContainerExited):
+        e = recorded.event
+        containers[e.node][e.service] += 1 if type(e) is ContainerStarted else -1
+        names[e.node].put(recorded.at, ", ".join(sorted(+containers[e.node])))
+    return names
+
+
+def _reason_labels(history: History, unassigned: NodeTasks, end: Micros) -> list[StatusLabel]:
+    """Return a label for each reason why a service's tasks wait visibly for a node."""
+    first: dict[str, Micros] = {}
+    for recorded in history.trace.of(TaskChanged):
+        e = recorded.event
+        if e.error and e.now is TaskState.PENDING and any(unassigned.counts.at(recorded.at + min_visible_time(end))):
+            first.setdefault(f"{e.service}: {e.error}", recorded.at)
+    return [StatusLabel(at, style.truncate(text, 5.0, SMALL), 1) for text, at in first.items()]
 
 
 def tasks_height(count: int) -> float:
@@ -184,12 +210,13 @@ def tasks_by_node(
         return axes
     style.set_up_rows(axes, [names.get(row.name, row.name) or "no node" for row in node_rows])
     style.draw_row_lines(axes, len(node_rows))
+    services = services_by_node(history)
     for i, row in enumerate(node_rows):
         _draw_off_periods(axes, i, row, until)
         _draw_stack(axes, i, row, peak, until)
         draw_link_faults(axes, i, row.name, windows)
         _draw_task_ends(axes, i, row, until)
-        _draw_labels(axes, i, [*row.labels, *_overflow_label(row, peak, until)], until)
+        _draw_labels(axes, i, [*row.labels, *_overflow_label(row, peak, until)], services[row.name], until)
     has_link_fault = any(w.disturbs_links and row.name in w.nodes for w in windows for row in node_rows)
     keys = _legend_keys(node_rows, until) + ([LINK_FAULT_KEY] if has_link_fault else [])
     style.draw_header(axes, _title(peak), keys)
@@ -254,11 +281,17 @@ def _overflow_label(row: NodeRow, peak: int, end: Micros) -> list[StatusLabel]:
     return [StatusLabel(at, f"{row_peak} tasks", 0)] if row_peak > peak else []
 
 
-def _draw_labels(axes: Axes, i: int, labels: Sequence[StatusLabel], end: Micros) -> None:
-    """Draw the status labels that fit, starting with the most important ones."""
+def _draw_labels(axes: Axes, i: int, labels: Sequence[StatusLabel], services: StepFunction[str], end: Micros) -> None:
+    """Draw the status labels that fit, starting with the most important ones, and then the services' names."""
     inches_per_us = style.width_of(axes) / end
     size = SMALL if style.row_height(axes) > 0.14 else SMALL - 1.5
     taken: list[tuple[float, float]] = []
+
+    def write(left: float, text: str) -> None:
+        box = {"facecolor": "white", "edgecolor": "none", "pad": 0.4, "alpha": 0.85}
+        x = (left + 0.04) / inches_per_us / 1e6
+        axes.text(x, i + 0.48, text, size=size, va="center", color=INK, bbox=box, zorder=4)
+
     lasting = _drop_brief_unknown(labels, (style.text_width("UNKNOWN", size) + 0.1) / inches_per_us)
     for label in sorted(lasting, key=lambda label: (label.rank, label.at)):
         needed = style.text_width(label.word, size) + 0.08
@@ -268,9 +301,14 @@ def _draw_labels(axes: Axes, i: int, labels: Sequence[StatusLabel], end: Micros)
         if label.at > end or any(left < b and a < left + needed for a, b in taken):
             continue
         taken.append((left, left + needed))
-        box = {"facecolor": "white", "edgecolor": "none", "pad": 0.4, "alpha": 0.85}
-        x = (left + 0.04) / inches_per_us / 1e6
-        axes.text(x, i + 0.48, label.word, size=size, va="center", color=INK, bbox=box, zorder=4)
+        write(left, label.word)
+    for since, until, names in services.spans(0, end):
+        left, right = since * inches_per_us, until * inches_per_us
+        for a, b in sorted(taken):  # find the first room between the other labels
+            if a < right and left < b:
+                left, right = (left, a) if a - left > MIN_ROOM else (b, right)
+        if names and right - left > MIN_ROOM:
+            write(left, style.truncate(names, right - left - 0.08, size))
 
 
 def _drop_brief_unknown(labels: Sequence[StatusLabel], min_duration: float) -> list[StatusLabel]:

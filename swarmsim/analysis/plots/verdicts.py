@@ -1,4 +1,4 @@
-"""Draws a row for each expectation: when its condition held, what was judged, and where it failed.
+"""Draws a row for each expectation: what was judged, when its condition held in that time, and where it failed.
 
 Unlike the other panels, this one goes on after a break of the time axis, where the rest of the run is compressed.
 """
@@ -15,7 +15,7 @@ from ..checks.rows import VerdictRow
 from ..checks.story import Story
 from ..history.step_function import Period, merge_periods, subtract_periods
 from . import style
-from .style import AXIS_WIDTH, GREEN, INK, NORMAL, ORANGE, SMALL, VERMILLION, YELLOW, LegendKey
+from .style import AXIS_WIDTH, GREEN, INK, ORANGE, SMALL, VERMILLION, YELLOW, LegendKey
 
 STATE_COLORS = {"PASS": "#006B4E", "FAIL": "#A84900", "UNKNOWN": "#7A5400"}  # dark enough to read on white
 #: In inches: the heights of a line of text and of a bar.
@@ -35,11 +35,7 @@ ENDINGS = {"FAIL": LegendKey("failed", VERMILLION, marker="X"), "UNKNOWN": Legen
 
 
 def _text_lines(row: VerdictRow, count: int) -> list[str]:
-    """Return the row's name, and the lines of its result unless that fits beside the name."""
-    name = style.truncate(row.name, AXIS_WIDTH, NORMAL, "bold")
-    if style.text_width(name, NORMAL, "bold") + style.text_width(row.result, SMALL + 0.5) + 0.15 < AXIS_WIDTH:
-        return [name]
-    return [name, *style.wrap_text(row.result, AXIS_WIDTH, 3, SMALL + 0.5)] if count <= MAX_ROWS_IN_FULL else [name]
+    return style.wrap_text(style.drawable(row.result or row.name), AXIS_WIDTH, 3 if count <= MAX_ROWS_IN_FULL else 1)
 
 
 def verdicts_height(rows: Sequence[VerdictRow]) -> float:
@@ -53,18 +49,11 @@ def draw_verdicts(axes: Axes, rows: Sequence[VerdictRow], story: Story) -> None:
     used: set[LegendKey] = set()
     y = 0.0
     for row in rows:
-        name, *result = _text_lines(row, len(rows))
         color = STATE_COLORS.get("UNKNOWN" if row.has_caveat else row.state, INK)
         axes.text(-0.08, y + LINE / 2, row.state, weight="bold", color=color, ha="right", va="center")
-        axes.text(0, y + LINE / 2, name, weight="bold" if row.state else "normal", va="center")
-        x = style.text_width(name, NORMAL, "bold") + 0.15
-        if not result and x < AXIS_WIDTH - 0.5:
-            axes.text(
-                x, y + LINE / 2, style.truncate(row.result, AXIS_WIDTH - x, SMALL + 0.5), size=SMALL + 0.5, va="center"
-            )
-        for i, line in enumerate(result):
-            axes.text(0, y + LINE * (i + 1.5), line, size=SMALL + 0.5, va="center")
-        y += LINE * (1 + len(result))
+        for line in _text_lines(row, len(rows)):
+            axes.text(0, y + LINE / 2, line, va="center")
+            y += LINE
         if row.state:
             used |= _draw_bar(axes, row, story, y + BAR / 2)
             y += BAR + 0.05
@@ -81,10 +70,11 @@ def _draw_bar(axes: Axes, row: VerdictRow, story: Story, y: float) -> set[Legend
 
     gaps = [gap for gap in row.gaps if gap.since <= story.end]
     judged = [period for period in row.judged if period.since <= story.end]
-    held = subtract_periods([Period(0, story.end)], merge_periods(Period(gap.since, gap.until) for gap in gaps))
+    lasting = [period for period in judged if period.length]
+    held = subtract_periods(merge_periods(lasting), merge_periods(Period(gap.since, gap.until) for gap in gaps))
     used = set()
     for key, height, periods in (
-        (JUDGED, 0.21, [period for period in judged if period.length]),
+        (JUDGED, 0.21, lasting),
         (HOLDS, 0.045, list(held) if row.has_condition else []),
         (
             GAP if row.has_condition else EVENT,
@@ -113,20 +103,19 @@ def _draw_bar(axes: Axes, row: VerdictRow, story: Story, y: float) -> set[Legend
     if story.cut < story.end:
         cut = x(story.cut) + 0.05
         axes.plot([cut - 0.03, cut + 0.03], [y + 0.11, y - 0.11], color="white", linewidth=3, zorder=3)
-    places = [(x(gap.since), x(gap.until)) for gap in gaps]
-    for i, gap in enumerate(gaps[:MAX_LABELS]):
-        if gap.label and (gap.since or gap.is_failure):  # the others only show the deploy
-            others = [place for place in places if not place[0] < places[i][1] or not places[i][0] < place[1]]
-            taken += _draw_label(axes, gap.label, places[i], y, taken + others)
+    taken += [(x(gap.since), x(gap.until)) for gap in gaps if gap.since == gap.until]
+    for gap in gaps[:MAX_LABELS]:
+        if gap.label and gap.is_failure:
+            taken += _draw_label(axes, gap.label, (x(gap.since), x(gap.until)), y, taken)
     return used
 
 
 def _draw_label(axes: Axes, label: str, gap: Span, y: float, taken: list[Span]) -> list[Span]:
-    """Write a gap's label inside it or beside it, where that covers nothing else. Return the place that it took."""
+    """Write a label inside its gap, or beside a moment, where it covers nothing else. Return the place that it took."""
     text = style.truncate(label, 3.0, SMALL + 0.5)
     (left, right), width = gap, style.text_width(text, SMALL + 0.5) + 0.04
     inside = [(left + right - width) / 2, left + 0.1, right - width - 0.1] if right - left > width + 0.2 else []
-    for x in (*inside, right + 0.1, left - width - 0.1):
+    for x in inside if left < right else (right + 0.1, left - width - 0.1):
         if 0 <= x <= AXIS_WIDTH - width and not any(x < b and a < x + width for a, b in taken):
             box = {"facecolor": "white", "edgecolor": "none", "pad": 1.0}
             axes.text(x + 0.02, y, text, size=SMALL + 0.5, va="center", bbox=box, zorder=4)

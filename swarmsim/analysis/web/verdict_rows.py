@@ -34,12 +34,13 @@ def _row(row: VerdictRow, story: Story) -> str:
     def text(kind: str, at: Micros, content: str) -> str:
         return f'<text class="{kind}" x="{story.share(at):.2%}" y="50%">{escape(content)}</text>'
 
-    shapes = [box("judged", *period) for period in row.judged if period.since <= story.end]
-    shapes += [box("holds", 0, story.end)] if row.has_condition else []
+    judged = [period for period in row.judged if period.since <= story.end]
+    shapes = [box("judged", *period) for period in judged]
+    shapes += [box("holds", *period) for period in judged if period.length and row.has_condition]
     for gap in reversed(row.gaps):
         title = f"<title>{escape(gap.label)}</title>"
         shapes.append(f"<g>{title}{box('failed' if gap.is_failure else 'gap', gap.since, gap.until)}</g>")
-    for gap in [gap for gap in row.gaps if gap.since or gap.is_failure][:1]:
+    for gap in [gap for gap in row.gaps if gap.is_failure][:1]:
         is_late = story.share(gap.since) > 0.6
         shapes.append(
             text("left" if is_late else "right", gap.until if is_late else gap.since, f"\u2003{gap.label}\u2003")

@@ -62,7 +62,7 @@ def test_only_the_checks_that_did_not_pass_have_a_row() -> None:
     heading = make_heading(result("PASS", "FAIL", "UNKNOWN"))
 
     assert heading.state == "FAIL"
-    assert [row[:3] for row in heading.rows] == [("FAIL", "check 1", "so"), ("UNKNOWN", "check 2", "so")]
+    assert [row[:3] for row in heading.rows] == [("FAIL", "check 1", ""), ("UNKNOWN", "check 2", "check 2: so")]
 
 
 def test_of_many_rows_the_failed_come_before_the_unknown_ones() -> None:
@@ -128,7 +128,8 @@ def test_an_expected_violation_is_marked_and_its_pass_is_not_green() -> None:
     assert run.passed
     assert not is_green(figure)
     assert "raft safety" in figure.alt_text
-    assert any("election safety" in text.get_text() for text in rows.texts)
+    x = {text.get_text(): text.get_position()[0] for text in rows.texts}
+    assert x["one vote a term"] < x["election safety"]
     assert [first.at / 1e6] * 2 in [list(line.get_xdata()) for line in managers.lines]
     assert not overlaps(texts(figure))
 

@@ -24,14 +24,14 @@ def strips(most: int, **services: tuple[Levels, ...]) -> tuple[list[str], str]:
     return [service.name for service in shown], describe_others(all_services, shown, outages)
 
 
-def test_store_counts_tasks_on_a_dead_node_until_it_comes_back() -> None:
+def test_a_strip_counts_the_tasks_that_serve_and_not_those_in_the_store() -> None:
     """`docker service ls` says 6, then 8 of 6, while 4 and then 6 run."""
     spans = count_spans(History(worker_crash()).services.get("web"), StepFunction(0), us(60))
     at = {round(start / 1e6, 1): level for start, _, level in spans}
 
-    assert at[8.0] == TaskCounts(4, 6, 6)
-    assert at[24.3] == TaskCounts(6, 6, 8)
-    assert at[38.4] == TaskCounts(6, 6, 6)
+    assert at[8.0] == TaskCounts(4, 6)
+    assert at[24.3] == TaskCounts(6, 6)
+    assert max(at) == 24.3
 
 
 def test_outage_is_labeled_with_its_level_and_duration() -> None:

@@ -235,7 +235,9 @@ def check_figure(result: swarmsim.Result) -> None:
     if is_long(result.history):
         return
     for state, label in (("FAIL", "failed"), ("UNKNOWN", "undecided")):
-        named = [end if v.certain_at is None else v.certain_at / 1e6 for v in result.verdicts if v.state == state]
+        failed = [v for v in result.verdicts if v.state == state]
+        ends = [v.violations[0].at if (v.name, state) == ("timeline", "FAIL") else v.certain_at for v in failed]
+        named = [end if at is None else at / 1e6 for at in ends]
         assert not named or sorted(marks(figure, label, end)) == pytest.approx(sorted(named), abs=0.01)
     for title, axes in found.items():
         shapes = [each for each in axes.collections if type(each).__name__ != "LineCollection"]

@@ -69,11 +69,11 @@ class Property(ABC):
 
     @abstractmethod
     def gaps(self, e: BoundExpectation, history: History) -> list[Gap]:
-        """Return the times at which the condition did not hold, for the expectation's row in a figure."""
+        """Return the judged times at which the condition did not hold, for the expectation's row in a figure."""
 
-    def period(self, e: BoundExpectation, end: Micros) -> Period:
+    def period(self, e: BoundExpectation, history: History) -> Period:
         """Return the period that is judged. It has no length if only one moment counts."""
-        return Period(e.from_, max(e.from_, end if e.until is None else e.until))
+        return Period(e.from_, max(e.from_, history.end if e.until is None else e.until))
 
 
 def service_in(e: BoundExpectation, history: History) -> ServiceHistory:

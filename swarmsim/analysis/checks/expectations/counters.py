@@ -32,7 +32,7 @@ class EventCount(Property):
         return explain_count(e, [at for at in self.times(e, history) if e.from_ <= at < (e.until or FOREVER)], history)
 
     def gaps(self, e: BoundExpectation, history: History) -> list[Gap]:
-        return [Gap(at, at) for at in self.times(e, history)]
+        return [Gap(at, at) for at in self.times(e, history) if e.from_ <= at < (e.until or FOREVER)]
 
 
 class StartsWithoutData(EventCount):

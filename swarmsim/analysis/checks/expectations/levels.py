@@ -94,19 +94,27 @@ class LevelProperty(Property):
         return explain_level(e, answer, q, self.wording(e, q, history), history)
 
     def gaps(self, e: BoundExpectation, history: History) -> list[Gap]:
-        gaps = []
+        judged, gaps = self.period(e, history), []
+        if not judged.length or judged.since > history.end:
+            return []
+        stop = judged.until if judged.until < history.end else history.end + 1
         for q in self.quantities(e, history):
-            for since, until, is_met, _ in condition_spans(q, 0, history.end):
-                period = Period(since, history.end + 1 if until is None else until)
+            for since, until, is_met, _ in condition_spans(q, judged.since, stop - 1):
+                period = Period(since, stop if until is None else until)
                 if not is_met:
                     label = describe_gap(q, period)
                     gaps.append(Gap(*period, f"{q.node}: {label}" if q.node and len(e.names) > 1 else label))
         return gaps
 
-    def period(self, e: BoundExpectation, end: Micros) -> Period:
-        if e.within is not None and e.after is not None:
-            return Period(e.after, e.after + e.within[1])
-        return Period(end, end) if e.at_end else super().period(e, end)
+    def period(self, e: BoundExpectation, history: History) -> Period:
+        if e.within is None or e.after is None:
+            return Period(history.end, history.end) if e.at_end else super().period(e, history)
+        deadline = e.after + e.within[1]
+        if e.must_last and not e.is_moment and all(q.is_met(q.steps.at(deadline)) for q in self.quantities(e, history)):
+            answer = self.judge(e, history, history.end)
+            if answer.state is FAIL and answer.too_soon_at is None:  # it was met in time, but did not last
+                return Period(e.after, history.end)
+        return Period(e.after, deadline)
 
     def _judge_one(self, e: BoundExpectation, q: Quantity, history: History, end: Micros) -> Answer:
         """Choose among the five ways in which an expectation can say when its condition must hold."""

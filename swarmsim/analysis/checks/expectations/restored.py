@@ -57,7 +57,7 @@ class RestoredWithin(Property):
             name = f"{recovery.service}: " if e.subject == "service" and not e.names else ""
             label = name + format_length(recovery.length(history.end))
             has_failed = is_covered(recovery, e) and is_late(recovery, e, history.end)
-            gaps.append(Gap(recovery.since, recovery.until, label, has_failed))
+            gaps.append(Gap(max(recovery.since, e.from_), recovery.until, label, has_failed))
         return gaps
 
 
