@@ -494,17 +494,27 @@ class Result:
         """Repeat the run to record its messages and timers. Return None if it is too large or the digest differs."""
         from swarmsim.analysis.web.recording import MAX_REPORT_ROWS, Recording
 
-        if self.runner is None or self.sim_events > MAX_SIM_EVENTS or len(self.trace) > MAX_TRACE_EVENTS:
+        if self.sim_events > MAX_SIM_EVENTS or len(self.trace) > MAX_TRACE_EVENTS:
             return None
         recordings: list[Recording] = []
+        is_same = self.repeat_observed(lambda cluster: recordings.append(Recording(cluster, MAX_REPORT_ROWS)))
+        return recordings[0] if is_same else None
+
+    def repeat_observed(self, observe: Callable[[Cluster], None], gossip: bool = False) -> bool:
+        """Repeat the run, first calling `observe` with its cluster. Return whether the repetition has the same digest.
+
+        With `gossip`, it simulates gossip even if this run skipped it.
+        """
+        if self.runner is None:
+            return False
         repetition = self.runner(
             self.scenario,
             self.seed,
-            gossip=self.cluster.spec.gossip,
-            observe=lambda cluster: recordings.append(Recording(cluster, MAX_REPORT_ROWS)),
+            gossip=gossip or self.cluster.spec.gossip,
+            observe=observe,
             until=lambda recorded: recorded.seq > len(self.trace),
         )
-        return recordings[0] if repetition.digest == self.digest else None
+        return repetition.digest == self.digest
 
     def __repr__(self) -> str:
         """Name the first verdict that did not pass and the command, because pytest shows this for `assert result`."""

@@ -4,6 +4,7 @@
     axes = plots.lanes(trace)                                   # a single panel: the Raft roles
     axes = plots.replicas(result, ax=ax, end=60)                # into your own axes, up to 60 s
     axes = plots.topology(trace, at=30, port=7946)              # reachability between hosts; it has no time axis
+    figure = plots.messages(result, "raft", start=5, end=20)    # a sequence diagram; it repeats the run
 
 Each panel has its own file, which first prepares the data and then draws it. A panel function takes a `Result`, a
 `Cluster` or a trace, optional axes as `ax` or `axes` (by default it creates a figure), and the time in seconds at which
@@ -26,6 +27,7 @@ from .entries import entries
 from .gossip import gossip
 from .lanes import lanes
 from .logs import logs
+from .messages import messages
 from .replicas import replicas
 from .run_figure import run_figure, save_run_figure
 from .stages import stages
@@ -54,6 +56,7 @@ __all__ = [
     "gossip",
     "lanes",
     "logs",
+    "messages",
     "replicas",
     "run_figure",
     "save_run_figure",

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from itertools import pairwise
+
 from matplotlib.axes import Axes
 
+from swarmsim.api.values import format_duration
+from swarmsim.text import format_timestamp, printable
 from . import style
 from .sequence_rows import Arrow, Diagram, Note
 from .style import INK, SOFT, Picture, styled, text_width, truncate, wrap_text
@@ -12,6 +16,8 @@ from .style import INK, SOFT, Picture, styled, text_width, truncate, wrap_text
 WIDTH, HEIGHT, MARGIN = 40 / 3, 7.5, 0.25
 NAMES, TOP, BOTTOM = 0.72, 0.92, 6.95  # the names of the lines, and the edges of the rows
 TITLE_SIZE, LABEL_SIZE, CAPTION_SIZE = 19.0, 17.0, 11.5  # in points; labels shrink with the height of a row
+MIN_SIZE = 9.0
+CLEARANCE = 0.2  # between a label and the lines beside it, which leaves room for an arrowhead
 FILLS = {"plain": "white", "good": "#B8E6D5", "doubt": "#FAE3A8", "bad": "#F6C6A6", "off": style.OFF, "on": "white"}
 
 
@@ -30,7 +36,8 @@ def draw(diagram: Diagram) -> Picture:
         text = "\n".join(wrap_text(diagram.caption, room, 6, LABEL_SIZE))
         axes.text(WIDTH / 2, HEIGHT / 2, text, size=LABEL_SIZE, ha="center", va="center")
         return figure
-    caption = "\n".join(wrap_text(diagram.caption, room, 2, CAPTION_SIZE))
+    more = "" if diagram.next_start is None else f" Continues at {format_duration(diagram.next_start)}."
+    caption = "\n".join(wrap_text(diagram.caption + more, room, 2, CAPTION_SIZE))
     axes.text(MARGIN, BOTTOM + 0.08, caption, size=CAPTION_SIZE, color=SOFT, va="top")
     _Page(axes, diagram).draw()
     return figure
@@ -43,7 +50,7 @@ class _Page:
         self.axes, self.diagram = axes, diagram
         self.step = min(0.55, (BOTTOM - TOP) / len(diagram.rows))
         self.size = min(LABEL_SIZE, self.step * 72 * 0.72)
-        self.times = [f"{row.time / 1e6:.3f} s" for row in diagram.rows]
+        self.times = [format_timestamp(row.time, " s") for row in diagram.rows]
         self.left = MARGIN + text_width(self.times[-1], self.size) + 0.15
         self.gap = (WIDTH - MARGIN - self.left) / len(diagram.lines)
         self.x = {name: self.left + (i + 0.5) * self.gap for i, name in enumerate(diagram.lines)}
@@ -59,7 +66,7 @@ class _Page:
             if isinstance(row, Arrow):
                 self._arrow(row, y)
             else:
-                self._label(row.label, self.x[row.line], y, FILLS[row.tone], INK)
+                self._label(row.label, self.x[row.line], y, WIDTH / 2, FILLS[row.tone], INK)
 
     def _line(self, name: str) -> None:
         """Draw a line below its name. It is dotted while its node is off."""
@@ -85,16 +92,30 @@ class _Page:
             else:
                 marker, back = (">", -0.07) if x > source else ("<", 0.07)
                 self.axes.plot(x + back, y, marker, color=style.BLUE, markersize=10)
-        nearest = min(xs, key=lambda x: abs(x - source))
-        x, room = (source + nearest) / 2, text_width(arrow.label, self.size) + 0.4
-        if room > abs(nearest - source):  # the label would hide the arrow, so it goes beside it if there is room
-            beside = (span[1] + room / 2, span[0] - room / 2)
-            x = next((side for side in beside if self.left <= side - room / 2 <= WIDTH - room), x)
-        self._label(arrow.label, x, y, "white", "none")
+        x, room = self._place_label(arrow.label, source, sorted([source, *xs]))
+        self._label(arrow.label, x, y, room, "white", "none")
 
-    def _label(self, text: str, x: float, y: float, fill: str, edge: str) -> None:
-        text = truncate(text, WIDTH - MARGIN - self.left, self.size)
-        half = text_width(text, self.size) / 2
-        x = min(max(x, self.left + half), WIDTH - MARGIN - half)
+    def _place_label(self, label: str, source: float, marks: list[float]) -> tuple[float, float]:
+        """Return the middle and the width of the best space for an arrow's label. It hides no mark of the arrow."""
+        needed = text_width(label, self.size) + 2 * CLEARANCE
+        parts = sorted(pairwise(marks), key=lambda part: min(abs(x - source) for x in part))
+        first_gaps = [(a, a + self.gap) if a >= source else (b - self.gap, b) for a, b in parts]
+        beside = [
+            (marks[-1], min(marks[-1] + needed, WIDTH)),
+            (max(marks[0] - needed, self.left - CLEARANCE), marks[0]),
+        ]
+        spaces = [*first_gaps, *parts, *beside]
+        left, right = next(
+            ((a, b) for a, b in spaces if b - a >= 0.85 * needed), max(spaces, key=lambda s: s[1] - s[0])
+        )
+        return (left + right) / 2, right - left - 2 * CLEARANCE
+
+    def _label(self, text: str, x: float, y: float, room: float, fill: str, edge: str) -> None:
+        """Write a text that is at most `room` inches wide. It first gets smaller, and then shorter."""
+        text = printable(text)
+        size = min(self.size, max(MIN_SIZE, 0.999 * room / (text_width(text, 1) or 1)))
+        text = truncate(text, room, size)
+        half = text_width(text, size) / 2
+        x = min(max(x, self.left + half), WIDTH - 0.1 - half)
         box = {"boxstyle": "round,pad=0.15", "facecolor": fill, "edgecolor": edge, "linewidth": 0.8}
-        self.axes.text(x, y, text, size=self.size, ha="center", va="center", bbox=box)
+        self.axes.text(x, y, text, size=size, ha="center", va="center", bbox=box)

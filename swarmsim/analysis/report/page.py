@@ -59,14 +59,16 @@ def print_run(
     everything: bool = False,
     figure: str | None = None,
     written: Sequence[str] = (),
+    figure_notes: Sequence[str] = (),
     file: TextIO | None = None,
 ) -> None:
     """Print the report of a run. `quiet` leaves only the problems and the footer, and `everything` is `--all`.
 
-    `written` names the files other than the figure, as in `trace t.jsonl`.
+    `written` names the files other than the figure, as in `trace t.jsonl`. `figure_notes` come before the last line.
     """
     make_lines = quiet_lines if quiet else full_lines if everything else report_lines
-    print_lines(make_lines(result, figure, written=written), sys.stdout if file is None else file)
+    *lines, conclusion = make_lines(result, figure, written=written)
+    print_lines([*lines, *_wrapped(figure_notes), conclusion], sys.stdout if file is None else file)
 
 
 def report_lines(

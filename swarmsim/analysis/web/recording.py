@@ -248,7 +248,7 @@ class Recording:
         new.reverse()
         known.update((entry.index, (entry.term, _data_hash(entry))) for entry in new)
         if new:
-            cells = [[entry.term, _describe_entry(entry), *_change_label(entry, raft)] for entry in new]
+            cells = [[entry.term, describe_entry(entry), *_change_label(entry, raft)] for entry in new]
             self._add("log", name, new[0].index, cells)
 
 
@@ -269,7 +269,7 @@ def _data_hash(entry: Entry) -> int:
     return hash(entry.data) if isinstance(entry.data, str) else 0
 
 
-def _describe_entry(entry: Entry) -> str:
+def describe_entry(entry: Entry) -> str:
     """Summarize an entry as `x=1`, `6 tasks` or `members`. The no-op that starts a leader's term gives ""."""
     data = entry.data
     if isinstance(data, Proposal):
@@ -309,7 +309,7 @@ def _raft_fields(rpc: Any) -> dict[str, Any]:
     fields: dict[str, Any] = {name: n for name, n in numbers.items() if n or name not in omitted_if_zero}
     if type(rpc) is AppendEntries:
         fields["count"] = len(rpc.entries)
-        fields["entries"] = [[entry.term, _describe_entry(entry)] for entry in rpc.entries[:MAX_PARTS]]
+        fields["entries"] = [[entry.term, describe_entry(entry)] for entry in rpc.entries[:MAX_PARTS]]
     return fields
 
 

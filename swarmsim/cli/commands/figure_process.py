@@ -79,7 +79,7 @@ def serve() -> None:
     import pickle
 
     gc.disable()  # the process ends after one figure
-    _import_plots()
+    import_plots()
     from swarmsim.analysis.history import History
     from swarmsim.trace.recorder import Trace
 
@@ -91,7 +91,7 @@ def serve() -> None:
     os._exit(0)  # freeing matplotlib's objects would only keep the command waiting
 
 
-def _import_plots() -> None:
+def import_plots() -> None:
     from matplotlib import artist
 
     # matplotlib spends half of its import time listing the properties of each class for its docstrings.
@@ -106,7 +106,7 @@ def _import_plots() -> None:
 
 
 def _draw(history: History, heading: Heading, end: float, file_format: str, task: str = "") -> bytes:
-    _import_plots()
+    import_plots()
     from swarmsim.analysis.plots import run_figure
 
     picture = io.BytesIO()

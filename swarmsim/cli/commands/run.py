@@ -57,6 +57,13 @@ def run(
             help="Also print how the tasks of a service, or one task (web.3), passed through the stages.",
         ),
     ] = None,
+    messages: Annotated[
+        str | None,
+        typer.Option(
+            metavar="WHAT[@AT[+FOR]]",
+            help="Draw a sequence diagram of raft, gossip or a task (web.1) as the figure, such as raft@10s+5s.",
+        ),
+    ] = None,
     x_sim: XSim = None,
     allow_daemon: AllowDaemon = None,
     no_copy: NoCopy = False,
@@ -69,8 +76,10 @@ def run(
     if quiet:
         reject_options({"--all": all_}, "--quiet")
     script = script_of(ctx)
-    wants_figure = not quiet or out is not None or figure is not None
-    if wants_figure:  # before the imports below, which take half of a short run
+    wants_figure = not quiet or out is not None or figure is not None or messages is not None
+    if "" in (out, figure):
+        reject_options({"--messages": messages is not None}, "an empty --out or --output, which draws no figure")
+    if wants_figure and messages is None:  # before the imports below, which take half of a short run
         from .figure_process import figure_drawer
 
         task = pipeline[0] if pipeline else ""
@@ -84,6 +93,10 @@ def run(
     spec, scenario = spec.load_for_run(strict)
     warn_of_unused(overrides, [scenario], has_clients=script is not None, has_report=True)
     seed = scenario.seed if seed is None else seed
+    if messages is not None:
+        from .messages_option import MessagesOption, picture_of
+
+        messages_option = MessagesOption(messages, scenario)
     if wants_figure:
         figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
     paths = {"trace": trace, "recording": record, "html": html, "run json": json_, "junit": junit, "figure": figure}
@@ -131,12 +144,14 @@ def run(
 
     files = {"html": html, "json": json_, "junit": junit, "trace": trace, "recording": record}
     written = [f"{kind} {path}" for kind, path in files.items() if path is not None and is_file_name(path)]
+    diagram, figure_notes = messages_option.diagram(result) if messages and figure else (None, [])
     try:  # the report comes first, because drawing takes longer than the run
-        print_run(result, quiet=quiet, everything=all_, figure=figure, written=written)
+        print_run(result, quiet=quiet, everything=all_, figure=figure, written=written, figure_notes=figure_notes)
         sys.stdout.flush()
     finally:  # also if the output pipe is closed early
         if figure is not None:
-            outputs.write("figure", [draw(result, figure_format(figure))])
+            kind = figure_format(figure)
+            outputs.write("figure", [draw(result, kind) if diagram is None else picture_of(diagram, kind)])
     return result.exit_code
 
 

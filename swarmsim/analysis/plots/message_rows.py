@@ -1,0 +1,140 @@
+"""Makes one page of the sequence diagram of Raft or gossip, as plain data."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING
+
+from swarmsim.api.values import Micros
+from swarmsim.text import count_of, format_length, format_timestamp, join_commas
+from swarmsim.trace import events as ev
+from ..history import History
+from .message_labels import fault_label
+from .message_log import GossipLog, Message, MessageLog, RaftLog
+from .sequence_rows import MAX_ROWS, Arrow, Diagram, Note, Row
+
+if TYPE_CHECKING:
+    from swarmsim.runner.result import Result
+
+MAX_LINES = 8
+#: An arrow is level, so the label of a message that takes longer than this says so.
+LONG_DELAY: Micros = 200_000
+LEFT_OUT = {
+    "raft": "Left out: heartbeats that change nothing, and repeats of a lost message.",
+    "gossip": "Left out: probes that succeed or only confirm a suspicion, and gossip that is no news.",
+}
+
+
+def protocol_diagram(result: Result, protocol: str, start: Micros, end: Micros) -> Diagram:
+    """Repeat the run, and return the first page of its messages from `start` to `end`, inclusive."""
+    name = "Raft" if protocol == "raft" else "Gossip"
+    title = f"{name} messages from {format_timestamp(start, ' s')}"
+    if protocol == "gossip" and result.history.is_raft_only:
+        return Diagram(title, [], [], "Nothing was sent: this cluster runs only Raft.")
+    log = RaftLog(start, end) if protocol == "raft" else GossipLog(start, end)
+    if not result.repeat_observed(log.attach, gossip=protocol == "gossip"):
+        return Diagram(title, [], [], "The messages are not known, because this run cannot be repeated exactly.")
+    nodes = [node for node in result.cluster.hosts if node in log.nodes]
+    rows = _among(nodes, [_row(item) for item in log.items if start <= item.time <= log.end and _is_shown(item)])
+    lines = _busiest(nodes, rows[:MAX_ROWS])
+    rows, next_start = _first_page(_among(lines, rows))
+    rows, excess = rows[:MAX_ROWS], len(rows) - MAX_ROWS  # a single moment can have too many
+    if next_start is None and log.end < end:
+        next_start = log.end + 1
+    off, leader = _state_before(result.history, start)
+    caption = _caption(result, log, rows, len(nodes) - len(lines))
+    caption += f" {count_of(excess, 'more row')} of this moment did not fit." if excess > 0 else ""
+    title += f", when {leader} is the leader" if leader and protocol == "raft" else ""
+    return Diagram(title, lines, rows, caption, next_start, tuple(node for node in lines if node in off))
+
+
+def _is_shown(item: Message | Note) -> bool:
+    return isinstance(item, Note) or item.is_shown
+
+
+def _row(item: Message | Note) -> Row:
+    """Return the row of an item. An arrow lacks the targets that the message is still on its way to."""
+    if isinstance(item, Note):
+        return item
+    label = item.label
+    if news := [words for words in item.taught if words]:
+        label += f": {join_commas(news, 2)}"
+    if item.delay > LONG_DELAY:
+        label += f" (takes {format_length(item.delay)})"
+    targets = tuple(node for node in item.targets if node in item.delivered)
+    lost = tuple(node for node in targets if not item.delivered[node])
+    return Arrow(item.time, item.source, targets, label, lost, item.is_answer)
+
+
+def _among(lines: list[str], rows: list[Row]) -> list[Row]:
+    """Return the rows, and the parts of arrows, that concern only these lines."""
+    shown, kept = set(lines), list[Row]()
+    for row in rows:
+        if isinstance(row, Note):
+            kept += [row] if row.line in shown else []
+        elif row.source in shown and (targets := tuple(node for node in row.targets if node in shown)):
+            kept.append(row._replace(targets=targets, lost=tuple(node for node in row.lost if node in shown)))
+    return kept
+
+
+def _busiest(nodes: list[str], rows: list[Row]) -> list[str]:
+    parts = Counter(n for row in rows for n in ([row.line] if isinstance(row, Note) else [row.source, *row.targets]))
+    chosen = sorted(nodes, key=lambda node: -parts[node])[:MAX_LINES]
+    return [node for node in nodes if node in chosen]
+
+
+def _first_page(rows: list[Row]) -> tuple[list[Row], Micros | None]:
+    """Return the rows that fit, and the start of the next page. A page ends between two moments."""
+    if len(rows) <= MAX_ROWS:
+        return rows, None
+    page = [row for row in rows if row.time < rows[MAX_ROWS].time] or [r for r in rows if r.time == rows[0].time]
+    if len(page) == len(rows):
+        return rows, None
+    following = rows[len(page)].time
+    rounded = following - following % 1_000
+    return page, rounded if rounded > page[-1].time else following
+
+
+def _state_before(history: History, start: Micros) -> tuple[set[str], str]:
+    """Return the hosts that are off just before `start`, and the latest leader if it still leads."""
+    off, leader = set(), getattr(history.ready, "leader", "")
+    for recorded in history.trace.events:
+        event = recorded.event
+        if recorded.at >= start:
+            break
+        if isinstance(event, ev.HostCrashed):
+            off.add(event.node)
+        elif isinstance(event, ev.HostStarted):
+            off.discard(event.node)
+        elif isinstance(event, ev.BecameLeader):
+            leader = event.node
+        if isinstance(event, ev.HostCrashed | ev.SteppedDown) and event.node == leader:
+            leader = ""
+    return off, leader
+
+
+def _caption(result: Result, log: MessageLog, rows: list[Row], hidden_nodes: int) -> str:
+    faults = [
+        f"{join_commas(action.nodes)}: {fault_label(action.event)}"
+        for action in result.history.entries.actions
+        if isinstance(action.event, ev.FaultStarted) and not (action.event.off or action.event.at_once)
+        if action.at < log.start and (action.ended_at is None or action.ended_at >= log.start)
+    ]
+    texts = [f"Still in effect: {join_commas(faults, 2)}."] if faults else []
+    arrows = [row for row in rows if isinstance(row, Arrow)]
+    if any(arrow.lost for arrow in arrows):
+        texts.append("A cross: not delivered.")
+    if log.sent_count:
+        texts.append(LEFT_OUT[log.machine])
+    if not arrows:
+        until = format_timestamp(rows[-1].time if len(rows) >= MAX_ROWS else log.end, " s")
+        texts.insert(0, f"{'Only routine messages were' if log.sent_count else 'Nothing was'} sent until {until}.")
+        if not result.cluster.network.exact:
+            texts.append("Messages in idle time are skipped, unless the scenario has `probes: exact`.")
+    elif any(
+        isinstance(i, Message) and i.is_planned and i.taught and log.start <= i.time <= rows[-1].time for i in log.items
+    ):
+        texts.append("Some rumours are drawn from their origin, without the nodes that passed them on.")
+    if hidden_nodes:
+        texts.append(f"Not shown: {count_of(hidden_nodes, 'other node')}.")
+    return " ".join(texts)

@@ -1,0 +1,85 @@
+"""Reads `run --messages WHAT[@AT[+FOR]]`, and makes the diagram that it asks for."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.language import time_refs
+from swarmsim.text import shell_quote
+from .figure_process import import_plots
+
+if TYPE_CHECKING:
+    from swarmsim.analysis.plots.sequence_rows import Diagram
+    from swarmsim.runner.result import Result
+    from swarmsim.scenario.loader import Scenario
+
+
+class MessagesOption:
+    """The option's value, checked against the scenario. The period is written as in `--crash`."""
+
+    def __init__(self, text: str, scenario: Scenario) -> None:
+        import_plots()
+        from swarmsim.analysis.plots.messages import check_subject
+
+        self.what, has_period, period = text.partition("@")
+        self.at: time_refs.TimeRef | None = None
+        self.length: Micros | None = None
+        try:
+            check_subject(scenario, self.what)
+            if has_period:
+                self._read_period(period, scenario)
+        except (ValueError, SwarmsimError) as error:
+            raise SwarmsimError(f"--messages: {error}") from None
+
+    def _read_period(self, period: str, scenario: Scenario) -> None:
+        parts = [part.strip() for part in period.split("+")]
+        start_parts = 1 if period[:1].isdigit() else 2  # AT is a duration, or an anchor plus a duration
+        if not all(parts) or len(parts) > start_parts + 1:
+            raise ValueError(f"`{period}` is not AT or AT+FOR; for example, write {self.what}@10s+30s")
+        self.at = time_refs.parse(" + ".join(parts[:start_parts]))
+        scenario.anchors.check(self.at)
+        if len(parts) > start_parts:
+            self.length = parse_duration(parts[start_parts])
+            if not self.length:
+                raise ValueError(f"the period `{period}` is empty; FOR must be longer than 0s")
+
+    def diagram(self, result: Result) -> tuple[Diagram, list[str]]:
+        """Return the diagram, and the lines that the report prints about it."""
+        from swarmsim.analysis.plots.messages import diagram_of
+        from swarmsim.analysis.plots.sequence_rows import Diagram
+
+        start = None if self.at is None else _time_of(self.at, result)
+        end = None if start is None or self.length is None else start + self.length
+        if self.at is not None and start is None:
+            diagram = Diagram(f"Messages from {self.at}", [], [], f"`{self.at.anchor}` did not occur in this run.")
+        else:
+            diagram = diagram_of(result, self.what, start, end)
+        if diagram.next_start is None:
+            return diagram, [] if diagram.rows else [f"empty diagram: {diagram.caption}"]
+        rest = "" if end is None else f"+{format_duration(max(1, end - diagram.next_start))}"
+        option = shell_quote(f"{self.what}@{format_duration(diagram.next_start)}{rest}")
+        return diagram, [f"next page: --messages {option}"]
+
+
+def _time_of(at: time_refs.TimeRef, result: Result) -> Micros | None:
+    """Return the time in the run, or None if its anchor did not occur."""
+    if at.anchor is None:
+        return at.low
+    entries = result.history.entries
+    if at.entry is None:
+        return None if entries.steady_at is None else entries.steady_at + at.low
+    times = entries.ended if at.at_end else entries.began
+    labels = result.scenario.anchors.awaited(at.anchor)
+    return max(times[label] for label in labels) + at.low if all(label in times for label in labels) else None
+
+
+def picture_of(diagram: Diagram, file_format: str) -> bytes:
+    import io
+
+    from swarmsim.analysis.plots.sequence import draw
+
+    picture = io.BytesIO()
+    draw(diagram).savefig(picture, format=file_format)
+    return picture.getvalue()
