@@ -66,13 +66,23 @@ for recorded in swarm.trace.of(TaskChanged):
 # The task has no node until the scheduler assigns one. The agent goes through more states than you see here, such as
 # `ACCEPTED`, but reports that follow each other quickly are combined into one write.
 #
+# A sequence diagram shows who talks to whom. We draw it from a run of the same service.
+
+# %%
+from swarmsim.analysis import plots
+
+web = {"image": "nginx:1.27", "deploy": {"replicas": 3}}
+scenario = swarmsim.Scenario(cluster={"managers": 3, "workers": 3}, services={"web": web})
+plots.messages(swarmsim.run(scenario, seed=1), "web.1")
+
+# %% [markdown]
+# No arrow leads from one stage to another. Each stage sees a change in the store, and writes the next state back.
+#
 # ## Where does the time go?
 #
 # **Predict:** we make every message 50 times slower, from 1 ms to 50 ms. Does the startup take 50 times as long?
 
 # %%
-from swarmsim.analysis import plots
-
 figure = plots.Picture(figsize=(7, 4.8), layout="constrained")
 for ax, latency in zip(figure.subplots(2, sharex=True), ("1ms", "50ms"), strict=True):
     plots.stages(start_web(latency), ax=ax, task="web.1")

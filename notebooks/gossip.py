@@ -119,7 +119,13 @@ result.plot()
 swarm = try_fault("partition", peers="w2")
 
 # %% [markdown]
-# The indirect probes take a detour through other nodes and get a reply.
+# Neither suspects the other. A sequence diagram of the first probe over the broken link shows why.
+
+# %%
+plots.messages(swarmsim.run(swarm.export(), seed=1), "gossip", start=10, end=12)
+
+# %% [markdown]
+# The direct ping is lost, which the cross shows. The indirect probes take a detour through other nodes and get a reply.
 #
 # ## When the detectors disagree
 #

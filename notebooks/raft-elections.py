@@ -68,6 +68,15 @@ for recorded in result.trace.of(HostCrashed, BecameCandidate, VoteGranted, Becam
 # longer log refuse to vote for them. A candidate becomes the **leader** once it has votes from a majority of all five
 # servers, counting the crashed one. Each server writes its vote to disk before it replies.
 #
+# A sequence diagram shows the messages of this election. A message that does not arrive ends in a cross.
+
+# %%
+from swarmsim.analysis import plots
+
+elected = next(r.at for r in result.trace.of(BecameLeader) if r.at > crash)
+plots.messages(result, "raft", start=crash / 1e6, end=elected / 1e6)
+
+# %% [markdown]
 # ## Many elections
 #
 # One election says little about typical behaviour, so we need a distribution. `sweep` runs a scenario with many seeds
@@ -413,8 +422,6 @@ for demand in experiment.table(samples).demands:
 # This is what the start of a livelock looks like:
 
 # %%
-from swarmsim.analysis import plots
-
 scenario = swarmsim.load("partial-cloudflare").but(duration="3s", expect=None)
 result = swarmsim.run(scenario, seed=1)
 plots.lanes(result.trace, end=3).figure

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import io
+import re
 import xml.etree.ElementTree as ET
 from pathlib import Path
 
 import pytest
 
 import swarmsim
+from swarmsim.cli.app import main
 
 ROOT = Path(__file__).parents[3]
 PICTURES = {
@@ -42,6 +44,31 @@ def test_a_picture_is_small_and_a_page_shows_it(name: str) -> None:
 
     assert picture.stat().st_size < 250_000
     assert f"]({picture.relative_to(page.parent)})" in page.read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize("name", ["election.svg", "commit.svg"])
+def test_documented_diagram_has_the_labels_that_its_command_draws(
+    name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest
+) -> None:
+    """`pytest --rewrite` draws it again."""
+    picture, page = ROOT / "docs" / "images" / name, (ROOT / "docs/raft.md").read_text(encoding="utf-8")
+    (scenario,) = re.findall(r"`failover.yaml`:\n\n```yaml\n(.*?)```", page, re.DOTALL)
+    (command,) = re.findall(rf"^swarmsim (run .* -o {name})$", page, re.MULTILINE)
+    monkeypatch.chdir(tmp_path)
+    Path("failover.yaml").write_text(scenario, encoding="utf-8")
+
+    assert main(command.split()) == 0
+
+    if request.config.getoption("--rewrite"):
+        picture.write_bytes(Path(name).read_bytes())
+    assert labels(picture), "the diagram has no text"
+    assert labels(picture) == labels(Path(name)), f"{name} is stale; write it again with pytest --rewrite"
+    assert f"](images/{name})" in page
+
+
+def labels(picture: Path) -> list[str]:
+    """Return the texts of an SVG file. Matplotlib writes each in a comment before its outline."""
+    return re.findall(r"<!-- (.*) -->", picture.read_text(encoding="utf-8"))
 
 
 def test_readme_screenshot_shows_the_current_run() -> None:
