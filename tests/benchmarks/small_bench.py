@@ -120,6 +120,7 @@ def rows(repeats: int) -> Table:
         measured: dict[str, Callable[[], float]] = {
             "`swarmsim validate` of one file, whole command": lambda: command("validate", file),
             "`swarmsim run` with its figure, whole command": lambda: command("run", file, "--out", out),
+            "the same with `--messages gossip`": lambda: command("run", file, "--out", out, "--messages", "gossip"),
             "one seed: 3 managers + 5 workers, a minute with three faults, all checks": many_seeds,
             "1,000 runs of `swarmsim test scenarios/worker-crash.yaml`": lambda: thousand_runs("test", file),
             "1,000 runs of `swarmsim survive scenarios/shop.yml`": lambda: thousand_runs(*survive),

@@ -128,8 +128,6 @@ def raft_note(at: Micros, event: Any) -> Note | None:
             return Note(at, event.node, f"ignores {event.candidate}: has a leader")
         case ev.SnapshotInstalled():
             return Note(at, event.node, f"installs snapshot up to {event.index}", "good")
-        case ev.ReadAsked():
-            return Note(at, event.node, "client reads")
         case ev.ReadAnswered():
             return Note(at, event.node, f"answers as of index {event.index}", "good")
     return None

@@ -23,7 +23,7 @@ from . import message_labels as labels
 from .message_labels import ANY, COMMIT, TERM
 from .sequence_rows import Note
 
-#: No probe takes longer than this. The log begins this much earlier and ends this much later, to know the whole of each exchange.
+#: The log listens this much before and after its period, to know the whole of each exchange. No probe takes longer.
 MARGIN: Micros = 10_000_000
 #: The log is pruned whenever it has grown by this many items, and ends when it has this many to show.
 MAX_ITEMS = 1_000
@@ -44,10 +44,15 @@ class Message:
     is_planned: bool = False  # a rumour that goes from its origin straight to each node
     probe: Message | None = None  # the ping that began the probe to which it belongs
     taught: dict[str, None] = field(default_factory=dict)
+    learners: set[str] = field(default_factory=set)
     targets: list[str] = field(default_factory=list)
     delivered: dict[str, bool] = field(default_factory=dict)  # by receiver, once that is known
     delay: Micros = 0  # the longest
     repeated_losses: int = 0  # the number of targets that the same message has already failed to reach
+
+    def is_open(self, settled: Micros) -> bool:
+        """Return whether it may still be answered or bring news, if messages that arrived before `settled` cannot."""
+        return self.time + self.delay >= settled
 
     @property
     def is_shown(self) -> bool:
@@ -64,6 +69,7 @@ class MessageLog(ABC):
     def __init__(self, start: Micros, end: Micros) -> None:
         self.start, self.end = start, end
         self.items: list[Message | Note] = []
+        self.told_by: dict[tuple[Micros, str], str] = {}  # by time and node: from whom it learned something
         self.sent_count = 0
         self.nodes: dict[str, None] = {}  # those that take part in the protocol
         self._is_listening = False
@@ -104,8 +110,9 @@ class MessageLog(ABC):
 
     def _prune(self, settled: Micros) -> None:
         """Forget the routine messages before `settled`, and end the log there if it is full."""
-        self.items = [i for i in self.items if i.time >= settled or isinstance(i, Note) or i.is_shown]
-        self._requests = {key: request for key, request in self._requests.items() if request.time >= settled}
+        self.items = [i for i in self.items if isinstance(i, Note) or i.is_shown or i.is_open(settled)]
+        self._requests = {key: request for key, request in self._requests.items() if request.is_open(settled)}
+        self.told_by = {key: node for key, node in self.told_by.items() if self.start <= key[0] <= self.end}
         self._prune_at = 2 * len(self.items) + MAX_ITEMS
         if sum(self.start <= item.time < settled for item in self.items) >= MAX_ITEMS:
             self.end = min(self.end, settled)
@@ -131,6 +138,8 @@ class MessageLog(ABC):
         for message in self._unread.get(node, ()):
             if (news in message.news or ANY in message.news) and message.index >= index:
                 message.taught[message.news.get(news, news)] = None
+                message.learners.add(node)
+                self.told_by[self._cluster.env.now, node] = message.source
                 return message
         return None
 
@@ -154,7 +163,7 @@ class MessageLog(ABC):
         message.delay = max(message.delay, delay if arrives else 0)
         self._on_sent(message, packet)
         if arrives:
-            packet.callbacks = [partial(self._arrive, message), *packet.callbacks]
+            packet.callbacks = [partial(self._arrive, message), *(packet.callbacks or ())]
             self._requests["in flight", id(packet)] = message
         else:
             self._settle(message, target, is_delivered=False)

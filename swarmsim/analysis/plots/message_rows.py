@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 MAX_LINES = 8
 #: An arrow is level, so the label of a message that takes longer than this says so.
 LONG_DELAY: Micros = 200_000
+SKIPPED = "Messages in idle time are skipped, unless the scenario has `probes: exact`."
 LEFT_OUT = {
     "raft": "Left out: heartbeats that change nothing, and repeats of a lost message.",
     "gossip": "Left out: probes that succeed or only confirm a suspicion, and gossip that is no news.",
@@ -35,9 +36,8 @@ def protocol_diagram(result: Result, protocol: str, start: Micros, end: Micros) 
     if not result.repeat_observed(log.attach, gossip=protocol == "gossip"):
         return Diagram(title, [], [], "The messages are not known, because this run cannot be repeated exactly.")
     nodes = [node for node in result.cluster.hosts if node in log.nodes]
-    rows = _among(nodes, [_row(item) for item in log.items if start <= item.time <= log.end and _is_shown(item)])
-    lines = _busiest(nodes, rows[:MAX_ROWS])
-    rows, next_start = _first_page(_among(lines, rows))
+    lines = _busiest(nodes, _rows(log, nodes)[:MAX_ROWS])
+    rows, next_start = _first_page(_rows(log, lines))
     rows, excess = rows[:MAX_ROWS], len(rows) - MAX_ROWS  # a single moment can have too many
     if next_start is None and log.end < end:
         next_start = log.end + 1
@@ -48,33 +48,32 @@ def protocol_diagram(result: Result, protocol: str, start: Micros, end: Micros) 
     return Diagram(title, lines, rows, caption, next_start, tuple(node for node in lines if node in off))
 
 
-def _is_shown(item: Message | Note) -> bool:
-    return isinstance(item, Note) or item.is_shown
+def _rows(log: MessageLog, lines: list[str]) -> list[Row]:
+    """Return the rows of the period that concern these lines."""
+    shown, rows = set(lines), list[Row]()
+    for item in log.items:
+        if not log.start <= item.time <= log.end:
+            continue
+        if isinstance(item, Message):
+            is_news_to_others = item.learners and not (item.learners & shown or item.matters or item.probe)
+            if item.is_shown and item.source in shown and not is_news_to_others:
+                rows += _arrows(item, shown)
+        elif item.line in shown:
+            source = log.told_by.get((item.time, item.line), item.line)
+            rows.append(item if source in shown else item._replace(label=f"{item.label} (from {source})"))
+    return rows
 
 
-def _row(item: Message | Note) -> Row:
-    """Return the row of an item. An arrow lacks the targets that the message is still on its way to."""
-    if isinstance(item, Note):
-        return item
-    label = item.label
-    if news := [words for words in item.taught if words]:
+def _arrows(message: Message, shown: set[str]) -> list[Arrow]:
+    """Return the message's arrow, if it has one. It lacks the targets that it is still on its way to at the end."""
+    label = message.label
+    if news := [words for words in message.taught if words]:
         label += f": {join_commas(news, 2)}"
-    if item.delay > LONG_DELAY:
-        label += f" (takes {format_length(item.delay)})"
-    targets = tuple(node for node in item.targets if node in item.delivered)
-    lost = tuple(node for node in targets if not item.delivered[node])
-    return Arrow(item.time, item.source, targets, label, lost, item.is_answer)
-
-
-def _among(lines: list[str], rows: list[Row]) -> list[Row]:
-    """Return the rows, and the parts of arrows, that concern only these lines."""
-    shown, kept = set(lines), list[Row]()
-    for row in rows:
-        if isinstance(row, Note):
-            kept += [row] if row.line in shown else []
-        elif row.source in shown and (targets := tuple(node for node in row.targets if node in shown)):
-            kept.append(row._replace(targets=targets, lost=tuple(node for node in row.lost if node in shown)))
-    return kept
+    if message.delay > LONG_DELAY:
+        label += f" (takes {format_length(message.delay)})"
+    targets = tuple(node for node in message.targets if node in message.delivered and node in shown)
+    lost = tuple(node for node in targets if not message.delivered[node])
+    return [Arrow(message.time, message.source, targets, label, lost, message.is_answer)] if targets else []
 
 
 def _busiest(nodes: list[str], rows: list[Row]) -> list[str]:
@@ -121,20 +120,20 @@ def _caption(result: Result, log: MessageLog, rows: list[Row], hidden_nodes: int
         if action.at < log.start and (action.ended_at is None or action.ended_at >= log.start)
     ]
     texts = [f"Still in effect: {join_commas(faults, 2)}."] if faults else []
+    end = rows[-1].time if len(rows) >= MAX_ROWS else log.end
     arrows = [row for row in rows if isinstance(row, Arrow)]
     if any(arrow.lost for arrow in arrows):
         texts.append("A cross: not delivered.")
     if log.sent_count:
         texts.append(LEFT_OUT[log.machine])
+    is_planned = (i.is_planned and i.taught for i in log.items if isinstance(i, Message) and log.start <= i.time <= end)
     if not arrows:
-        until = format_timestamp(rows[-1].time if len(rows) >= MAX_ROWS else log.end, " s")
+        until = format_timestamp(end, " s")
         texts.insert(0, f"{'Only routine messages were' if log.sent_count else 'Nothing was'} sent until {until}.")
-        if not result.cluster.network.exact:
-            texts.append("Messages in idle time are skipped, unless the scenario has `probes: exact`.")
-    elif any(
-        isinstance(i, Message) and i.is_planned and i.taught and log.start <= i.time <= rows[-1].time for i in log.items
-    ):
-        texts.append("Some rumours are drawn from their origin, without the nodes that passed them on.")
+    if not (result.cluster.network.exact or result.cluster.network.lossy):
+        texts.append("Messages in idle time were skipped." if arrows else SKIPPED)
+    if any(is_planned):
+        texts.append("Some rumours are drawn straight from their origin.")
     if hidden_nodes:
         texts.append(f"Not shown: {count_of(hidden_nodes, 'other node')}.")
     return " ".join(texts)

@@ -37,8 +37,9 @@ def draw(diagram: Diagram) -> Picture:
         axes.text(WIDTH / 2, HEIGHT / 2, text, size=LABEL_SIZE, ha="center", va="center")
         return figure
     more = "" if diagram.next_start is None else f" Continues at {format_duration(diagram.next_start)}."
-    caption = "\n".join(wrap_text(diagram.caption + more, room, 2, CAPTION_SIZE))
-    axes.text(MARGIN, BOTTOM + 0.08, caption, size=CAPTION_SIZE, color=SOFT, va="top")
+    size = max(MIN_SIZE, min(CAPTION_SIZE, 1.8 * room / (text_width(diagram.caption + more, 1) or 1)))
+    caption = "\n".join(wrap_text(diagram.caption + more, room, 3, size))
+    axes.text(MARGIN, BOTTOM + 0.08, caption, size=size, color=SOFT, va="top")
     _Page(axes, diagram).draw()
     return figure
 
@@ -70,8 +71,9 @@ class _Page:
 
     def _line(self, name: str) -> None:
         """Draw a line below its name. It is dotted while its node is off."""
-        x, size = self.x[name], min(LABEL_SIZE, max(11, (self.gap - 0.1) / text_width(name, 1, "bold")))
-        shown = style.truncate_start(name, self.gap * 0.85, size) if size == 11 else name
+        widest = max(text_width(line, 1, "bold") for line in self.diagram.lines)
+        x, size = self.x[name], min(LABEL_SIZE, max(MIN_SIZE, (self.gap - 0.1) / widest))
+        shown = style.truncate_start(name, self.gap * 0.8, size) if size == MIN_SIZE else name
         self.axes.text(x, NAMES, shown, size=size, weight="bold", ha="center", va="center")
         changes = [(TOP, name in self.diagram.off)]
         for i, row in enumerate(self.diagram.rows):
@@ -105,9 +107,8 @@ class _Page:
             (max(marks[0] - needed, self.left - CLEARANCE), marks[0]),
         ]
         spaces = [*first_gaps, *parts, *beside]
-        left, right = next(
-            ((a, b) for a, b in spaces if b - a >= 0.85 * needed), max(spaces, key=lambda s: s[1] - s[0])
-        )
+        fitting = [(a, b) for share in (0.99, 0.8) for a, b in spaces if b - a >= share * needed]
+        left, right = fitting[0] if fitting else max(spaces, key=lambda space: space[1] - space[0])
         return (left + right) / 2, right - left - 2 * CLEARANCE
 
     def _label(self, text: str, x: float, y: float, room: float, fill: str, edge: str) -> None:

@@ -37,7 +37,7 @@ class MessagesOption:
         parts = [part.strip() for part in period.split("+")]
         start_parts = 1 if period[:1].isdigit() else 2  # AT is a duration, or an anchor plus a duration
         if not all(parts) or len(parts) > start_parts + 1:
-            raise ValueError(f"`{period}` is not AT or AT+FOR; for example, write {self.what}@10s+30s")
+            raise ValueError(f"`{self.what}@{period}` is not WHAT@AT+FOR; for example, write {self.what}@10s+30s")
         self.at = time_refs.parse(" + ".join(parts[:start_parts]))
         scenario.anchors.check(self.at)
         if len(parts) > start_parts:

@@ -77,14 +77,14 @@ def run(
         reject_options({"--all": all_}, "--quiet")
     script = script_of(ctx)
     wants_figure = not quiet or out is not None or figure is not None or messages is not None
-    if "" in (out, figure):
-        reject_options({"--messages": messages is not None}, "an empty --out or --output, which draws no figure")
+    has_no_figure = "" in (out, figure)
+    reject_options({"--messages": has_no_figure and messages is not None}, "an empty --out or --output")
     if wants_figure and messages is None:  # before the imports below, which take half of a short run
         from .figure_process import figure_drawer
 
         task = pipeline[0] if pipeline else ""
         # A user's command has processes of its own, which need the second core.
-        draw = ctx.with_resource(figure_drawer(in_parallel="" not in (out, figure) and not script, task=task))
+        draw = ctx.with_resource(figure_drawer(in_parallel=not has_no_figure and not script, task=task))
     from swarmsim.scenario.run_spec import RunSpec
 
     spec = RunSpec(
