@@ -69,7 +69,7 @@ class MessageLog(ABC):
     def __init__(self, start: Micros, end: Micros) -> None:
         self.start, self.end = start, end
         self.items: list[Message | Note] = []
-        self.told_by: dict[tuple[Micros, str], str] = {}  # by time and node: from whom it learned something
+        self.news_sources: dict[tuple[Micros, str], str] = {}  # by time and node: from whom it learned something
         self.sent_count = 0
         self.nodes: dict[str, None] = {}  # those that take part in the protocol
         self._is_listening = False
@@ -112,7 +112,7 @@ class MessageLog(ABC):
         """Forget the routine messages before `settled`, and end the log there if it is full."""
         self.items = [i for i in self.items if isinstance(i, Note) or i.is_shown or i.is_open(settled)]
         self._requests = {key: request for key, request in self._requests.items() if request.is_open(settled)}
-        self.told_by = {key: node for key, node in self.told_by.items() if self.start <= key[0] <= self.end}
+        self.news_sources = {key: node for key, node in self.news_sources.items() if self.start <= key[0] <= self.end}
         self._prune_at = 2 * len(self.items) + MAX_ITEMS
         if sum(self.start <= item.time < settled for item in self.items) >= MAX_ITEMS:
             self.end = min(self.end, settled)
@@ -139,7 +139,7 @@ class MessageLog(ABC):
             if (news in message.news or ANY in message.news) and message.index >= index:
                 message.taught[message.news.get(news, news)] = None
                 message.learners.add(node)
-                self.told_by[self._cluster.env.now, node] = message.source
+                self.news_sources[self._cluster.env.now, node] = message.source
                 return message
         return None
 
@@ -371,12 +371,12 @@ class GossipLog(MessageLog):
             if state == old.get(peer, "alive") or peer not in machine.state.members:
                 continue
             news = labels.member_news(peer, state)
-            was_told = self._learn(node, news) is not None
+            is_reported = self._learn(node, news) is not None
             if state == "suspect":
-                if not was_told:
+                if not is_reported:
                     self._show_probe(node, peer)
-                self.items.append(Note(at, node, f"{'' if was_told else 'no ack: '}suspects {peer}", "doubt"))
+                self.items.append(Note(at, node, f"{'' if is_reported else 'no ack: '}suspects {peer}", "doubt"))
             elif state == "dead":
-                self.items.append(Note(at, node, news if was_told else f"not refuted: {news}", "bad"))
+                self.items.append(Note(at, node, news if is_reported else f"not refuted: {news}", "bad"))
             else:
                 self.items.append(Note(at, node, news, "good" if state == "alive" else "plain"))

@@ -59,7 +59,7 @@ def _rows(log: MessageLog, lines: list[str]) -> list[Row]:
             if item.is_shown and item.source in shown and not is_news_to_others:
                 rows += _arrows(item, shown)
         elif item.line in shown:
-            source = log.told_by.get((item.time, item.line), item.line)
+            source = log.news_sources.get((item.time, item.line), item.line)
             rows.append(item if source in shown else item._replace(label=f"{item.label} (from {source})"))
     return rows
 
@@ -67,7 +67,7 @@ def _rows(log: MessageLog, lines: list[str]) -> list[Row]:
 def _arrows(message: Message, shown: set[str]) -> list[Arrow]:
     """Return the message's arrow, if it has one. It lacks the targets that it is still on its way to at the end."""
     label = message.label
-    if news := [words for words in message.taught if words]:
+    if news := [text for text in message.taught if text]:
         label += f": {join_commas(news, 2)}"
     if message.delay > LONG_DELAY:
         label += f" (takes {format_length(message.delay)})"
@@ -131,7 +131,7 @@ def _caption(result: Result, log: MessageLog, rows: list[Row], hidden_nodes: int
         until = format_timestamp(end, " s")
         texts.insert(0, f"{'Only routine messages were' if log.sent_count else 'Nothing was'} sent until {until}.")
     if not (result.cluster.network.exact or result.cluster.network.lossy):
-        texts.append("Messages in idle time were skipped." if arrows else SKIPPED)
+        texts.append("Messages in idle time are skipped." if arrows else SKIPPED)
     if any(is_planned):
         texts.append("Some rumours are drawn straight from their origin.")
     if hidden_nodes:

@@ -13,7 +13,7 @@ from matplotlib.backends.backend_agg import FigureCanvasAgg
 from matplotlib.transforms import Bbox
 
 import swarmsim
-from swarmsim import plots
+from swarmsim.analysis import plots
 from swarmsim.analysis.plots.message_log import MARGIN, MAX_ITEMS, RaftLog
 from swarmsim.analysis.plots.messages import diagram_of
 from swarmsim.analysis.plots.sequence import draw
