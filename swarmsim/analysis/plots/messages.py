@@ -32,7 +32,8 @@ def messages(
     """
     if not hasattr(result, "repeat_observed"):
         raise SwarmsimError("a diagram of messages needs the result of a run, because a trace has no messages")
-    check_subject(result.scenario, what)
+    if str(what).partition(".")[0] not in result.history.services.by_name:  # a saved session may have created it
+        check_subject(result.scenario, what)
     since, until = _micros(start, "start"), _micros(end, "end")
     if until is not None and until < (since or 0):
         raise SwarmsimError(f"end: {end} is before the start")
