@@ -5,5 +5,6 @@
 entries, using `choices.py` and `targets.py` for their selectors, `triggers.py` for their conditions, and `progress.py`
 for their states. `watch.py` detects when the swarm is steady, and when a run without `duration` can end.
 
-The subpackage `batch` runs many simulations in worker processes, and `interactive` is the Python API for live runs.
+The subpackage `batch` runs many simulations in worker processes, and `messages` repeats a run to observe its messages.
+`interactive` is the Python API for live runs.
 """

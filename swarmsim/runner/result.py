@@ -500,6 +500,12 @@ class Result:
         is_same = self.repeat_observed(lambda cluster: recordings.append(Recording(cluster, MAX_REPORT_ROWS)))
         return recordings[0] if is_same else None
 
+    def message_diagram(self, what: str, start: Micros | None, end: Micros | None) -> Any:
+        """Return the rows that `plots.messages` draws."""
+        from .messages.choice import diagram_of
+
+        return diagram_of(self, what, start, end)
+
     def repeat_observed(self, observe: Callable[[Cluster], None], gossip: bool = False) -> bool:
         """Repeat the run, first calling `observe` with its cluster. Return whether the repetition has the same digest.
 

@@ -23,7 +23,7 @@ def error_of(**keys: Any) -> str:
     [
         ({**WEB, "replicas": 6, "within": "30s", "after": "crash"}, "running: 6"),
         ({**WEB, "running": 6, "always": True}, "running: 6, from: steady"),
-        ({"never": {**WEB, "running": 0}}, "from: …"),
+        ({"never": {**WEB, "running": 0}}, "from: steady"),
         ({"node": "w1", "state": "down", "for": "30s"}, "until: 30s"),
         ({**WEB, "running": 6, "eventually": True}, "reached_within: …"),
         ({**WEB, "running": 6, "sometime": True}, "reached_within: …"),

@@ -21,7 +21,7 @@ class MessagesOption:
 
     def __init__(self, text: str, scenario: Scenario) -> None:
         import_plots()
-        from swarmsim.analysis.plots.messages import check_subject
+        from swarmsim.runner.messages.choice import check_subject
 
         self.what, has_period, period = text.partition("@")
         self.at: time_refs.TimeRef | None = None
@@ -47,8 +47,8 @@ class MessagesOption:
 
     def diagram(self, result: Result) -> tuple[Diagram, list[str]]:
         """Return the diagram, and the lines that the report prints about it."""
-        from swarmsim.analysis.plots.messages import diagram_of
         from swarmsim.analysis.plots.sequence_rows import Diagram
+        from swarmsim.runner.messages.choice import diagram_of
 
         start = None if self.at is None else _time_of(self.at, result)
         end = None if start is None or self.length is None else start + self.length

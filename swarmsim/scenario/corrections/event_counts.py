@@ -7,7 +7,8 @@ from typing import Any
 Keys = dict[Any, Any]
 
 _NEVER = (
-    "{event: BecameLeader, node: m2, count: 0} says that an event never happens. `swarmsim list events` shows them all."
+    "{event: BecameLeader, node: m2, count: 0} says that an event never happens; `swarmsim list events` shows them "
+    "all. For a state, expect its opposite `from: steady`."
 )
 _ORDER = (
     "To say that B does not happen before A, name A's moment in the timeline, and count B until then:\n"

@@ -175,7 +175,7 @@ TEXTBOOK: Mapping[str, Any] = {
 
 def expand_textbook(data: Mapping[str, Any]) -> dict[str, Any]:
     """Return a scenario's keys with `raft: textbook` written out. The cluster's own keys take precedence."""
-    raft: dict[str, Any]
+    raft: dict[Any, Any]
     match data.get("cluster"):
         case {"raft": "textbook", **cluster}:
             raft = {}

@@ -14,12 +14,12 @@ from matplotlib.transforms import Bbox
 
 import swarmsim
 from swarmsim.analysis import plots
-from swarmsim.analysis.plots.message_log import MARGIN, MAX_ITEMS, RaftLog
-from swarmsim.analysis.plots.messages import diagram_of
 from swarmsim.analysis.plots.sequence import draw
 from swarmsim.analysis.plots.sequence_rows import MAX_ROWS, Arrow, Diagram, Note, Row
 from swarmsim.analysis.web.recording import Recording
 from swarmsim.errors import SwarmsimError
+from swarmsim.runner.messages.choice import diagram_of
+from swarmsim.runner.messages.log import MARGIN, MAX_ITEMS, RaftLog
 from swarmsim.runner.result import Result
 from swarmsim.trace import events as ev
 
@@ -209,3 +209,15 @@ def test_an_empty_diagram_says_why(what: str, start: int) -> None:
 def test_a_bad_subject_or_period_is_refused(what: str, period: dict[str, Any]) -> None:
     with pytest.raises(SwarmsimError):
         plots.messages(run(SPLIT_VOTE), what, **period)
+
+
+def test_a_refusal_of_an_old_term_follows_the_message_that_it_refuses() -> None:
+    timeline = [{"at": "1s", "partition": "m1", "for": "2s"}, {"at": "1.1s", "propose": "m1", "value": "x=1"}]
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "raft": "textbook"}, timeline=timeline))
+
+    diagram = diagram_of(result, "raft", 3_000_000, 3_500_000)
+
+    arrows = [row for row in diagram.rows if isinstance(row, Arrow)]
+    refusal = next(arrow for arrow in arrows if arrow.dashed and arrow.targets == ("m1",))
+    assert any(a.source == "m1" and refusal.source in a.targets and a.time < refusal.time for a in arrows)
+    assert "cut off" not in diagram.caption

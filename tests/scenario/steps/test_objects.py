@@ -98,4 +98,4 @@ def test_a_node_holds_a_driver_secret_only_while_its_tasks_need_it() -> None:
 def test_the_wait_for_the_volume_of_a_dead_node_counts_as_pending() -> None:
     result = swarmsim.run(str(Path(__file__).parents[3] / "scenarios" / "situations" / "cluster-volume.yaml"))
 
-    assert any("mostly waiting for a suitable node" in str(line) for line in full_lines(result))
+    assert any("  waiting for a suitable node" in str(line) for line in full_lines(result))

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
+from swarmsim.analysis.plots.sequence_rows import Note
 from swarmsim.api.messages import RaftEnvelope
 from swarmsim.api.values import Micros
 from swarmsim.swarm.gossip import messages as gossip
@@ -19,9 +20,8 @@ from swarmsim.swarm.raft.state import LEADER
 from swarmsim.trace import events as ev
 from swarmsim.world.cluster import Cluster
 from swarmsim.world.sim.network import Packet
-from . import message_labels as labels
-from .message_labels import ANY, COMMIT, TERM
-from .sequence_rows import Note
+from . import labels
+from .labels import ANY, COMMIT, TERM
 
 #: The log listens this much before and after its period, to know the whole of each exchange. No probe takes longer.
 MARGIN: Micros = 10_000_000
@@ -234,6 +234,8 @@ class RaftLog(MessageLog):
         message.news[COMMIT], message.index = "", rpc.index if rpc.success else 0
         if state is not None and rpc.term > state.current_term:
             message.label = f"refused: term is {rpc.term}"
+            if stale := self._requests.get((leader, message.source, "latest")):
+                stale.taught[f"term {state.current_term}"] = None
         elif rpc.success:
             message.matters = request is not None
         elif request is not None:
@@ -241,6 +243,8 @@ class RaftLog(MessageLog):
 
     def _on_sent(self, message: Message, packet: Packet) -> None:
         rpc, link = _rpc_of(packet), (packet.src.node, packet.dst.node)
+        if type(rpc) in (raft.AppendEntries, raft.Heartbeat):
+            self._requests[*link, "latest"] = message
         if type(rpc) is raft.InstallSnapshot:
             self._requests[*link, True, rpc.snapshot.index] = message
         elif type(rpc) is raft.AppendEntries:

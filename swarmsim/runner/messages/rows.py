@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING
+from collections.abc import Callable
+from typing import Protocol
 
+from swarmsim.analysis.checks.result import RunResult
+from swarmsim.analysis.history import History
+from swarmsim.analysis.plots.sequence_rows import MAX_ROWS, Arrow, Diagram, Note, Row
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_timestamp, join_commas
 from swarmsim.trace import events as ev
-from ..history import History
-from .message_labels import fault_label
-from .message_log import GossipLog, Message, MessageLog, RaftLog
-from .sequence_rows import MAX_ROWS, Arrow, Diagram, Note, Row
-
-if TYPE_CHECKING:
-    from swarmsim.runner.result import Result
+from swarmsim.world.cluster import Cluster
+from .labels import fault_label
+from .log import GossipLog, Message, MessageLog, RaftLog
 
 MAX_LINES = 8
 #: An arrow is level, so the label of a message that takes longer than this says so.
@@ -26,7 +26,13 @@ LEFT_OUT = {
 }
 
 
-def protocol_diagram(result: Result, protocol: str, start: Micros, end: Micros) -> Diagram:
+class RepeatableRun(RunResult, Protocol):
+    cluster: Cluster
+
+    def repeat_observed(self, observe: Callable[[Cluster], None], gossip: bool = False) -> bool: ...
+
+
+def protocol_diagram(result: RepeatableRun, protocol: str, start: Micros, end: Micros) -> Diagram:
     """Repeat the run, and return the first page of its messages from `start` to `end`, inclusive."""
     name = "Raft" if protocol == "raft" else "Gossip"
     title = f"{name} messages from {format_timestamp(start, ' s')}"
@@ -112,12 +118,12 @@ def _state_before(history: History, start: Micros) -> tuple[set[str], str]:
     return off, leader
 
 
-def _caption(result: Result, log: MessageLog, rows: list[Row], hidden_nodes: int) -> str:
+def _caption(result: RepeatableRun, log: MessageLog, rows: list[Row], hidden_nodes: int) -> str:
     faults = [
         f"{join_commas(action.nodes)}: {fault_label(action.event)}"
         for action in result.history.entries.actions
         if isinstance(action.event, ev.FaultStarted) and not (action.event.off or action.event.at_once)
-        if action.at < log.start and (action.ended_at is None or action.ended_at >= log.start)
+        if action.at < log.start and (action.ended_at is None or action.ended_at > log.start)
     ]
     texts = [f"Still in effect: {join_commas(faults, 2)}."] if faults else []
     end = rows[-1].time if len(rows) >= MAX_ROWS else log.end

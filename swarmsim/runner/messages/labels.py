@@ -4,18 +4,19 @@ from __future__ import annotations
 
 from typing import Any
 
+from swarmsim.analysis.plots.sequence_rows import Note
+from swarmsim.analysis.web.recording import describe_entry
 from swarmsim.api.values import Micros
 from swarmsim.swarm.gossip import messages as gossip
 from swarmsim.swarm.raft import messages as raft
 from swarmsim.text import join_and
 from swarmsim.trace import events as ev
-from ..web.recording import describe_entry
-from .sequence_rows import Note
 
 #: What a message can teach its receiver, besides the statements of gossip. `ANY` is a whole member list or table.
 TERM, COMMIT, ANY = "term", "commit", "any"
 HEARTBEAT = "heartbeat"
 MAX_VALUE_LENGTH = 24
+MAX_ENTRIES = 2  # an AppendEntries with more has only their indexes
 _REFUSALS = {"voted": "already voted", "older log": "your log is older", "old term": "old term"}
 
 
@@ -37,10 +38,8 @@ def raft_label(rpc: Any, refusal: str = "") -> str:
             reason = f": {_REFUSALS[refusal]}" if refusal in _REFUSALS else ""
             return f"{vote} granted" if rpc.vote_granted else f"{vote} refused{reason}"
         case raft.AppendEntries() if rpc.entries:
-            first, last = rpc.entries[0], rpc.entries[-1]
-            content = f"“{first.data}”" if isinstance(first.data, str) else describe_entry(first) or "no-op"
-            suffix = f": {shorten(content)}" if first is last else ""
-            return f"AppendEntries {indexes(first.index, last.index)}{suffix}"
+            suffix = f": {shorten(', '.join(map(_content, rpc.entries)))}" if len(rpc.entries) <= MAX_ENTRIES else ""
+            return f"AppendEntries {indexes(rpc.entries[0].index, rpc.entries[-1].index)}{suffix}"
         case raft.AppendEntries() | raft.Heartbeat():
             return f"{HEARTBEAT} for a read" if getattr(rpc, "context", 0) else HEARTBEAT
         case raft.AppendEntriesResponse():
@@ -50,6 +49,10 @@ def raft_label(rpc: Any, refusal: str = "") -> str:
         case raft.InstallSnapshot():
             return f"InstallSnapshot, up to {rpc.snapshot.index}"
     return type(rpc).__name__
+
+
+def _content(entry: raft.Entry) -> str:
+    return f"“{entry.data}”" if isinstance(entry.data, str) else describe_entry(entry) or "no-op"
 
 
 def gossip_label(body: Any) -> str:
