@@ -8,11 +8,12 @@ from typing import NamedTuple
 
 from swarmsim.api.grouping import group_by
 from swarmsim.text import count_of, format_length, format_rough, join_and
-from ..history import History
-from ..history.downtime import time_at_lowest
+from ..history import History, View
+from ..history.downtime import first_loss, time_at_lowest
 from ..history.endings import Ending, work_at_end
 from ..history.long_runs import is_long
 from ..history.requests import losses_by_service
+from ..history.step_function import Period
 
 MAX_KINDS = 2
 
@@ -65,11 +66,11 @@ def _outages(history: History) -> Iterator[Impact]:
         work = work_at_end(history, name)
         if work.ending is Ending.FINISHED:
             continue
-        # Without an outage that reached 0, the service was down only during its first start.
-        if (periods := downtime.down_periods) and any(not outage.lowest for outage in downtime.outages):
-            length = format_time(downtime.total_down)
+        if periods := [period for period in downtime.down_periods if not _is_first_start(history, name, period)]:
+            total = sum(period.length for period in periods)
+            length = format_time(total)
             time = f"{len(periods)} times, for {length} in all" if len(periods) > 1 else f"for {length}"
-            yield Impact(Kind.DOWN, downtime.total_down, name, f"was down {time}")
+            yield Impact(Kind.DOWN, total, name, f"was down {time}")
         elif downtime.outages and not work.is_short:
             worst = min(downtime.outages, key=lambda outage: (outage.lowest, -outage.length))
             count, total = f"{worst.lowest}/{worst.desired}", downtime.total_degraded
@@ -77,6 +78,13 @@ def _outages(history: History) -> Iterator[Impact]:
             if time_at_lowest(history, name, worst) < total:
                 fact = f"lacked replicas for {format_time(total)}, at worst {count}"
             yield Impact(Kind.FEWER, total, name, fact)
+
+
+def _is_first_start(history: History, name: str, down: Period) -> bool:
+    """Return whether the period ended with the service's first replica, and nothing held that one up."""
+    spans = history.replicas.of(name).counts[View.AVAILABLE].spans(0, history.end + 1)
+    first_up = next((at for at, _, count in spans if count), -1)
+    return down.until <= first_up and first_loss(history, name, View.AVAILABLE, down) is None
 
 
 def describe_impact(history: History, stated: Container[tuple[Kind, str]] = ()) -> list[Impact]:

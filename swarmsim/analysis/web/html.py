@@ -25,7 +25,6 @@ from typing import Any, NamedTuple
 from swarmsim.text import capitalize_first, format_run_time, format_timestamp, natural_key
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
-from ..checks.conclusion import conclude
 from ..checks.explanations import explain_all
 from ..checks.impact import describe_impact
 from ..checks.outcome import Finding
@@ -109,7 +108,7 @@ def page(result: RunResult, cluster: ClusterDescription | None = None, recording
     if disabled_rules and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
         commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"
     question = capitalize_first(scenario.question) or scenario.name
-    summary = [result.state, conclude(result).text(), *facts(result), f"digest {result.digest[:12]}"]
+    summary = [result.state, *map(str, describe_impact(result.history)), *facts(result), f"digest {result.digest[:12]}"]
     return render_report(
         data=data,
         history=result.history,

@@ -168,3 +168,10 @@ def test_the_first_start_is_no_time_down() -> None:
     result = run({"web": WEB | {"deploy": {"replicas": 4, "placement": {"max_replicas_per_node": 1}}}})
 
     assert [impact.kind for impact in conclude(result).impact] == [Kind.MISSING]
+
+
+def test_a_first_start_that_had_to_wait_is_time_down() -> None:
+    assert [impact.kind for impact in conclude(swarmsim.run("limitations/pending-task-not-retried")).impact] == [
+        Kind.MISSING,
+        Kind.DOWN,
+    ]
