@@ -1,5 +1,6 @@
 # Rule:   A node rejects a task with an invalid mount, and never starts its container.
-# Source: Docker daemon/cluster/executor/container/validate.go, validateMounts
+# Source: Docker daemon/cluster/executor/container/validate.go, validateMounts and
+#         daemon/volume/mounts/linux_parser.go, validateMountConfigImpl and validate.go, errBindSourceDoesNotExist
 checks: all
 pins: [refusal]
 cluster: {managers: 1}
