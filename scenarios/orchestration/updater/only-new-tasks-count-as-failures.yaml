@@ -1,5 +1,6 @@
-# Rule:   The failure of a task that the update did not create does not count against the update.
-# Source: SwarmKit manager/orchestrator/update/updater.go, Run
+# Rule:   The failure of a task that the update did not create does not count against the update, and the update
+#         leaves its up-to-date replacement alone.
+# Source: SwarmKit manager/orchestrator/update/updater.go, Run and removeOldTasks
 checks: all
 cluster: {managers: 1}
 services:
@@ -11,3 +12,4 @@ expect:
   - {service: www, update: updating, at: kill + 2s}
   - {service: www, update: completed}
   - {service: www, running: 3}
+  - {service: www, started: 6}
