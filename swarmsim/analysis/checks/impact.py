@@ -9,7 +9,7 @@ from typing import NamedTuple
 from swarmsim.api.grouping import group_by
 from swarmsim.text import count_of, format_length, format_rough, join_and
 from ..history import History, View
-from ..history.downtime import first_loss, time_at_lowest
+from ..history.downtime import time_at_lowest
 from ..history.endings import Ending, work_at_end
 from ..history.long_runs import is_long
 from ..history.requests import losses_by_service
@@ -82,9 +82,12 @@ def _outages(history: History) -> Iterator[Impact]:
 
 def _is_first_start(history: History, name: str, down: Period) -> bool:
     """Return whether the period ended with the service's first replica, and nothing held that one up."""
-    spans = history.replicas.of(name).counts[View.AVAILABLE].spans(0, history.end + 1)
-    first_up = next((at for at, _, count in spans if count), -1)
-    return down.until <= first_up and first_loss(history, name, View.AVAILABLE, down) is None
+    record = history.replicas.of(name)
+    if any(count for _, _, count in record.counts[View.AVAILABLE].spans(0, down.until)):
+        return False
+    held_up = {loss.replica for loss in history.interruptions(View.AVAILABLE).get(name, ()) if loss.at < down.until}
+    statuses = (replica.status.at(down.until) for replica in record.replicas.values() if replica.name not in held_up)
+    return any(status is not None and status.reason in View.AVAILABLE.value for status in statuses)
 
 
 def describe_impact(history: History, stated: Container[tuple[Kind, str]] = ()) -> list[Impact]:

@@ -171,7 +171,7 @@ def test_the_first_start_is_no_time_down() -> None:
 
 
 def test_a_first_start_that_had_to_wait_is_time_down() -> None:
-    assert [impact.kind for impact in conclude(swarmsim.run("limitations/pending-task-not-retried")).impact] == [
+    assert [impact.kind for impact in conclude(swarmsim.run("pending-task-not-retried")).impact] == [
         Kind.MISSING,
         Kind.DOWN,
     ]
