@@ -11,4 +11,5 @@ timeline:
 expect:
   - {service: www, running: 3}
   - {service: www, tasks: 1, state: new}
+  - {event: TaskNotAllocated, service: www, from: scale}    # Docker shows this only in the leader's log
   - {convergence: waived}

@@ -19,4 +19,6 @@ timeline:
 expect:
   - {service: agent, pending: 1, error: insufficient resources, from: 6s, until: room}
   - {service: agent, pending: 1, error: host-mode port already in use, from: 6s, until: port}
+  - {event: TaskNotPlaced, name: agent.w1, explanation: insufficient resources on 1 node}
+  - {event: TaskNotPlaced, name: agent.m1, explanation: host-mode port already in use on 1 node}
   - {service: agent, running: 1, per: node}

@@ -1,13 +1,14 @@
-# Rule:   A placement is undone if its volume is paused before the placement is stored, and the volume stays free.
+# Rule:   A placement is undone if its volume is paused before the placement is stored, and the volume and the
+#         task's reservations stay free.
 # Source: SwarmKit manager/scheduler/scheduler.go, applySchedulingDecisions and tick
 checks: all
-cluster: {managers: 1, defaults: {plugins: ["csi:ebs"]}}
+cluster: {managers: 1, defaults: {cpus: 1, plugins: ["csi:ebs"]}}
 volumes: {data: {external: true}}
 services:
   db:
     image: db
     volumes: [{type: cluster, target: /data, source: data}]
-    deploy: {placement: {constraints: [node.labels.disk == ssd]}}
+    deploy: {resources: {reservations: {cpus: "1"}}, placement: {constraints: [node.labels.disk == ssd]}}
 timeline:
   - {at: 0s, create_volume: data, driver: ebs}
   - {at: 9s, disk: m1, is: slow, by: 2s, for: 6s}
