@@ -9,6 +9,9 @@ turn: it connects to TCP port 7946 and sends its tables, and the member answers 
     has no power, or the connection to it is blocked         10 s, or until a repeated SYN gets a response
     is frozen, or its connection for the answer is blocked   30 s, or until it answers
     has been declared dead when its turn comes               no time, because it is skipped
+    is the node itself, under its name before a crash        30 s
+
+A node learns its old name if it is back before gossip suspects it. `purgeReincarnation` takes that name for the newer.
 
 Gossip usually declares a member dead after 5 to 9 s, so two members that die together cost 10 s and not 20 s. It never
 does while probes get through, as when only TCP is blocked. Such a member delays every join.
@@ -28,12 +31,12 @@ from bisect import bisect_right
 from collections.abc import Generator, Iterator
 from itertools import pairwise
 from operator import attrgetter
-from typing import Any
+from typing import Any, NamedTuple
 
 from swarmsim.machine import SECOND, Micros
 from swarmsim.swarm.agent.overlays import INGRESS, POLL_INTERVAL, Membership, Overlays, Stall
 from swarmsim.swarm.gossip import GossipConfig
-from swarmsim.swarm.gossip.suspicion import estimate_detection
+from swarmsim.swarm.gossip.suspicion import Suspicion, estimate_detection
 from ..sim import rng
 from ..sim.links import PORT_GOSSIP, SYN_TIMES
 from ..sim.network import Network, NetworkRule
@@ -44,6 +47,16 @@ ANSWER_TIMEOUT: Micros = 30 * SECOND
 _DIAL_STEPS = tuple(b - a for a, b in pairwise((*(at for at in SYN_TIMES if at < DIAL_TIMEOUT), DIAL_TIMEOUT)))
 #: When the gossip of a pre-formed cluster started.
 LONG_AGO: Micros = -3_600 * SECOND
+
+
+class OldName(NamedTuple):
+    """The member that a node was until its engine died. `cause` is the seq of that crash."""
+
+    networks: list[str]
+    witnesses: dict[str, Membership]  # the other members at that time
+    suspected_at: Micros
+    dead_at: Micros
+    cause: int
 
 
 class GossipFaults:
@@ -75,6 +88,7 @@ class OverlayMembers:
         self._members: dict[str, dict[str, Membership]] = {INGRESS: {}}  # by network and host, oldest first
         self._gossiping = self._members[INGRESS]
         self._faults = [GossipFaults(LONG_AGO, [], {})]  # oldest first
+        self._old_names: dict[str, OldName] = {}  # by host
         network.on_change.append(self._on_change)
 
     def start(self, node: str, is_preformed: bool) -> None:
@@ -89,12 +103,25 @@ class OverlayMembers:
         for members in self._members.values():
             members.pop(node, None)
 
+    def lose(self, node: str, cause: int) -> None:
+        """Note that a node's engine has died without a goodbye, and estimate when the others notice."""
+        witnesses = {other: membership for other, membership in self._gossiping.items() if other != node}
+        if node not in self._gossiping or not witnesses:
+            return
+        stream = rng.stream(self._network.seed, "gossip suspicion", node, str(self._env.now))
+        count, interval = len(self._gossiping), self._config.probe_interval
+        # Each witness probes the node at a random time of its round, and suspects it one interval later.
+        suspected_at = self._env.now + min(stream.randrange(count * interval) for _ in witnesses) + interval
+        dead_at = suspected_at + Suspicion.begin(self._config, count, "", suspected_at).shortest
+        networks = [network for network, members in self._members.items() if node in members]
+        self._old_names[node] = OldName(networks, witnesses, suspected_at, dead_at, cause)
+
     def join(self, node: str, network: str) -> Membership:
         members = self._members.setdefault(network, {})
         if node not in members:
             membership = members[node] = Membership(self._env.now)
             faults = self._faults[-1]
-            if faults.rules or faults.silent:
+            if faults.rules or faults.silent or node in self._old_names:
                 peers = [peer for peer in members if faults.rules or peer in faults.silent]
                 self._run(self._sync_with_each(node, network, peers, membership))
         return members[node]
@@ -121,6 +148,9 @@ class OverlayMembers:
             self._env.timeout(delay).callbacks.append(lambda _: self._run(delays))
 
     def _sync_with_each(self, node: str, network: str, peers: list[str], own: Membership) -> Iterator[Micros]:
+        if old := self._listed_old_name(node, network):
+            own.stall = Stall(node, "gossip still lists under its old name", self._env.now + ANSWER_TIMEOUT, old.cause)
+            yield ANSWER_TIMEOUT
         for peer in peers:
             if peer == node or not (self._dial_failure(node, peer) or self._answer_failure(node, peer)):
                 continue
@@ -188,6 +218,18 @@ class OverlayMembers:
         if max(announced_at, own.since) > silent_since:
             return False
         return self._env.now < silent_since + self._detection_time(node, peer, silent_since)
+
+    def _listed_old_name(self, node: str, network: str) -> OldName | None:
+        """Return the node's old name, if another member has told it that this is a live member of the network."""
+        old, own = self._old_names.get(node), self._gossiping.get(node)
+        if old is None or own is None or network not in old.networks:
+            return None
+        if own.since >= old.suspected_at or self._env.now >= old.dead_at:
+            return None
+        remaining = (other for other, membership in old.witnesses.items() if self._gossiping.get(other) is membership)
+        faults = self._faults[-1]
+        is_told = any(other not in faults.silent and not faults.blocking(node, other, "tcp") for other in remaining)
+        return old if is_told else None
 
     def _has_found_cluster(self, node: str, started_at: Micros) -> bool:
         """Return whether the node could connect to any other since its gossip started, to get the member list."""

@@ -85,6 +85,8 @@ class SwarmNode:
         self.context.keyrings.forget(self.host.name)
         if crash_kind == "stopped":
             self.context.overlays.forget(self.host.name)
+        else:
+            self.context.overlays.lose(self.host.name, cause)
 
     def _trace_for(self, machine: str) -> Trace | NullTrace:
         """Return where a machine's events go. Manager events of an abandoned swarm are discarded."""

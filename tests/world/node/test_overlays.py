@@ -229,3 +229,36 @@ def test_task_that_must_fail_is_still_retried_on_time_while_it_waits() -> None:
     result = run(block("w3", "7946/tcp", direction="in", peers="workers"), start(), store=broken, **others)
 
     assert result.outcome == "unsatisfiable"
+
+
+def reboot(*timeline: Entry, seed: int = 1, engine_start: str = "200ms") -> swarmsim.Result:
+    """Run a swarm in which only w1 can run `db`."""
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 1, "engine_start": engine_start},
+        networks={"lab": {}},
+        services={"db": on("w1")},
+        timeline=list(timeline),
+        duration="70s",
+    )
+    return swarmsim.run(scenario, seed=seed)
+
+
+@pytest.mark.parametrize(
+    ("fault", "expected"),
+    [
+        pytest.param({"crash": "w1", "for": "500ms"}, [30], id="back before it is suspected"),
+        pytest.param({"crash": "w1", "for": "3s"}, [], id="suspected"),
+        pytest.param({"stop_engine": "w1", "for": "500ms"}, [], id="said goodbye"),
+        pytest.param({"crash": ["m1", "w1"], "for": "200ms"}, [], id="nobody remembers it"),
+    ],
+)
+def test_a_node_waits_for_its_old_name_after_a_quick_reboot(fault: Entry, expected: list[int]) -> None:
+    assert waits(reboot({"at": "10s", **fault})) == expected
+
+
+@pytest.mark.slow
+def test_a_reboot_of_two_seconds_races_with_the_suspicion() -> None:
+    """On Docker 29.7.2, two of four such runs waited."""
+    runs = [reboot({"at": "10s", "crash": "w1", "for": "1s"}, seed=seed, engine_start="1s") for seed in range(1, 21)]
+
+    assert 5 <= sum(waits(result) == [30] for result in runs) <= 15
