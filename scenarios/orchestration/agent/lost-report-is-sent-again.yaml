@@ -16,6 +16,6 @@ timeline:
   - {at: exit + 30ms, crash: m1, for: 1s}
 expect:
   - {service: www, state: running, tasks: 1, from: partition, until: heal}
-  - {service: www, state: failed, tasks: 1, at: kill + 8s}
+  - {service: www, state: failed, tasks: 1, within: 8s, after: heal}
   - {service: www, state: complete, tasks: 1}
   - {service: www, running: 1}

@@ -42,6 +42,7 @@ from .reporter import Reporter
 from .service_binding import ServiceBinding
 from .session import (
     BACKOFF_MAX,
+    REPORT_TIMEOUT,
     RPC_TIMEOUT,
     SYN_INTERVAL,
     WEIGHT_OBSERVED,
@@ -459,7 +460,7 @@ class Agent(Machine):
         epoch, ids = self._epoch, tuple(self._unpublished)
         request = UpdateVolumeStatusRequest(self.node_id, self.session_id, ids)
         try:
-            yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
+            yield out.call(Address(self.manager, "dispatcher"), request, REPORT_TIMEOUT)
         except ApiError as error:
             return self._fail_session(error.text, epoch, out)
         for id in ids:
@@ -478,7 +479,7 @@ class Agent(Machine):
         out.cause = max(cause for _, _, cause in updates)
         request = UpdateTaskStatusRequest(self.node_id, self.session_id, updates)
         try:
-            yield out.call(Address(self.manager, "dispatcher"), request, RPC_TIMEOUT)
+            yield out.call(Address(self.manager, "dispatcher"), request, REPORT_TIMEOUT)
         except ApiError as error:
             return self._fail_session(error.text, epoch, out)
         if epoch == self._epoch:

@@ -21,6 +21,8 @@ HANDSHAKE_ERROR = "transport: authentication handshake failed: tls: failed to ve
 RPC_TIMEOUT: Micros = 5_000_000
 #: Until that timeout, Linux repeats an unanswered SYN at this interval (tcp_syn_linear_timeouts).
 SYN_INTERVAL: Micros = 1_000_000
+#: A report has no deadline (session.go `sendTaskStatus`). It ends with its session, or when Linux gives up resending.
+REPORT_TIMEOUT: Micros = 924_000_000
 BACKOFF_BASE: Micros = 100_000
 BACKOFF_MAX: Micros = 8_000_000
 
