@@ -21,6 +21,7 @@ from swarmsim.api.specs import ClusterSpec, Replicated, ReplicatedJob, ServiceSp
 from swarmsim.api.states import Availability, NodeRole
 from swarmsim.errors import ApiError, EngineError
 from swarmsim.swarm.agent.mounts import UNRESOLVED_SOURCE, is_relative
+from swarmsim.swarm.manager.controlapi.networks import DRIVERS
 from swarmsim.world.cluster import NO_SWARM
 from ..base import ApiCalls
 from ..create import describe
@@ -33,6 +34,8 @@ from .rules import NOT_IN_A_SWARM, POLL_INTERVAL, Daemon, LeaderView
 MAX_REPLICAS = 100_000
 #: The shortest heartbeat period, in microseconds. A shorter period would also keep a live simulation too busy.
 MIN_HEARTBEAT = 100_000
+#: How long the engine looks for a plugin, in microseconds (moby pkg/plugins `loadWithRetry`).
+PLUGIN_SEARCH = 15_000_000
 
 
 class WriteRequest(NamedTuple):
@@ -472,6 +475,9 @@ class CreateNetworkWrite(Write):
         check_pools(spec)
         if not in_swarm:
             return local.create_local(daemon, spec)
+        if spec.driver not in DRIVERS and ("Network", spec.driver) not in daemon.node.description.plugins:
+            yield daemon.cluster.env.timeout(PLUGIN_SEARCH)  # `postNetworkCreate` asks the engine before SwarmKit
+            raise EngineError(f'plugin "{spec.driver}" not found', "NotFound")
         return (yield from daemon.send(m.CreateNetwork(replace(spec, driver=spec.driver or "bridge"))))
 
 
