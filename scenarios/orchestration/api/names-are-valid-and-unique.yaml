@@ -7,7 +7,7 @@ x-create: &create {api: POST /services/create}
 services:
   www: {image: app:1}
 timeline:
-  - {at: 1s, <<: *create, body: {<<: *task}, refused: name must be provided}
+  - {at: 1s, <<: *create, body: {<<: *task}}  # the engine chooses a name
   - {at: 2s, <<: *create, body: {<<: *task, Name: www.1}, refused: valid as a DNS name component}
   - at: 3s
     <<: *create

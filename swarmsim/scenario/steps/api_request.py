@@ -77,12 +77,24 @@ class ApiRequest(Step):
         secret_data = self.secret_number.to_bytes(self.secret_size)
         return write_class(WriteRequest(id, query, body, secret_data, self.with_registry_auth, self.images))
 
+    def _named_write(self, cluster: Cluster, context: StepContext) -> Write:
+        """Parse the request, and give a name to a new service that has none."""
+        from .daemon.api_writes import CreateServiceWrite
+        from .daemon.service_names import random_name, with_name
+
+        write, chosen = self.write(), context.sent_specs.chosen_names
+        if not isinstance(write, CreateServiceWrite) or write.spec.name:
+            return write
+        taken = {*chosen.values(), *context.sent_specs.services}
+        name = chosen.setdefault(context.entry, random_name(cluster.seed, len(chosen), taken))
+        return CreateServiceWrite(write.request._replace(body=with_name(write.request.body, name)))
+
     def start_event(self, cluster: Cluster, context: StepContext) -> StepSent:
         from .daemon.api_writes import Summary
         from .daemon.rules import Daemon
 
         via = self.client_node(cluster, context)
-        summary = self.write().summary(Daemon(cluster, via)) if via else None
+        summary = self._named_write(cluster, context).summary(Daemon(cluster, via)) if via else None
         summary = summary or Summary("api", self.api.partition("?")[0])
         declared = BY_VERB.get(summary.verb, type(self)).disturbs.value
         return StepSent(entry=context.entry, via=via, declared=declared, **summary._asdict())
@@ -99,4 +111,4 @@ class ApiRequest(Step):
         if self.conflicts_on:
             kind, name = self.conflicts_on.split()
             yield from daemon.send(Touch(kind, name, self.adds_label and kind in ("service", "node")))
-        return (yield from self.write().run(daemon))
+        return (yield from self._named_write(cluster, context).run(daemon))

@@ -124,6 +124,7 @@ class SentSpecs:
     stack: Any = None  # the scenario's compose.Stack, over which updates are merged
     deploys: dict[str, Any] = field(default_factory=dict)  # entry -> the compose.Stack that it deploys
     printed: dict[str, str] = field(default_factory=dict)  # entry -> the token or key that it printed
+    chosen_names: dict[str, str] = field(default_factory=dict)  # entry -> the name that the engine gave its service
     warnings: list[str] = field(default_factory=list)  # about the specs that were sent
     keeps_file_order: bool = False  # deploy a stack's services in file order instead of a random one
     _sent: dict[str, list[SpecSource]] = field(default_factory=dict)

@@ -33,7 +33,7 @@ from swarmsim.scenario.steps.daemon import api_writes as writes
 from swarmsim.scenario.steps.daemon.api_filters import Filters, Query, invalid
 from swarmsim.scenario.steps.daemon.api_local import LOCAL_WRITES, PullImage, PushImage
 from swarmsim.scenario.steps.daemon.local_networks import is_local
-from swarmsim.world.sim import rng
+from swarmsim.scenario.steps.daemon.service_names import random_name, with_name
 from ..api_versions import adjust_for_version
 from ..protocol import DaemonRequest, Routes, check_content_type, json_response, read_body
 from ..write_log import WriteLog, starts_tasks
@@ -43,8 +43,6 @@ from ..write_log import WriteLog, starts_tasks
 RESPONSE_DELAY: Micros = 30_000
 
 _WRITES = writes.WRITES | LOCAL_WRITES
-_ADJECTIVES = ("brave", "calm", "eager", "gentle", "happy", "keen", "lucid", "modest", "quirky", "serene", "witty")
-_SURNAMES = ("babbage", "curie", "dijkstra", "euler", "hopper", "knuth", "lamport", "liskov", "noether", "turing")
 
 
 async def handle_write(route: str, call: DaemonRequest) -> Response:
@@ -165,8 +163,8 @@ def _step_settings(call: DaemonRequest, step: writes.Write) -> dict[str, Any]:
         body = _without_signing_key(body)
     elif isinstance(step, writes.ServiceWrite | PullImage | PushImage):
         if isinstance(step, writes.CreateServiceWrite) and not step.spec.name:
-            body = {key: value for key, value in body.items() if key.lower() != "name"}
-            body["Name"] = _generate_service_name(call)
+            run = call.server.simulation
+            body = with_name(body, random_name(run.seed, len(run.timeline.states), run.known.services))
         if call.has_credentials:
             settings["with_registry_auth"] = True
         if step.request.images:
@@ -194,13 +192,6 @@ def _survives_yaml(data: Any, depth: int = 12) -> bool:
         return bool(depth) and all(_survives_yaml(item, depth - 1) for item in data)
     # The versions of YAML disagree on how to read an exponent.
     return not isinstance(data, float) or repr(data).lstrip("-").replace(".", "").isdigit()
-
-
-def _generate_service_name(call: DaemonRequest) -> str:
-    simulation = call.server.simulation
-    random_source = rng.stream(simulation.seed, "service name", str(len(simulation.timeline.states)))
-    name = f"{random_source.choice(_ADJECTIVES)}_{random_source.choice(_SURNAMES)}"
-    return f"{name}{len(simulation.timeline.states)}" if name in simulation.known.services else name
 
 
 def _response(call: DaemonRequest, step: writes.Write, result: Any, warnings: list[str] | None) -> Response:
