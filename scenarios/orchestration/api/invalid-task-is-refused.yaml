@@ -10,7 +10,7 @@ timeline:
   - {<<: *create, body: {Name: b, TaskTemplate: {ContainerSpec: {Image: App}}}, refused: not a valid repository/tag}
   - <<: *create
     body: {Name: c, TaskTemplate: {ContainerSpec: {Image: app:1, Hostname: "{{.Node.Name}}"}}}
-    refused: can't evaluate field Name
+    refused: "expansion:1:7: executing \"expansion\" at <.Node.Name>: can't evaluate field Name in type struct {"
   - <<: *create
     body: {Name: d, TaskTemplate: {ContainerSpec: {Image: app:1, Mounts: [&tmp {Type: tmpfs, Target: /tmp}, *tmp]}}}
     refused: duplicate mount point

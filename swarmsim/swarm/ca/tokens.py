@@ -6,6 +6,7 @@ node trust the first manager that it contacts: that manager's root certificate m
 
 from __future__ import annotations
 
+import re
 from typing import NamedTuple
 
 from swarmsim.errors import EngineError
@@ -42,4 +43,9 @@ def parse_join_token(token: str) -> ParsedJoinToken:
 def check_fingerprint(token: ParsedJoinToken, digest: str) -> None:
     """Raise `EngineError` unless the root's digest matches the token (ca/certificates.go `DownloadRootCA`)."""
     if token.digest != digest:
-        raise EngineError(FINGERPRINT_MISMATCH)
+        raise EngineError(f"{FINGERPRINT_MISMATCH} Expected: {_as_hex(token.digest)}", "Unknown")
+
+
+def _as_hex(digest: str) -> str:
+    """Convert a join token's digest from base 36 to hexadecimal."""
+    return f"{int(digest, 36) % 2**256:064x}" if re.fullmatch("[0-9a-zA-Z]+", digest) else digest

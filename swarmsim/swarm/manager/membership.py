@@ -28,7 +28,7 @@ VALID_CHANGE_TYPES = (ConfChangeType.ADD_NODE, ConfChangeType.REMOVE_NODE, ConfC
 
 CANNOT_REMOVE = "raft: member cannot be removed, because removing it may result in loss of quorum"
 UNREACHABLE = "could not connect to prospective new cluster member using its advertised address"
-DIAL_TIMED_OUT = "received context error while waiting for new LB policy update: context deadline exceeded"  # grpc-go
+DIAL_TIMED_OUT = "context deadline exceeded while waiting for connections to become ready"  # grpc-go `pick`
 
 
 class Member(NamedTuple):

@@ -11,11 +11,11 @@ import re
 
 from swarmsim.api.specs import ContainerSpec
 
-#: The objects that a template may use, and their fields.
+#: The objects that a template may use, and the Go types of their fields.
 _CONTEXT = {
-    "Service": ("ID", "Name", "Labels"),
-    "Node": ("ID", "Hostname", "Platform"),
-    "Task": ("ID", "Name", "Slot"),
+    "Service": {"ID": "string", "Name": "string", "Labels": "map[string]string"},
+    "Node": {"ID": "string", "Hostname": "string", "Platform": "template.Platform"},
+    "Task": {"ID": "string", "Name": "string", "Slot": "string"},
 }
 _ACTION = re.compile(r"\{\{-?\s*(.*?)\s*-?\}\}", re.DOTALL)  # `{{ action }}` or `{{- action -}}`
 _FIELD_PATH = re.compile(r"(?:\.[A-Za-z_]\w*)+", re.ASCII)  # such as `.Node.ID`
@@ -55,9 +55,12 @@ def _action_error(action: str, column: int) -> str:
     if not _FIELD_PATH.fullmatch(action):
         return ""
     first, *rest = action[1:].split(".")
+    if rest:
+        column += 1 + len(first)  # Go gives a path the position of its second field
     prefix = f'1:{column}: executing "expansion" at <{action}>: '
     if first not in _CONTEXT:
-        return f"{prefix}can't evaluate field {first} in type template.Context"
+        return f"{prefix}can't evaluate field {first} in type *template.Context"
     if rest and rest[0] not in _CONTEXT[first]:
-        return f"{prefix}can't evaluate field {rest[0]} in {first}"
+        fields = "; ".join(f"{name} {kind}" for name, kind in _CONTEXT[first].items())
+        return f"{prefix}can't evaluate field {rest[0]} in type struct {{ {fields} }}"
     return ""

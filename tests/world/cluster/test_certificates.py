@@ -91,7 +91,7 @@ def test_token_for_another_root_is_refused(form: str) -> None:
     assert early is None
     error = swarm.nodes["w9"].error
     assert error is not None
-    assert error.text == "remote CA does not match fingerprint."
+    assert error.text.startswith("remote CA does not match fingerprint. Expected: ")
     assert list(swarm.store().nodes) == ["m1"]
 
 

@@ -86,7 +86,8 @@ def test_token_is_valid_until_it_is_rotated() -> None:
 @pytest.mark.parametrize(
     ("token", "text", "seconds"),
     [
-        ("SWMTKN-1-" + "d" * 50 + "-" + "s" * 25, "remote CA does not match fingerprint.", 10),
+        ("SWMTKN-1-" + "d" * 50 + "-" + "s" * 25, "remote CA does not match fingerprint. Expected: ", 10),
+        ("SWMTKN-1-" + "0" * 49 + "z-" + "s" * 25, "fingerprint. Expected: " + "0" * 62 + "23", 10),
         ("SWMTKN-2-1-" + "d" * 50 + "-" + "s" * 25, "node is not FIPS-enabled but cluster requires FIPS", 0),
         ("SWMTKN-1-short", "invalid join token", 0),
     ],

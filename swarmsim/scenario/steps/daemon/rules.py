@@ -22,7 +22,7 @@ from swarmsim.api.specs import ClusterSpec
 from swarmsim.api.states import Availability
 from swarmsim.errors import LOCKED, NO_DAEMON, ApiError, ClientError, EngineError
 from swarmsim.machine import Micros
-from swarmsim.swarm.ca.tokens import FINGERPRINT_MISMATCH, parse_join_token
+from swarmsim.swarm.ca.tokens import parse_join_token
 from swarmsim.swarm.manager.proxy import LOST_QUORUM_TICKS, NO_LEADER
 from swarmsim.world.cluster import NODE_IS_WORKER, Cluster
 from swarmsim.world.node import JoinOptions
@@ -174,7 +174,7 @@ class Daemon:
         """Join the swarm of the manager at the address `remote`."""
         self.check_not_in_swarm()
         try:
-            digest = parse_join_token(token).digest
+            parse_join_token(token)
         except EngineError as error:
             raise EngineError(error.text, "Unknown") from None
         host, port = _split_address(remote)
@@ -189,8 +189,6 @@ class Daemon:
         try:
             yield from await_nodes(self.cluster, (self.name,), self.cause)
         except EngineError as error:
-            if error.text == FINGERPRINT_MISMATCH:
-                raise EngineError(f"{error.text} Expected: {_as_hex(digest)}", "Unknown") from None
             raise EngineError(error.text.replace(f"tcp {manager}:{PORT}", f"tcp {dialled}"), error.code) from None
 
     def _manager_at(self, host: str, port: int) -> str | None:
@@ -341,11 +339,6 @@ def _split_address(address: str) -> tuple[str, int]:
     address = address.removeprefix("tcp://")
     match = re.fullmatch(r"(\[.*\]|[^:]*):([0-9]{1,5})", address)
     return (match[1].strip("[]"), int(match[2])) if match else (address.strip("[]"), 0)
-
-
-def _as_hex(digest: str) -> str:
-    """Convert a join token's digest from base 36 to hexadecimal."""
-    return f"{int(digest, 36) % 2**256:064x}" if re.fullmatch("[0-9a-zA-Z]+", digest) else digest
 
 
 def _specific_ip(host: str) -> str:

@@ -149,9 +149,10 @@ TEMPLATES = {
     "{{ .Task.Slot }}-{{.Service.Name}}": "",
     "{{.Service.Labels.tier}}": "",
     '{{index .Service.Labels "a.b"}}': "",
-    "{{.Nothing.There}}": '1:2: executing "expansion" at <.Nothing.There>: '
-    "can't evaluate field Nothing in type template.Context",
-    "x{{.Task.Nope}}": '1:3: executing "expansion" at <.Task.Nope>: can\'t evaluate field Nope in Task',
+    "{{.Nothing.There}}": '1:10: executing "expansion" at <.Nothing.There>: '
+    "can't evaluate field Nothing in type *template.Context",
+    "x{{.Task.Nope}}": '1:8: executing "expansion" at <.Task.Nope>: '
+    "can't evaluate field Nope in type struct { ID string; Name string; Slot string }",
     "{{.Node.Hostname": "1: unclosed action",
     "{{nope}}": '1: function "nope" not defined',
 }
