@@ -1,4 +1,4 @@
-# Rule:   A manager that loses leadership stops its leader-only components, so that none runs twice when it leads again.
+# Rule:   A manager that loses leadership stops its leader-only components, except the jobs orchestrator.
 # Source: SwarmKit manager/manager.go, becomeFollower
 checks: all
 cluster: {managers: 2}
