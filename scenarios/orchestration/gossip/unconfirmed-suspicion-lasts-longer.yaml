@@ -1,5 +1,5 @@
 # Rule:   An isolated node probes more slowly, and a suspicion that nobody confirms lasts six times as long.
-# Source: memberlist suspicion.go, newSuspicion
+# Source: memberlist state.go, probeNode and suspectNode; memberlist suspicion.go, newSuspicion
 checks: all
 cluster: {managers: 1, workers: 3}
 timeline:
