@@ -12,6 +12,7 @@ from functools import cached_property, partial
 from math import ceil
 from typing import Any
 
+from swarmsim.api.specs import RestartCondition
 from swarmsim.components import (
     ApiError,
     Availability,
@@ -63,6 +64,28 @@ class NeverShares(EmptiestNode):
     def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
         free = [node for node in nodes if not node.active_by_service.get(task.service_id)]
         return super().choose(task, free) if free else None
+
+
+class StickyZones(EmptiestNode):
+    """Broken: a replica waits for the zone that it had first."""
+
+    @cached_property
+    def homes(self) -> dict[tuple[str, int], str | None]:
+        return {}
+
+    def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
+        home = self.homes.setdefault((task.service_id, task.slot), nodes[0].node.spec.labels.get("zone"))
+        at_home = [node for node in nodes if node.node.spec.labels.get("zone") == home]
+        return super().choose(task, at_home) if at_home else None
+
+
+class KeepsHeadroom(EmptiestNode):
+    """Broken: never gives away the last of a node's memory."""
+
+    def choose(self, task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:
+        wanted = task.spec.resources.reservations.memory_bytes if task.spec.resources else 0
+        roomy = [node for node in nodes if node.memory_bytes > wanted]
+        return super().choose(task, roomy) if roomy else None
 
 
 # -- delay_of --
@@ -118,6 +141,21 @@ class UncappedBackOff(BackOff):
     cap = 10**18
 
 
+class HastyAfterSuccess(ShortestDelay):
+    """Broken: does not wait after an exit with code 0."""
+
+    def delay_of(self, task: Task) -> Any:
+        return 0 if task.state is TaskState.COMPLETE else super().delay_of(task)
+
+
+class HastyOnPausedNode(ShortestDelay):
+    """Broken: skips the delay on a paused node, as SwarmKit does only on a drained one."""
+
+    def delay_of(self, task: Task) -> Any:
+        node = self.store.nodes.get(task.node_id)
+        return 0 if node and node.spec.availability is Availability.PAUSE else super().delay_of(task)
+
+
 # -- refusal --
 class AlwaysRestarts(RestartSupervisor):
     def refusal(self, task: Task, service: Service) -> str:
@@ -132,6 +170,8 @@ class RestartsByPolicy(RestartSupervisor):
 class GivesUp(RestartsByPolicy):
     """Broken: restarts a slot at most ten times."""
 
+    limit = 10
+
     @cached_property
     def restarts(self) -> Counter[tuple[str, int | str]]:
         return Counter()
@@ -139,7 +179,64 @@ class GivesUp(RestartsByPolicy):
     def refusal(self, task: Task, service: Service) -> str:
         slot = task.service_id, task.slot or task.node_id
         self.restarts[slot] += 1
-        return "it failed too often" if self.restarts[slot] > 10 else super().refusal(task, service)
+        return "it failed too often" if self.restarts[slot] > self.limit else super().refusal(task, service)
+
+
+class GivesUpLate(GivesUp):
+    """Broken: restarts a slot at most 64 times."""
+
+    limit = 64
+
+
+class LeavesSuccess(RestartsByPolicy):
+    """Broken: does not replace a task that exited with code 0. Each subclass leaves out another case instead."""
+
+    def refusal(self, task: Task, service: Service) -> str:
+        return "it is not worth it" if self.leaves(task, service) else super().refusal(task, service)
+
+    def leaves(self, task: Task, service: Service) -> bool:
+        return task.state is TaskState.COMPLETE
+
+
+class LeavesRejected(LeavesSuccess):
+    def leaves(self, task: Task, service: Service) -> bool:
+        return task.state is TaskState.REJECTED
+
+
+class LeavesUnhealthy(LeavesSuccess):
+    def leaves(self, task: Task, service: Service) -> bool:
+        return "unhealthy" in task.status.err
+
+
+class LeavesJobs(LeavesSuccess):
+    def leaves(self, task: Task, service: Service) -> bool:
+        return task.job_iteration is not None
+
+
+class LeavesMovedOnFailure(LeavesSuccess):
+    def leaves(self, task: Task, service: Service) -> bool:
+        policy = task.spec.restart
+        return bool(policy and policy.condition is RestartCondition.ON_FAILURE and task.state is TaskState.RUNNING)
+
+
+class LeavesOnPausedNode(LeavesSuccess):
+    def leaves(self, task: Task, service: Service) -> bool:
+        node = self.store.nodes.get(task.node_id)
+        return node is not None and node.spec.availability is Availability.PAUSE
+
+
+class LeavesInPausedUpdate(LeavesSuccess):
+    def leaves(self, task: Task, service: Service) -> bool:
+        is_paused = service.update_status is not None and service.update_status.state is UpdateState.PAUSED
+        return is_paused and task.spec != service.spec.task
+
+
+class IgnoresWindow(LeavesSuccess):
+    """Broken: counts the attempts before the window too."""
+
+    def leaves(self, task: Task, service: Service) -> bool:
+        limit = task.spec.restart.max_attempts if task.spec.restart else 0
+        return 0 < limit < sum(other.slot == task.slot for other in self.store.tasks_of_service(service.id))
 
 
 # -- order and delay_after --
@@ -196,6 +293,25 @@ class TooLongPause(LongestPause):
         return max(self.config.delay, LIMIT + 60 * SECOND)
 
 
+class GrowingPause(ShortestPause):
+    """Broken: doubles its pause after each slot, so the seventh is longer than eight minutes."""
+
+    pause = 4 * SECOND
+
+    def delay_after(self, slot: Any) -> Any:
+        self.pause *= 2
+        return max(self.config.delay, self.pause)
+
+
+class HastyRollback(ShortestPause):
+    """Broken: waits at most a minute in a rollback."""
+
+    def delay_after(self, slot: Any) -> Any:
+        status = self.store.services[slot[0].service_id].update_status
+        is_rollback = status is not None and status.state is UpdateState.ROLLBACK_STARTED
+        return min(self.config.delay, 60 * SECOND) if is_rollback else self.config.delay
+
+
 # -- grace --
 class ShortestGrace(Dispatcher):
     """Tolerates a heartbeat that is one second late."""
@@ -224,6 +340,13 @@ class FixedGrace(TwoPeriods):
 
     def grace(self, period: int) -> Any:
         return "15s"
+
+
+class CappedGrace(TwoPeriods):
+    """Broken: waits at most 90 s, even if the heartbeat period is longer."""
+
+    def grace(self, period: int) -> Any:
+        return min(super().grace(period), 90 * SECOND)
 
 
 class TooLongGrace(LongestGrace):
@@ -282,6 +405,16 @@ class ScalerWithoutOwns(Scaler):
     """Broken: overrides the operator's `scale` without declaring that."""
 
     owns = ()
+
+
+class RevivesPausedUpdate(Orchestrator):
+    """Broken: gives a service a replica if it is scaled to zero while its update is paused."""
+
+    def handle(self, changes: Any, out: Any) -> Work:
+        for change in changes:
+            status = change.old.update_status if isinstance(change.old, Service) else None
+            if status and status.state is UpdateState.PAUSED and change.new.spec.mode == Replicated(0):
+                yield from self.api.scale(change.new, 1, out)
 
 
 class Mover(Orchestrator):
@@ -384,6 +517,16 @@ class LongQuarantine(Quarantine):
     """Broken: drains the node for seven minutes."""
 
     period = LIMIT + 60 * SECOND
+
+
+class GrowingQuarantine(Quarantine):
+    """Broken: doubles the time whenever a node returns, which makes eight minutes the fifth time."""
+
+    period = 15 * SECOND
+
+    def release(self, node_id: str, out: Any) -> Work:
+        self.period *= 2
+        yield from super().release(node_id, out)
 
 
 class EndlessQuarantine(PausingQuarantine):

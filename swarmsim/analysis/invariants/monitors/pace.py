@@ -11,6 +11,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import ClassVar
 
+from swarmsim.analysis.checks.convergence.limits import MAX_COMPONENT_WAIT
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.specs import DEFAULT_RESTART_DELAY, Replicated, UpdateConfig
 from swarmsim.api.states import UPDATE_IN_PROGRESS, Availability, NodeState, TaskState, UpdateState
@@ -197,7 +198,8 @@ class PaceMonitor(DeadlineMonitor):
         if update.since <= self._idle.last_disruption:
             return
         if update.outdated and not 0 < config.parallelism <= len(update.starting):
-            delay = max(config.delay, self._view.chosen_delays[service.name]) if update.has_waited else 0
+            chosen = min(self._view.chosen_delays[service.name], config.delay + MAX_COMPONENT_WAIT)
+            delay = max(config.delay, chosen) if update.has_waited else 0
             self.deadlines[service.id] = Deadline(_NO_NEXT_SLOT, service, delay, self._view.now)
         elif not update.starting:
             self.deadlines[service.id] = Deadline(_NOT_COMPLETED, service, update.final_wait, self._view.now)
