@@ -2,7 +2,7 @@
 
 A run's rule is the first invariant that it broke. Failed expectations and a lack of convergence are only symptoms. If
 no invariant broke, a file of the regression suite names its own rule and folder, unless a user's component is to blame,
-or the trouble began with a command that was refused.
+or the trouble began with a wrong answer to a command, which is the API's fault.
 """
 
 from __future__ import annotations
@@ -52,7 +52,8 @@ PART_OF_KIND = {kind: part for part, kinds in KINDS_BY_PART.items() for kind in 
 SUITE_FOLDERS = tuple(KINDS_BY_PART)
 #: The part that each kind of component belongs to. The others belong to the orchestrator.
 _PART_OF_BASE = {"Placement": "scheduler", "Updater": "updater", "Dispatcher": "dispatcher", "RawNode": "raft"}
-REFUSED = "step-refused"
+ACCEPTED = "step-accepted"
+WRONG_ANSWERS = (ACCEPTED, "step-refused", "step-refused-differently")
 
 
 class Rule(NamedTuple):
@@ -76,11 +77,18 @@ def broken_invariant(result: Result) -> Rule | None:
     from swarmsim.analysis.judging.catalog import invariant_groups
 
     first = min(problems, key=lambda problem: problem.at)
+    if (own := own_rule(result)) and own.kind == ACCEPTED and _was_accepted_before(first, result):
+        return None
     meanings = [group.kinds[first.kind] for group in invariant_groups().values() if first.kind in group.kinds]
     text = meanings[0] if len(meanings) == 1 else first.message
     if first.component:
         return Rule(first.kind, _blamed_part(first, result), _with_decision(first), component=first.component)
     return Rule(first.kind, PART_OF_KIND.get(first.kind, "raft"), text)
+
+
+def _was_accepted_before(problem: Violation, result: Result) -> bool:
+    """Return whether the API had let a command through that it should refuse, which the other parts rely on."""
+    return any(other.kind == ACCEPTED and other.at < problem.at for other in result.violations)
 
 
 def _blamed_part(problem: Violation, result: Result) -> str:
@@ -107,15 +115,15 @@ def own_rule(result: Result) -> Rule | None:
         rule = rule._replace(part=_blamed_part(problem, result), component=problem.component)
         if problem.kind == EXPECTATION:
             return rule._replace(text=f"with {problem.component}, {rule.text}", is_symptom=True)
-        return rule._replace(text=_with_decision(problem))
-    if refusal := _first_refusal(result):
-        return Rule(REFUSED, "api", refusal.message, is_invariant=False)
+        return rule._replace(kind=problem.kind, text=_with_decision(problem))
+    if answer := _first_wrong_answer(result):
+        return Rule(answer.kind, "api", answer.message, is_invariant=False)
     return rule
 
 
-def _first_refusal(result: Result) -> Violation | None:
-    """Return the refusal of a command, if no expectation had failed before it and a leader was there to decide."""
-    refusal = next((problem for problem in result.violations if problem.kind == REFUSED), None)
-    if refusal is None or any(v.certain_at is not None and v.certain_at < refusal.at for v in result.verdicts):
+def _first_wrong_answer(result: Result) -> Violation | None:
+    """Return the wrong answer to a command, if nothing had failed before it and a leader was there to decide."""
+    answer = next((problem for problem in result.violations if problem.kind in WRONG_ANSWERS), None)
+    if answer is None or any(v.certain_at is not None and v.certain_at < answer.at for v in result.verdicts):
         return None
-    return None if period_at(result.history.without_leader, refusal.at - 1) else refusal
+    return None if period_at(result.history.without_leader, answer.at - 1) else answer

@@ -15,6 +15,7 @@ from swarmsim.components import Dispatcher
 from swarmsim.components.loader import name_of
 from swarmsim.runner import causes
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.swarm.manager.controlapi.services import ServicesApi
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
 from swarmsim.swarm.manager.orchestrator.update import Updater
 from swarmsim.tools.suite.results import FileReport, SuiteRun
@@ -23,6 +24,7 @@ from swarmsim.tools.suite.rules import PART_OF_KIND, Rule, _blamed_part
 from swarmsim.tools.suite.runs import run_one
 from tests.support.command import Command
 from tests.support.slips import Slip
+from tests.tools.suite.extreme_components import StickyZones
 
 ONE_TOO_PARALLEL = Slip(
     Updater,
@@ -31,6 +33,7 @@ ONE_TOO_PARALLEL = Slip(
     "(self.config.parallelism or self._dirty_count) + 1",
 )
 NO_RESTART_DELAY = Slip(RestartSupervisor, "restart", "0 if drained else", "0 if node is not None else")
+NO_PORT_CHECK = Slip(ServicesApi, "update", "spec.endpoint != service.spec.endpoint", "service.spec.endpoint is None")
 UPDATE = """
 cluster: {managers: 1}
 services:
@@ -115,6 +118,43 @@ def test_a_copied_file_of_the_suite_names_its_own_rule(command: Command) -> None
     [rule] = report()["broken_rules"]
     assert (rule["kind"], rule["part"], len(rule["files"])) == ("is-quick", "scheduler", 1)
     assert "It is quick" in ran.text
+
+
+@needs_fork
+def test_commands_that_should_be_refused_are_one_rule_of_the_api(
+    command: Command, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    NO_PORT_CHECK.plant(monkeypatch)
+    files = [f"orchestration/allocator/{name}" for name in ("dynamic-ports", "published-port-has-one-owner")]
+
+    command(f"test {' '.join(files)} --json r.json")
+
+    assert report()["broken_rules"] == [{"kind": "step-accepted", "part": "api", "files": files}]
+
+
+@pytest.mark.parametrize(
+    ("at", "kind", "part"), [("1s", "step-accepted", "api"), ("1m", "restart-too-soon", "orchestrator")]
+)
+def test_an_accepted_command_is_blamed_only_for_an_invariant_that_breaks_after_it(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, at: str, kind: str, part: str
+) -> None:
+    NO_RESTART_DELAY.plant(monkeypatch)
+    scenario = KILL.replace("timeline: [", f"timeline: [{{at: {at}, scale: web, replicas: 2, refused: too many}}, ")
+    spec = RunSpec(str(tmp_path / "updater" / "own.yaml"))
+    write(spec.file, f"# Rule: It holds.\n{scenario}checks: all\n")
+
+    rule = run_one(spec, 1).rule
+
+    assert rule is not None
+    assert (rule.kind, rule.part) == (kind, part)
+
+
+def test_what_a_component_broke_has_its_own_name_and_not_that_of_a_file(command: Command) -> None:
+    files = ["orchestration/api/stale-version-is-refused", "orchestration/orchestrator/node-commands-last"]
+
+    command(f"test {' '.join(files)} --with-component {name_of(StickyZones)} --json r.json")
+
+    assert report()["broken_rules"] == [{"kind": "task-not-running", "part": "scheduler", "files": files}]
 
 
 def test_an_invariant_of_the_user_does_not_break_the_rule_of_a_file(command: Command) -> None:
