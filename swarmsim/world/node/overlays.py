@@ -220,7 +220,7 @@ class OverlayMembers:
         return self._env.now < silent_since + self._detection_time(node, peer, silent_since)
 
     def _listed_old_name(self, node: str, network: str) -> OldName | None:
-        """Return the node's old name, if another member has told it that this is a live member of the network."""
+        """Return the node's old name, if it has learned from another member that this name is alive on the network."""
         old, own = self._old_names.get(node), self._gossiping.get(node)
         if old is None or own is None or network not in old.networks:
             return None
@@ -228,8 +228,8 @@ class OverlayMembers:
             return None
         remaining = (other for other, membership in old.witnesses.items() if self._gossiping.get(other) is membership)
         faults = self._faults[-1]
-        is_told = any(other not in faults.silent and not faults.blocking(node, other, "tcp") for other in remaining)
-        return old if is_told else None
+        is_known = any(other not in faults.silent and not faults.blocking(node, other, "tcp") for other in remaining)
+        return old if is_known else None
 
     def _has_found_cluster(self, node: str, started_at: Micros) -> bool:
         """Return whether the node could connect to any other since its gossip started, to get the member list."""
