@@ -14,3 +14,4 @@ expect:
   - {service: api, running: 0, within: 3s, after: remove}
   - {service: www, running: 0, at: 40s}
   - {service: www, started: 0}
+  - {event: TaskChanged, service: api, was: STARTING, now: SHUTDOWN}

@@ -1,4 +1,5 @@
 # Rule:   A task fails without ever being RUNNING if its container turns unhealthy or crashes before a check has passed.
+#         A container that exits with 0 before that completes its task.
 # Source: Docker daemon/cluster/executor/container/controller.go, Start
 checks: all
 pins: [refusal]
@@ -10,6 +11,7 @@ x-checked: &checked
 services:
   hangs: {<<: *checked, x-sim: {pull: 1s, start: 1s, health: never}}
   crashes: {<<: *checked, image: app:2, x-sim: {pull: 1s, start: 1s, run: 1s, exit: 1}}
+  done: {<<: *checked, image: app:3, x-sim: {pull: 1s, start: 1s, run: 1s}}
 expect:
   - {service: hangs, state: starting, tasks: 1, from: 3s, until: 8s}
   - {service: hangs, state: running, tasks: 0, from: 0s}
@@ -17,3 +19,7 @@ expect:
   - {service: hangs, running: 0, from: 10s}
   - {service: crashes, running: 0, from: 4s}
   - {service: crashes, state: failed, tasks: 1}
+  - {event: TaskChanged, service: crashes, now: RUNNING, count: 0}
+  - {event: TaskChanged, service: crashes, was: STARTING, now: FAILED, exit_code: 1}
+  - {event: TaskChanged, service: hangs, now: FAILED, error: unhealthy container}
+  - {service: done, state: complete, tasks: 1}

@@ -7,4 +7,5 @@ timeline:
   - {at: 20s, crash: workers}
 expect:
   - {node: workers, state: down, within: 7500ms..17500ms, after: crash}
+  - {event: NodeChanged, state: DOWN, message: heartbeat failure, count: 3}
   - {node: m1, state: ready, from: 0s}

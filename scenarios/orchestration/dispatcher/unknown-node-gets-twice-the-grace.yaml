@@ -9,3 +9,4 @@ timeline:
   - {at: 6s, when: {event: LeadershipGained}, wait: 1s, label: m1, labels: {led: again}, name: elected}
 expect:
   - {node: w1, state: down, within: 48s..72s, after: elected}
+  - {event: NodeChanged, node: w1, state: DOWN, message: 'heartbeat failure for node in "unknown" state'}
