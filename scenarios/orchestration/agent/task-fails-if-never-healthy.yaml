@@ -10,7 +10,7 @@ x-checked: &checked
   deploy: {restart_policy: {condition: none}}
 services:
   hangs: {<<: *checked, x-sim: {pull: 1s, start: 1s, health: never}}
-  crashes: {<<: *checked, image: app:2, x-sim: {pull: 1s, start: 1s, run: 1s, exit: 1}}
+  crashes: {<<: *checked, image: app:2, ports: ["8080:80"], x-sim: {pull: 1s, start: 1s, run: 1s, exit: 1}}
   done: {<<: *checked, image: app:3, x-sim: {pull: 1s, start: 1s, run: 1s}}
 expect:
   - {service: hangs, state: starting, tasks: 1, from: 3s, until: 8s}
@@ -20,6 +20,7 @@ expect:
   - {service: crashes, running: 0, from: 4s}
   - {service: crashes, state: failed, tasks: 1}
   - {event: TaskChanged, service: crashes, now: RUNNING, count: 0}
+  - {event: EndpointLearned, service: crashes, count: 0, until: 10s}
   - {event: TaskChanged, service: crashes, was: STARTING, now: FAILED, exit_code: 1}
   - {event: TaskChanged, service: hangs, now: FAILED, error: unhealthy container}
   - {service: done, state: complete, tasks: 1}
