@@ -81,9 +81,12 @@ def _outages(history: History) -> Iterator[Impact]:
 
 
 def _is_first_start(history: History, name: str, down: Period) -> bool:
-    """Return whether the period ended with the service's first replica, and nothing held that one up."""
-    record = history.replicas.of(name)
-    if any(count for _, _, count in record.counts[View.AVAILABLE].spans(0, down.until)):
+    """Return whether the period ended with the service's first replica, and nothing held that one up.
+
+    Only an outage that never ends includes such a start, and its `lowest` leaves it out.
+    """
+    record, first = history.replicas.of(name), history.downtime[name].outages[0]
+    if not first.lowest or any(count for _, _, count in record.counts[View.AVAILABLE].spans(0, down.until)):
         return False
     held_up = {loss.replica for loss in history.interruptions(View.AVAILABLE).get(name, ()) if loss.at < down.until}
     statuses = (replica.status.at(down.until) for replica in record.replicas.values() if replica.name not in held_up)
