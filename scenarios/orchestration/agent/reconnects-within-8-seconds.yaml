@@ -11,7 +11,7 @@ services:
   www: {image: app:1}
 timeline:
   - {at: steady + 1s, stop_engine: m1, for: 3m}
-  - {at: stop_engine.end + 30s, crash: m1, for: 30m}
+  - {at: stop_engine.end + 30s, crash: m1, for: 2h}
 expect:
   - {node: w1, state: ready, within: 10s, after: stop_engine.end}
   - {event: NodeRegistered, node: w1, from: crash, until: crash.end + 15s}    # an attempt under way takes up to 5 s
