@@ -1,6 +1,7 @@
 # Rule:   A new leader does not give the address of a service or of a node to a node that lacks one.
 # Source: SwarmKit manager/allocator/network.go, doNetworkInit
 checks: all
+pins: [handle]
 duration: 50s
 cluster: {managers: 1, workers: 2}
 networks: {net: {ipam: {config: [{subnet: 10.9.0.0/29}]}}}    # five addresses: w2, a service and three tasks

@@ -2,6 +2,7 @@
 #         it, even if that changes nothing.
 # Source: SwarmKit manager/orchestrator/update/updater.go, Run and manager/controlapi/service.go, UpdateService
 checks: all
+pins: [delay_after]
 cluster: {managers: 1, workers: 1, nodes: {m1: {availability: drain}}}
 services:
   www: {image: app:1, deploy: {replicas: 3, update_config: {delay: 2s}}, x-sim: {pull: 0s, start: 1s, stop: 1s}}

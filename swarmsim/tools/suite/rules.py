@@ -83,6 +83,9 @@ def broken_invariant(result: Result) -> Rule | None:
     text = meanings[0] if len(meanings) == 1 else first.message
     if first.component:
         return Rule(first.kind, _blamed_part(first, result), _with_decision(first), component=first.component)
+    service = result.history.services.by_name.get(first.service)
+    if first.kind == "stopped-without-reason" and service is not None and service.is_updating(first.cause):
+        return Rule(first.kind, "updater", text)
     return Rule(first.kind, PART_OF_KIND.get(first.kind, "raft"), text)
 
 
@@ -117,7 +120,8 @@ def own_rule(result: Result) -> Rule | None:
             return rule._replace(text=f"with {problem.component}, {rule.text}", is_symptom=True)
         return rule._replace(kind=problem.kind, text=_with_decision(problem))
     if answer := _first_wrong_answer(result):
-        return Rule(answer.kind, "api", answer.message, is_invariant=False)
+        part = "raft" if result.history.is_raft_only else "api"  # such a cluster's steps go straight to Raft
+        return Rule(answer.kind, part, answer.message, is_invariant=False)
     return rule
 
 
