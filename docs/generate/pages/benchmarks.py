@@ -23,8 +23,12 @@ TERMS = {
 def page() -> Iterator[str]:
     yield "# Benchmarks"
     yield (
-        "These are the figures behind [Performance](../performance.md), which describes the machine. `make bench`\n"
+        "These are the figures behind [Performance](../performance.md). `make bench`\n"
         "measures the sections from Runs to Sweeps, and the others state their own methods."
+    )
+    yield (
+        "All were measured on two cores of an Intel Xeon at 2 GHz, with conda-forge's Python 3.11. Nothing else ran\n"
+        "on the virtual machine, but its host is shared, and its speed varied by up to a factor of two."
     )
     yield table(("term", "meaning"), TERMS.items())
     previous = ""

@@ -12,6 +12,19 @@ from swarmsim.analysis.invariants.unsatisfiable import REASONS
 from swarmsim.analysis.judging.catalog import invariant_groups, verdict_descriptions
 from ..markdown import details, linked, table
 
+COMPONENT_LIMITS = """\
+- A placement need not spread tasks, but if a task fits on a node, it must be placed within 30 s.
+- A restart delay, an update delay, the wait for a heartbeat, and an orchestrator's drain or pause of a node may last
+  up to six minutes. A delay may not be shorter than the service asks for, and a healthy node may not be marked DOWN.
+- A restart supervisor that overrides `refusal` may restart a task although the restart condition or `max_attempts`
+  would not. It must still replace every task that the policy would replace.
+- Each command of an orchestrator restarts the time limit for convergence. The regression suite allows it to drain or
+  pause a node only after that node has failed or returned.
+- While nothing happens and the load is constant, an orchestrator must come to rest within 15 minutes, and not make
+  the same change three times (`never-rests`).
+- An orchestrator may not undo an operator's drain, pause, label, scale, update or rollback (`command-undone`). To
+  override the operator, list the fields in [`owns`](#commands)."""
+
 UPTIME_RULES = """\
 ## Expectations on uptime
 
@@ -57,6 +70,10 @@ def page() -> Iterator[str]:
     yield "These must also hold at the end of such a run, if it has a leader."
     for function in (end_problems, is_healed):
         yield details(function)
+
+    yield "## Limits for components"
+    yield "A component [may make its own choices](../components.md#how-a-component-is-judged) within these limits:"
+    yield COMPONENT_LIMITS
 
     yield "## Blaming a component"
     yield (

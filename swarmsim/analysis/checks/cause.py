@@ -1,4 +1,14 @@
-"""Defines the tested cause of a failure as data. `runner.causes` finds it (docs/checks.md#the-cause-of-a-failure)."""
+"""Defines the tested cause of a failure as data. `runner.causes` finds it (docs/checks.md#the-cause-of-a-failure).
+
+The search, which is in `runner/causes.py`, removes entries by these rules:
+
+- The other entries keep their random choices, but selectors such as `leader` are resolved again.
+- An entry that waited for a removed one keeps its time.
+- An entry that began after the verdict was certain is named only if removing earlier ones does not help. If it cannot
+  take place after a removal, such as a `rollback`, it is removed too. So is a `recover` or `heal` with its fault.
+- An entry that the expectation names is never removed. A runbook or a repeated entry counts as one entry.
+- With more than four entries, not all sets are tried, so that the work grows only linearly.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,10 @@
 """Concludes a run with its answer and its impact, for the last line of a report, for `test` and for a figure.
 
 The last line should stay under 200 characters, so a long answer is cut. Its verdict's own line has it in full.
+
+The answer to a FAIL or an UNKNOWN is the sentence of the first such verdict. The impact names the worst two kinds
+(`impact.Kind`) that the answer does not state. The line also names a service that clients could not reach, and a PASS
+names any update that was rolled back or paused.
 """
 
 from __future__ import annotations

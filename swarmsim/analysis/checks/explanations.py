@@ -2,6 +2,9 @@
 
 A verdict's `seen` states the observation on one line, for programs. Reports for people print the `Explanation`.
 For a failed expectation, the two have the same words.
+
+An explanation describes the first time that the condition broke, but the longest period for `uptime` and for a `lost`
+limit above 0. Its "For 5.0 s" is a phase's share of the outage, which can be less than the time that the state lasted.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Says what happened to the services in a run, whether or not its file asked (docs/running.md#the-last-line)."""
+"""Says what happened to the services in a run, whether or not its file asked (docs/running.md#the-last-line).
+
+From the worst to the least, the kinds are: a start without data that matters, replicas or a job's completions that are
+missing at the end, time with no replica serving, lost requests, and time with fewer replicas.
+"""
 
 from __future__ import annotations
 

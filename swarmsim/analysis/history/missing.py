@@ -9,6 +9,7 @@ Each period is charged to the obstacle whose end let the recovery go on, which o
 - If the end of a partition brings the old container back, the start of its replacement made no difference.
 - An image is pulled during the restart delay and the wait for the old task. Whichever ends last gets the time.
   Nothing is pulled while the new task's node is off or frozen.
+- A task that is held back on a node already marked DOWN counts as waiting for that node.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Draws the figure of one run: a heading, a row for each expectation, and the panels of its story, on one time axis."""
+"""Draws the figure of one run: a heading, a row for each expectation, and the panels of its story, on one time axis.
+
+The panels show what changed after `steady`, or what an expectation is about. If the run ends idle, the axis breaks and
+compresses that end. A figure does not show settings or gossip's probes.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Draws a sequence diagram on a 16:9 slide: a vertical line for each party, and evenly spaced rows."""
+"""Draws a sequence diagram on a 16:9 slide: a vertical line for each party, and evenly spaced rows.
+
+Each row has its time. A message that was lost, or that reached a node which was off, ends in a cross. If the period
+does not fit on one slide, the report prints the option for the next page.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,9 @@
 A setting that is named decides its part of the outage. Changing it need not shorten the whole, because another wait may
 take its place. Once the recovery has had to wait for something else, such as a node's return, the parts before that
 wait have none. These are facts and not advice.
+
+For example, a pinned replica must wait for its node, so the heartbeat is not named for it. Without `--all`, only the
+three worst services get their settings.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Describes the tested cause of a failure: sentences, each with the timeline entries that it refers to."""
+"""Describes the tested cause of a failure: sentences, each with the timeline entries that it refers to.
+
+Without `--all`, the report has one line, and only if the cause picks some entries out of several, or if the file fails
+without any entry. It leaves out a removal after which the file needs another edit or fails another verdict, and a
+failure that only one seed has.
+"""
 
 from __future__ import annotations
 

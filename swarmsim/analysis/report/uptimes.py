@@ -1,4 +1,7 @@
-"""Gives the uptimes of a run as lines for the terminal, and as JSON data."""
+"""Gives the uptimes of a run as lines for the terminal, and as JSON data.
+
+Times are rounded down. Services share a row if they went down at the same times, and for as long.
+"""
 
 from __future__ import annotations
 

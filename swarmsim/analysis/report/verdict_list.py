@@ -1,4 +1,7 @@
-"""Lists the verdicts of a report: the user's expectations, and then the checks that have something to say."""
+"""Lists the verdicts of a report: the user's expectations, and then the checks that have something to say.
+
+Without `--all`, up to eight verdicts get a line each.
+"""
 
 from __future__ import annotations
 

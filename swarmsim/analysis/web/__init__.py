@@ -24,6 +24,13 @@ built.
 Users' text is never parsed as markup: the code creates elements and sets their text, and the page allows no other code.
 
 The page follows the system's settings for dark mode and reduced motion. Installing swarmsim needs no Node.
+
+The cluster view lists the services that are down or have lost replicas first. With more than three services, each card
+shows only serving and desired replicas. A message that is too fast to follow appears as a fading arrow.
+
+In a long run's strips, a mark's height is logarithmic up to one day, and Tab visits the marks from the longest to the
+shortest. A strip has at most 150 marks. With more outages, it keeps the longest in each part of the run, and counts the
+others. The lanes below the cluster show every outage of a service, and also when it was degraded.
 """
 
 from __future__ import annotations

@@ -9,4 +9,6 @@
     bound, limits              the time allowed for convergence
 
 The other modules each compute one part of the bound.
+
+For a global service, the check counts the restart attempts without regard to `window`.
 """

@@ -3,6 +3,8 @@
 Under packet loss, suspicions, refutations and indirect probes repeat for as long as the fault lasts. So from the start
 or end of one fault to the next, only the first of each kind gets a row, and a line below it counts the others. Each
 target of a fault has its own rows, and new ones for each death. The other nodes share theirs.
+
+The periodic full synchronization never gets a row. A node that is declared dead gets one in every timeline.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Creates the timeline's notes about Raft's rare events. `history.replication` decides which writes are ordinary."""
+"""Creates the timeline's notes about Raft's rare events. `history.replication` decides which writes are ordinary.
+
+A swarm's timeline leaves out ordinary commits. Every timeline shows failed elections, step-downs, followers that catch
+up, and changes of members. It also shows writes that are not committed in their own term or within 5 s (1 s with `only:
+raft`), and backoffs of 5 s or more.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Creates the timeline's notes about the way of a task: its stages, its start and stop, and the news of its address."""
+"""Creates the timeline's notes about the way of a task: its stages, its start and stop, and the news of its address.
+
+Only the first `create`, `deploy` or scaling up shows every stage. The news of a task's address gets a row, except at
+start-up and in updates or crash loops.
+"""
 
 from __future__ import annotations
 
