@@ -13,7 +13,7 @@ from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import Predicate, count_of, join_and
 from .ranking import Harm
 
-#: An error makes the command exit with 1, unless it is folded. A note is shown only with `--all`.
+#: An error makes the command exit with 1, unless it is folded. A note needs `--all`, unless it is new or worse.
 Level = Literal["error", "warning", "note"]
 LEVELS: tuple[Level, ...] = get_args(Level)
 #: The path of a key in a Compose file, and its value.
@@ -104,6 +104,10 @@ class Finding:
     @property
     def fails(self) -> bool:
         return self.level == "error" and not self.is_folded
+
+    @property
+    def is_new_or_worse(self) -> bool:
+        return self.baseline in ("new", "worse")
 
     @property
     def explanation(self) -> tuple[str, ...]:

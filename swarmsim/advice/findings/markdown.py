@@ -9,7 +9,7 @@ from swarmsim.blocks import one_line
 from swarmsim.text import capitalize_first, printable
 from .finding import Finding, counts
 from .folding import folded_line, sections
-from .text import MAX_WARNINGS
+from .text import in_full
 
 #: GitHub limits a comment to 65,536 characters. The rest is left for the caller's headings and tables.
 MAX_CHARACTERS, MAX_FOLDED_CHARACTERS = 40_000, 8_000
@@ -20,14 +20,13 @@ def lines(findings: Sequence[Finding], room: int = MAX_CHARACTERS) -> list[str]:
     shown: list[str] = []
     folded: list[str] = []
     folded_findings, omitted = [], []
-    size = warnings = 0
-    for finding in findings:
+    size = 0
+    for finding, is_in_full in zip(findings, in_full(findings), strict=True):
         section = _section(finding)
         size += sum(len(line) + 1 for line in section)
-        warnings += finding.level == "warning"
         if size > room:
             omitted.append(finding)
-        elif finding.level == "error" or (finding.level == "warning" and warnings <= MAX_WARNINGS):
+        elif finding.level == "error" or is_in_full:
             shown += section
         else:
             folded += section
@@ -46,7 +45,8 @@ def folded_lines(others: Sequence[str], folded: Sequence[Finding]) -> Iterator[s
         yield from (escape(folded_line(heading, others, own)), "")
         if own:
             details = lines(own, MAX_FOLDED_CHARACTERS // len(by_heading))
-            yield from (f"<details><summary>{heading}</summary>", "", *details, "</details>", "")
+            tag = "<details open>" if any(finding.is_new_or_worse for finding in own) else "<details>"
+            yield from (f"{tag}<summary>{heading}</summary>", "", *details, "</details>", "")
 
 
 def _section(finding: Finding) -> list[str]:

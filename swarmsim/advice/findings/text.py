@@ -9,7 +9,8 @@ from swarmsim.text import join_and
 from .finding import Finding, counts
 from .folding import folded_line, sections
 
-#: Without `--all`, further errors get one line each, and further warnings are only counted.
+#: Without `--all`, further errors get one line each, and further warnings are only counted, unless they are new or
+#: worse than in a baseline.
 MAX_ERRORS, MAX_WARNINGS = 5, 3
 MAX_WARNING_LINES = 3
 
@@ -19,7 +20,7 @@ def in_full(findings: Sequence[Finding]) -> list[bool]:
     room = {"error": MAX_ERRORS, "warning": MAX_WARNINGS, "note": 0}
     fits = []
     for finding in findings:
-        fits.append(room[finding.level] > 0)
+        fits.append(room[finding.level] > 0 or (finding.is_new_or_worse and finding.level != "error"))
         room[finding.level] -= 1
     return fits
 
@@ -27,13 +28,13 @@ def in_full(findings: Sequence[Finding]) -> list[bool]:
 def lines(findings: Sequence[Finding], everything: bool = False, brief: bool = False) -> list[str]:
     """Return the blocks in the given order, with a blank line between them. `everything` is the option `--all`.
 
-    With `brief`, a warning gets only its headline, unless it is the first finding.
+    With `brief`, a warning or a note gets only its headline, unless it is the first finding.
     """
     blocks: list[list[str]] = []
     headlines: list[str] = []
     omitted = []
     for finding, is_in_full in zip(findings, in_full(findings), strict=True):
-        is_shortened = brief and is_in_full and finding.level == "warning" and bool(blocks)
+        is_shortened = brief and is_in_full and finding.level != "error" and bool(blocks)
         if everything or (is_in_full and not is_shortened):
             blocks.append(block(finding))
         elif finding.level == "error" or is_shortened:
@@ -52,9 +53,12 @@ def lines(findings: Sequence[Finding], everything: bool = False, brief: bool = F
 
 
 def folded_lines(others: Sequence[str], folded: Sequence[Finding], everything: bool = False) -> list[str]:
-    """Return the findings of the less likely shapes: in a sentence for each or, with `everything`, in full."""
+    """Return the findings of the less likely shapes: in a sentence for each shape, or else as blocks.
+
+    They are blocks with `everything`, and if one of them is new or worse.
+    """
     by_heading = sections(others, folded).items()
-    if everything and folded:
+    if any(everything or finding.is_new_or_worse for finding in folded):
         return [line for heading, own in by_heading for line in ("", f"{heading}:", "", *lines(own, everything))][1:]
     return [line for heading, own in by_heading for line in paragraph(folded_line(heading, others, own))]
 

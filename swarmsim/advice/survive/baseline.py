@@ -6,6 +6,10 @@ so is a version that cannot open that data.
 A baseline lists the kinds of failure that its version knew. Any other kind is not compared, so its findings only warn.
 A new case of a known kind, such as the loss of a node that was added since, is compared as usual. The same
 goes for a cause that the baseline's version did not know, and for one node if it judged only several.
+
+A baseline can have an outage but lack its finding: `--fail-on` brings out findings that are otherwise left to the table
+of services, and an earlier version may have blamed another cause. Against a baseline with another `--fail-on`, or with
+none recorded, an outage that is no error is therefore unchanged if the baseline's failure cases already have it.
 """
 
 from __future__ import annotations
@@ -16,6 +20,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from swarmsim.api.grouping import group_pairs
 from swarmsim.errors import InputError
 from swarmsim.files import encoding_of, read_bytes
 from swarmsim.scenario.compose.findings import Cause
@@ -25,10 +30,10 @@ from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import join_and
 from swarmsim.trace.saved import KIND_KEY
 from .data_places import DataPlaces, changed_stores, data_places, moved_data
-from .findings import Survey, collect_symptoms
+from .findings import Survey, Symptom, collect_symptoms
 from .json_report import failures_and_findings, report_as_json
 from .report import Report
-from .trial import Trial
+from .trial import Trial, is_timed
 
 #: A time is worse if it has grown by more than this fraction plus one second.
 TOLERANCE = 0.2
@@ -58,9 +63,15 @@ class Damage(NamedTuple):
         is_longer = any(new > previous * (1 + TOLERANCE) + 1 for new, previous in times)
         return is_longer or (self.severe and not old.severe) or (self.in_updates and not old.in_updates)
 
+    def is_like(self, old: Damage) -> bool:
+        """Return whether it is no worse. Even the shortest time down is worse than none."""
+        return not self.is_worse_than(old) and (old.down > 0 or not self.down)
+
 
 #: Keyed by the cause and the service's short name, as in the JSON report.
 Damages = Mapping[tuple[str, str], Damage]
+#: What the failure cases of one kind did to a service, keyed by their prefix and its short name.
+Outages = Mapping[tuple[str, str], list[Damage]]
 
 
 class Baseline(NamedTuple):
@@ -70,6 +81,10 @@ class Baseline(NamedTuple):
     causes: Collection[str]  # those that its version knew
     one_node: Damages | None  # None unless it judged both shapes
     failures: Collection[str]  # the names of the failure cases that it tried
+    fail_on: Collection[str] | None  # empty without `--fail-on`; None in a JSON report or an earlier version's file
+    all_seeds: bool  # it tried more than the first seed for the failure cases that only warn
+    outages: Outages
+    one_node_outages: Outages
 
     def not_tried_in(self, report: Report) -> list[str]:
         """Return the failure cases that the baseline loses if it is replaced by the report."""
@@ -78,7 +93,11 @@ class Baseline(NamedTuple):
 
 
 def baseline_as_json(report: Report) -> dict[str, Any]:
-    return report_as_json(report) | {KIND_KEY: "survive baseline"}
+    """Return the JSON report. Each failure case also says with which categories of `--fail-on` it was judged."""
+    data = report_as_json(report)
+    for row in data["failures"]:
+        row["fail_on"] = sorted(map(str, report.policy.fail_on or ()))
+    return data | {KIND_KEY: "survive baseline"}
 
 
 def read_baseline(path: str) -> Baseline | None:
@@ -97,7 +116,13 @@ def read_baseline(path: str) -> Baseline | None:
         tried = (kind_of(name).prefix for name in failures)
         one_node = _damages(report["one_node"]) if report.get("one_node") else None
         damages = _damages(report, without=[Shape.ONE_NODE])
-        return Baseline(damages, places, {*kinds, *tried}, set(report.get("causes", _FIRST_CAUSES)), one_node, failures)
+        causes = set(report.get("causes", _FIRST_CAUSES))
+        fail_on = next((set(row["fail_on"]) for row in report["failures"] if "fail_on" in row), None)
+        only_warn = (row for row in report["failures"] if not kind_of(row["name"]).affects_exit_code)
+        seeds = (impact["seed"] for row in only_warn for impact in row["services"].values())
+        all_seeds = bool(fail_on) or any(seed != report["seeds"][0] for seed in seeds)
+        outages = _outages(report), _outages(report["one_node"]) if one_node is not None else {}
+        return Baseline(damages, places, {*kinds, *tried}, causes, one_node, failures, fail_on, all_seeds, *outages)
     except FileNotFoundError:
         return None
     except OSError as error:
@@ -117,13 +142,34 @@ def _damages(report: Mapping[str, Any], without: list[Shape] | None = None) -> D
         for symptom in (each for each in finding["services"] if each.get("holds_on", []) != without):
             is_timed = finding["category"] in ("outage", "release")
             impact = rows.get(symptom["failure"], {}).get(symptom["service"], {}) if is_timed else {}
-            times = (impact.get(key, 0) for key in ("down", "back_after"))
             damages[finding["cause"], symptom["service"]] = Damage(
                 bool(symptom.get("severe", symptom["fails"])),
                 any(kind_of(name).group is FailureGroup.UPDATE for name in symptom["failures"]),
-                *(math.inf if time is None else float(time) for time in times),
+                *_times(impact),
             )
     return damages
+
+
+def _times(impact: Mapping[str, Any]) -> list[float]:
+    times = (impact.get(key, 0) for key in ("down", "back_after"))
+    return [math.inf if time is None else float(time) for time in times]
+
+
+def _outages(report: Mapping[str, Any]) -> Outages:
+    """Read the failure cases of a JSON report. An outage is severe here if it holds up an update."""
+    return group_pairs(
+        ((kind_of(row["name"]).prefix, service), Damage(bool(impact.get("update")), False, *_times(impact)))
+        for row in report["failures"]
+        for service, impact in row["services"].items()
+    )
+
+
+def _is_known_outage(symptom: Symptom, service: str, now: Outages, before: Outages) -> bool:
+    """Return whether each kind of failure that shows it already did as much harm to the service."""
+    keys = {(kind_of(name).prefix, service) for name in symptom.failures}
+    return is_timed(symptom.problem.cause) and all(
+        key in now and all(any(new.is_like(old) for old in before.get(key, ())) for new in now[key]) for key in keys
+    )
 
 
 def compare(report: Report, baseline: Baseline) -> None:
@@ -131,13 +177,15 @@ def compare(report: Report, baseline: Baseline) -> None:
     main, one_node = report.largest, report.largest.other
     if main.survey.ready_after is None:
         return
-    _compare_symptoms(main, baseline, baseline.damages)
+    if len(main.survey.scenario.hosts) == 1 and not baseline.fail_on and not main.policy.all_kinds_decide:
+        _excuse_loss_of_only_node(main.survey)
+    _compare_symptoms(main, baseline, baseline.damages, baseline.outages)
     missing = list(_not_compared(main, baseline))
     if one_node is not None and baseline.one_node is None:
         _follow(one_node.survey, main.survey)
         missing.append("the swarm of one node")
     elif one_node is not None and baseline.one_node is not None and one_node.survey.ready_after is not None:
-        _compare_symptoms(one_node, baseline, baseline.one_node)
+        _compare_symptoms(one_node, baseline, baseline.one_node, baseline.one_node_outages)
     if baseline.places is not None:
         _add_moved_data(main, baseline.places)
         if changed := list(changed_stores(main.survey.scenario, baseline.places)):
@@ -146,6 +194,15 @@ def compare(report: Report, baseline: Baseline) -> None:
     for what in missing:
         reason = "because the baseline is from an earlier version; write it again with --update-baseline"
         report.survey.warn(f"{what} was not compared, {reason}")
+
+
+def _excuse_loss_of_only_node(survey: Survey) -> None:
+    """Keep only the lost quorum of those trials, as `runs.judge` did for a baseline without `--fail-on`."""
+    for trial in (trial for trial in survey.trials if trial.is_judged and kind_of(trial.failure).loses_node):
+        trial.problems = [problem for problem in trial.problems if problem.cause is Cause.QUORUM_LOST]
+        trial.failing = [problem for problem in trial.failing if problem in trial.problems]
+        if not trial.failing:
+            trial.state, trial.reasons = "PASS", []
 
 
 def _follow(one_node: Survey, several: Survey) -> None:
@@ -158,15 +215,21 @@ def _follow(one_node: Survey, several: Survey) -> None:
     one_node.pass_unless_failing()
 
 
-def _compare_symptoms(report: Report, baseline: Baseline, damages: Damages) -> None:
+def _compare_symptoms(report: Report, baseline: Baseline, damages: Damages, outages: Outages) -> None:
     survey = report.survey
     compared = replace(survey, rows=[row for row in survey.rows if row.failure.prefix in baseline.kinds])
-    current = _damages(failures_and_findings(replace(report, survey=compared, other=None)))
+    data = failures_and_findings(replace(report, survey=compared, other=None))
+    current, current_outages = _damages(data), _outages(data)
+    may_lack_findings = baseline.fail_on != set(report.policy.fail_on or ())
+    by_default = report.policy._replace(fail_on=None)
     for (cause, service), symptom in compared.symptoms.items():
         key = cause, report.short_name(service)
         previous = damages.get(key)
+        is_error = by_default.fails(symptom.problem, kind_of(symptom.trial.failure).affects_exit_code)
         if cause is Cause.NO_MANAGER and not symptom.problem.weight and (Cause.QUORUM_LOST, "") in damages:
             symptom.baseline = "unchanged"  # a mere risk, which follows from the known loss of the quorum
+        elif may_lack_findings and not is_error and _is_known_outage(symptom, key[1], current_outages, outages):
+            symptom.baseline = "unchanged"
         elif previous is None:
             symptom.baseline = "new"
         else:

@@ -9,6 +9,7 @@ from swarmsim.advice.findings.markdown import code, escape, table
 from .blocks import findings, total_counts, verdict
 from .report import Report
 from .sentences import table_notes
+from .text import new_or_worse
 from .unreachable import HEADING, lost_routes
 
 
@@ -19,7 +20,7 @@ def markdown(report: Report) -> str:
 def _lines(report: Report) -> Iterator[str]:
     survey = report.survey
     yield from (f"## {escape(verdict(report))}", "")
-    for text in report.opening:
+    for text in filter(None, (new_or_worse(report), *report.opening)):
         yield from (escape(text), "")
     if report.assumed_nodes:
         yield from (f"Assumed nodes: {code(' '.join(report.assumed_nodes))}", "")

@@ -76,14 +76,14 @@ def _lines(report: Report, elapsed: float, everything: bool, table: bool, brief:
 
 
 def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[str]:
-    """Return only the errors and the verdict, or the whole report if the errors do not explain the exit code."""
-    errors = [finding for finding in findings(report) if finding.fails]
-    if report.survey.ready_after is None or report.exit_code != int(bool(errors)):
+    """Return the errors, what is new or worse, and the verdict, or all lines if no error explains the exit code."""
+    shown = [finding for finding in findings(report) if finding.fails or finding.is_new_or_worse]
+    if report.survey.ready_after is None or report.exit_code != int(any(finding.fails for finding in shown)):
         return lines(report, elapsed, table=table)
-    has_folded_error = any(finding.level == "error" for finding in findings(report, is_folded=True))
-    folded = _folded(report, everything=False) if has_folded_error else []
+    shows_folded = any(each.level == "error" or each.is_new_or_worse for each in findings(report, is_folded=True))
+    folded = _folded(report, everything=False) if shows_folded else []
     now = paragraph(report.survey.scenario.describe_now())
-    return join_sections([now, findings_text.lines(errors), folded, [_last_line(report, elapsed)]])
+    return join_sections([now, findings_text.lines(shown), folded, [_last_line(report, elapsed)]])
 
 
 def _folded(report: Report, everything: bool) -> list[str]:
@@ -105,7 +105,15 @@ def _tables(report: Report, everything: bool, has_failures: bool) -> list[list[s
 
 def _last_line(report: Report, elapsed: float) -> str:
     runs = len(report.trials) + report.repair.runs
-    return last_line(verdict(report), f"{count_of(runs, 'run')} in {elapsed:.1f} s", code=report.exit_code)
+    cost = f"{count_of(runs, 'run')} in {elapsed:.1f} s"
+    return last_line(verdict(report), new_or_worse(report), cost, code=report.exit_code)
+
+
+def new_or_worse(report: Report) -> str:
+    """Count the findings on all shapes that are new or worse than in the baseline. Return "" if there are none."""
+    changed = [each for each in (*findings(report), *findings(report, is_folded=True)) if each.is_new_or_worse]
+    hint = "" if all(finding.fails for finding in changed) else "; to fail for each, add --fail-on all"
+    return f"{len(changed)} new or worse{hint}" if changed else ""
 
 
 def _head(report: Report, everything: bool) -> list[str]:

@@ -129,7 +129,9 @@ def survive(
     _check_runs_folder(html, failure or [], seed_list, force)
 
     with progress_bar() as progress:
-        all_seeds = seeds is not None or bool(failure) or bool(policy.fail_on)
+        # Against a baseline, a seed that it has not tried could fail an unchanged stack.
+        may_add_seeds = old_baseline is None or write_baseline or old_baseline.all_seeds
+        all_seeds = seeds is not None or bool(failure) or (bool(policy.fail_on) and may_add_seeds)
         surveyor = Surveyor(seed_list, policy, partial(select_failures, failure or []), progress, jobs, all_seeds)
         examination = Examination(spec, spec_as_typed, surveyor, failure or [])
         with runs_on(dask, jobs):

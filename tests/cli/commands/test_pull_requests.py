@@ -130,9 +130,9 @@ def test_the_hook_stops_only_a_harmful_commit(
 
 
 @pytest.mark.slow
-def test_the_workflow_with_a_baseline_fails_only_for_a_new_error(tmp_path: Path) -> None:
+def test_the_workflow_with_a_baseline_fails_for_a_lost_protection(tmp_path: Path) -> None:
     *_, step, upload = shown_yaml("ci.md", "survive")["jobs"]["survive"]["steps"]
-    options = "--failure gone:db1 --fail-on all --seeds 1 --jobs 1"
+    options = "--failure gone --seeds 1 --jobs 1"
     stub = f'swarmsim() {{ {shlex.quote(sys.executable)} -m swarmsim "$@" {options}; }}\n'
 
     def run_job() -> tuple[int, list[str]]:
@@ -141,9 +141,12 @@ def test_the_workflow_with_a_baseline_fails_only_for_a_new_error(tmp_path: Path)
         (run,) = json.loads((tmp_path / upload["with"]["sarif_file"]).read_bytes())["runs"]
         return done.returncode, [result["ruleId"] for result in run["results"] if result["level"] == "error"]
 
-    follow_tutorial(BEFORE_THE_FIX, tmp_path)
-    assert run_job() == (1, ["pinned"])  # this run creates the baseline
+    page = (ROOT / "docs" / "ci.md").read_text(encoding="utf-8")
+    (recipe,) = (block for _, block in FENCED.findall(page) if "--fix" in block)
+    (tmp_path / "shop.yml").write_text('services: {web: {image: "nginx:1.27", ports: ["80:80"]}}')
+    shell(stub + recipe, tmp_path, check=False)
+    assert (tmp_path / "known.json").exists()
     assert run_job() == (0, [])
 
-    shell("git restore shop.yml", tmp_path)  # the volume gets another name
-    assert run_job() == (1, ["data-moved"])
+    (tmp_path / "fixes.yml").write_text("services: {web: {deploy: {replicas: 1}}}")
+    assert run_job() == (1, ["one-replica"])
