@@ -155,10 +155,17 @@ def _times(impact: Mapping[str, Any]) -> list[float]:
     return [math.inf if time is None else float(time) for time in times]
 
 
+def _outage(impact: Mapping[str, Any]) -> Damage:
+    """It is severe if it holds up an update. A crash loop never ends, and only `effect` records one."""
+    down, longest = _times(impact)
+    is_endless = impact.get("effect") == "crash loop" or impact.get("update") == "stuck"
+    return Damage(bool(impact.get("update")), False, down, math.inf if is_endless else longest)
+
+
 def _outages(report: Mapping[str, Any]) -> Outages:
-    """Read the failure cases of a JSON report. An outage is severe here if it holds up an update."""
+    """Read the failure cases of a JSON report."""
     return group_pairs(
-        ((kind_of(row["name"]).prefix, service), Damage(bool(impact.get("update")), False, *_times(impact)))
+        ((kind_of(row["name"]).prefix, service), _outage(impact))
         for row in report["failures"]
         for service, impact in row["services"].items()
     )

@@ -84,6 +84,16 @@ def test_an_outage_that_an_older_baseline_lacks_fails_with_fail_on_all(survive: 
     assert (out.code, out.findings["stop-first", "beat"]["baseline"]) == (1, "new")
 
 
+def test_a_crash_loop_is_worse_than_the_short_outage_of_an_older_baseline(survive: Survive) -> None:
+    options = f"{SMALL} --failure late-crash"
+    survive(web(update_config={"failure_action": "rollback", "monitor": "90s"}), options)
+    forget_options()
+
+    out = survive(web(update_config={"failure_action": "rollback"}), f"{options} --fail-on all")
+
+    assert (out.code, out.findings["short-monitor", "web"]["baseline"]) == (1, "new")
+
+
 @pytest.mark.usefixtures("in_process")
 @pytest.mark.parametrize("first", ["", "--fail-on all"])
 def test_fail_on_all_repeats_the_runs_of_the_baseline(first: str, command: Command) -> None:
