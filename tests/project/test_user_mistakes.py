@@ -137,3 +137,12 @@ def test_extension_keys_of_other_programs_still_load() -> None:
     assert (
         scenario(extensions, **{"x-sims": {"start": "1s"}}).services["web"].task.container.behaviour.start[0] == 10**6
     )
+
+
+@pytest.mark.slow
+def test_the_manuals_hypothesis_example_skips_a_fault_that_cannot_apply() -> None:
+    manual = (Path(__file__).parents[2] / "docs/python.md").read_text(encoding="utf-8")
+    names: dict[str, Any] = {}
+    exec(next(code for code in re.findall(r"```python\n(.*?)```", manual, re.DOTALL) if "@given" in code), names)
+
+    names["test_web_recovers"].hypothesis.inner_test(1, [(10, "crash", "m1", 30), (1, "freeze", "m1", 1)])
