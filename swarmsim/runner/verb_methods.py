@@ -1370,7 +1370,7 @@ class VerbMethods:
         for_: str | timedelta | None = None,
         peers: Selector = None,
         direction: Literal["both", "in", "out"] | None = None,
-        port: Literal[2377, 7946, "7946/tcp", "7946/udp", 4789, "4789/udp", "esp"] | None = None,
+        port: Literal[2377, "2377/tcp", 7946, "7946/tcp", "7946/udp", 4789, "4789/udp", "esp"] | None = None,
         name: str | None = None,
     ) -> Any:
         """Silently drop all packets between the nodes and their peers; connections are not reset.

@@ -8,7 +8,7 @@ from typing import Any
 
 from swarmsim.errors import ScenarioError, relative_path
 from .compose.reader import STANDARD_INPUT
-from .deployment.deploys import check_stack_name, stack_name
+from .deployment.deploys import check_stack_name, long_name_warnings, stack_name
 from .deployment.placement_check import unmet_constraint_warnings
 from .deployment.stacks import with_other_stacks
 from .language.problems import ProblemCollector
@@ -82,11 +82,13 @@ def load_stack_file(
     with mentioning_settings(settings):
         scenario = Scenario.from_parsed(data, path, stack=None if must_reload else main_stack)
     warnings = unmet_constraint_warnings(scenario.stack.services, scenario.hosts)
+    is_name_assumed = not stack and all(setting.path != "stack.name" for setting in settings)
+    warnings += long_name_warnings(scenario.stack) if is_name_assumed else []
     sizes_by_role = {"manager": managers, "worker": workers}
     return scenario.copy_with(
         assumed=assumed,
         assumed_roles=tuple(role for role, size in sizes_by_role.items() if cluster is None and size is None),
-        is_name_assumed=not stack and all(setting.path != "stack.name" for setting in settings),
+        is_name_assumed=is_name_assumed,
         warnings=[*scenario.warnings, *warnings],
     )
 

@@ -22,7 +22,7 @@ from swarmsim.files import tracking_inputs
 from swarmsim.scenario.compose import Stack, load_stack, origin
 from swarmsim.scenario.compose.convert import STAND_IN
 from swarmsim.scenario.compose.reader import read_pipe, read_text
-from swarmsim.scenario.deployment.deploys import stack_name
+from swarmsim.scenario.deployment.deploys import long_name_warnings, stack_name
 from swarmsim.scenario.docker_import.inspect_output import MAX_JSON_BYTES, InspectedObjects, holds_dump, read_files
 from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.files.shipped import resolve_file
@@ -252,6 +252,8 @@ class Inputs:
         """Unless the nodes are given, assume some that suit both versions of the stack."""
         running = with_paths_as_in(scenario.stack, running, may_be_elsewhere=False)
         scenario = scenario.copy_with(is_name_assumed=not self._overrides.stack)
+        if scenario.is_name_assumed:
+            scenario = scenario.copy_with(warnings=[*scenario.warnings, *long_name_warnings(scenario.stack)])
         used = {use.name for use in variable_uses(running.files)} if running.files else set()
         if unused := [name for name in self._typed_variables if name not in used]:
             warning = f"--from-env: {running.description} does not use {join_and(unused)}"

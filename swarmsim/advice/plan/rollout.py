@@ -296,6 +296,8 @@ def _check_start(setup: Setup, result: Result) -> None:
         error = safe_simulated_error(e.error)
         if e.error and not e.entry and e.target in names:
             problem = f"the starting point cannot be simulated, because Docker refuses {e.target}: {error}"
+            if len(e.target) > 63:
+                raise InputError(f"{problem}; if the stack has a shorter name, give it with --stack")
             raise InputError(f"{problem}; if that is due to an unset variable, use --from-env or --stand-in-env")
         if e.error and e.entry:
             raise InputError(f"the deploy cannot be simulated: {error}")

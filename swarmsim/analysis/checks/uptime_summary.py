@@ -136,16 +136,22 @@ def describe_lost_data(history: History, services: Iterable[str], period: Period
 
 def describe_guesses(history: History, paths: Sequence[RequestPath]) -> str:
     """Return a clause that begins with `if`, on the guessed dependencies, or "" if none of them was down."""
-    guessed = [(path, name) for path in paths for step in path.guessed for name in step.services]
-    names = list(dict.fromkeys(name for path, name in guessed if service_down(history, name, path.needs_routes)))
-    if not names:
+    if not (down := _guessed_and_down(history, paths)):
         return ""
-    names = list(dict.fromkeys([*names, *(name for _, name in guessed)]))
+    names = list(dict.fromkeys([*down, *(name for path in paths for step in path.guessed for name in step.services)]))
+    return f"if requests need {join_and(names)}, which is a guess; {_advise_needs(history, paths)}"
+
+
+def _guessed_and_down(history: History, paths: Sequence[RequestPath]) -> list[str]:
+    guessed = ((path, name) for path in paths for step in path.guessed for name in step.services)
+    return list(dict.fromkeys(name for path, name in guessed if service_down(history, name, path.needs_routes)))
+
+
+def _advise_needs(history: History, paths: Sequence[RequestPath]) -> str:
     needs, short_names = history.application.guessed_needs, history.application.short_names
     callers = (name for path in paths for name in path.services[path.services.index(path.service) :] if name in needs)
     hints = [f"{short_names.get(name, name)} `x-sim: {{needs: {needs[name]}}}`" for name in callers]
-    advice = f"to settle it, give {join_and(hints, 4) or 'each caller its `needs`'}, or `needs: []`"
-    return f"if requests need {join_and(names)}, which is a guess; {advice}"
+    return f"to settle it, give {join_and(hints, 4) or 'each caller its `needs`'}, or `needs: []`"
 
 
 def assumptions(history: History) -> Iterator[str]:
@@ -161,6 +167,7 @@ def assumptions(history: History) -> Iterator[str]:
     if sites and (uncounted := _ignored(history)):
         advice = "To count a dependency, list it under `x-sim: {needs: […]}` with its caller's other needs."
         yield f"The uptime of {join_and(sites, 2)} ignores {join_and(uncounted, 4)}. {advice}"
+    yield from _assumptions_about_workers(history)
     if any(path.has_outside_proxy for path in application.entry_points):
         yield "A proxy outside the stack is assumed to be up; add its file with --with-stack."
     yield from _assumptions_about_clients(history)
@@ -171,6 +178,16 @@ def assumptions(history: History) -> Iterator[str]:
     if exhausted := [name for name in services_by_downtime(history) if _is_out_of_attempts(history, name)]:
         yield f"No update resets the restart attempts that {join_and(exhausted)} used up; remove `max_attempts`."
     yield "Only the failures that you gave are counted. No other deploy or operator steps in."
+
+
+def _assumptions_about_workers(history: History) -> Iterator[str]:
+    """Name the guessed dependencies of the services behind no entry point, whose own uptimes leave them out."""
+    application = history.application
+    covered = {*application.jobs, *(name for path in application.entry_points for name in path.services)}
+    others = (path for name, path in application.paths.items() if name not in covered)
+    if paths := [path for path in others if _guessed_and_down(history, [path])]:
+        names, needed = join_and([path.service for path in paths], 4), join_and(_guessed_and_down(history, paths), 4)
+        yield f"The uptime of {names} leaves out a likely need for {needed}; {_advise_needs(history, paths)}."
 
 
 def _assumptions_about_clients(history: History) -> Iterator[str]:

@@ -76,6 +76,15 @@ def find_missing_data(result: RunResult) -> list[MissingData]:
     return missing
 
 
+def data_outside_volumes(result: RunResult) -> dict[str, str]:
+    """Return, by the name of each task that has local storage, why its data is certainly not there."""
+    specs, names = result.container_specs, {name for name, _ in result.history.data.locations}
+    judge = _Judge(result.scenario, specs)
+    last = {r.event.name: r.event for r in result.trace.of(ContainerStarted) if r.event.task in specs}
+    risks = ((name, risk) for name, start in last.items() if name in names for risk in judge.risks(start, start))
+    return {name: risk.reason for name, risk in risks if risk.is_certain and risk.kind in ("no-volume", "anonymous")}
+
+
 def starts_without_data(result: RunResult) -> dict[str, list[Micros]]:
     """Return the times at which each service started without data that matters, or that may matter.
 

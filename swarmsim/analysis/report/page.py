@@ -170,6 +170,7 @@ def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int 
 
 
 def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief: bool = False) -> list[Line]:
+    from .lost_data import data_outside_volumes
     from .settings import settings_of_parts
     from .summary import service_lines
 
@@ -177,8 +178,9 @@ def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief
     ends = _services_with_stated_end(result)
     stated = {(harm.kind, harm.service) for harm in result.harms} | {(REPLICAS, name) for name in ends}
     settings = partial(settings_of_parts, result)
+    outside = data_outside_volumes(result)
     services = service_lines(
-        history, result.scenario.services, missing_data, is_brief, settings, stated if is_brief else ()
+        history, result.scenario.services, missing_data, is_brief, settings, stated if is_brief else (), outside
     )
     if history.without_leader and not history.worst_outage and not (is_brief and "" in ends):
         total = sum(min(until, history.end) - since for since, until in history.without_leader)

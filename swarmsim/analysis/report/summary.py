@@ -60,6 +60,7 @@ def service_lines(
     is_brief: bool = False,
     settings: Settings | None = None,
     stated: Container[tuple[str, str]] = (),
+    outside_volumes: Mapping[str, str] | None = None,
 ) -> list[Line]:
     """Return a table of how long each service was down or degraded and why, and a line for the other services.
 
@@ -111,7 +112,7 @@ def service_lines(
     out += wrap_each(paragraphs, "    ")
     out += _unaffected_lines(history, unaffected)
     out += wrap_each(explain_old_addresses(history, history.end)[:MAX_LISTED_NAMES], "    ")
-    return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps, stated)]]
+    return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps, stated, outside_volumes or {})]]
 
 
 def _outage_lines(history: History, name: str, is_end_stated: bool, settings: Settings | None) -> list[str]:
@@ -227,12 +228,14 @@ def _warnings(
     missing_data: Sequence[MissingData],
     overlaps: Sequence[TwoWriters],
     stated: Container[tuple[str, str]],
+    outside_volumes: Mapping[str, str],
 ) -> list[str]:
     """Warn about data that is lost, left behind or on a single node, overlapping tasks, and mixed image versions."""
     moved = {data.name for data in history.data.left_behind} | {data.name for data in missing_data}
     volumes: dict[tuple[str, str], list[str]] = {}
     for (name, source), node in history.data.locations.items():
-        if name not in moved and history.services.by_name[service_of(name)].mode == "replicated":
+        is_replicated = history.services.by_name[service_of(name)].mode == "replicated"
+        if is_replicated and name not in moved and name not in outside_volumes:
             volumes.setdefault((name, node), []).append(source)
     single_node = [f"{name} on {node} ({join_and(sources)})" for (name, node), sources in volumes.items()]
     warnings = {
@@ -242,6 +245,7 @@ def _warnings(
         "data on one node only": single_node,
         "different versions of one image": describe_mixed_versions(history),
     }
+    warnings["data at risk"] += [f"{name} ({why})" for name, why in outside_volumes.items() if name not in moved]
     left_behind = history.data.left_behind
     if len(left_behind) == 1 and not missing_data and (DATA, service_of(left_behind[0].name)) in stated:
         del warnings["data left behind"]  # the warning says where

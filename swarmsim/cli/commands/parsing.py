@@ -152,6 +152,10 @@ class CliCommand(TyperCommand):
         reject_dump([file for file in files if not is_yaml(file)])
         if all(map(is_yaml, further)):
             merged = " -c ".join(map(shell_quote, files))
+            has_start = any(arg.partition("=")[0] in ("--from", "--from-docker", "--from-git") for arg in args)
+            if self.name == "plan" and len(files) == 2 and not has_start:
+                old, new = map(shell_quote, files)
+                ctx.fail(f"too many files; to go from the first to the second, write swarmsim plan {new} --from {old}")
             ctx.fail(f"too many files; to merge stack files, write {merged}, and to run each one, use swarmsim test")
 
     def collect_usage_pieces(self, ctx: Any) -> list[str]:

@@ -287,7 +287,7 @@ class _SchemaChecker:
         if ":" in key and key.partition(":")[0] in rule.keys:
             return "a space is missing after the colon"
         if rule.named is not None and not rule.keys:
-            return "names may contain only letters, digits, . _ and -"
+            return "names may contain only letters a to z, digits, . _ and -"
         known = [*rule.keys, "x-sim"] if rule is SERVICE else rule.keys
         if close := misspelled_names(key, known):
             return f"did you mean {' or '.join(close)}?"

@@ -37,9 +37,18 @@ def stack_name(path: str) -> str:
     return name if 0 < len(name) <= 61 else "stack"  # Docker allows 63 characters for STACK_SERVICE
 
 
+def long_name_warnings(stack: Any) -> list[str]:
+    """Return a warning if a stack that is named after its file has a name that Docker refuses only for that reason."""
+    limits = [(spec.name, 63) for spec in (*stack.services, *stack.networks)]
+    limits += [(spec.name, 64) for spec in (*stack.secrets, *stack.configs)]
+    if any(len(name.removeprefix(f"{stack.name}_")) < limit < len(name) for name, limit in limits):
+        return ["the stack's name is assumed from the file's name, and is too long for Docker; give yours with --stack"]
+    return []
+
+
 def check_stack_name(name: Any) -> str:
     if not isinstance(name, str) or not _NAME.fullmatch(name):
-        hint = "use letters, digits, - and _, starting with a letter or digit"
+        hint = "use letters a to z, digits, - and _, starting with a letter or digit"
         raise ValueError(f"{describe_value(name)} is not a valid stack name; {hint}")
     return name
 

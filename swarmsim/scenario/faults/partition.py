@@ -63,14 +63,14 @@ class Partition(LinkFault):
     independent_of_gossip: ClassVar[bool] = True
 
     partition: RawSelector = Field(description="The nodes that are cut off, or a list of groups.")
-    port: Literal[2377, 7946, "7946/tcp", "7946/udp", 4789, "4789/udp", "esp"] | None = Field(
+    port: Literal[2377, "2377/tcp", 7946, "7946/tcp", "7946/udp", 4789, "4789/udp", "esp"] | None = Field(
         None, description="Drop only the packets to this port."
     )
 
     @field_validator("port")
     @classmethod
     def _without_needless_protocol(cls, port: object) -> object:
-        return 4789 if port == "4789/udp" else port
+        return {"2377/tcp": 2377, "4789/udp": 4789}.get(str(port), port)
 
     @property
     def has_groups(self) -> bool:

@@ -169,8 +169,12 @@ def format_validation_error(item: Any, kind: type[BaseModel], data: Any, loc: Pa
             return f"{named}: {item['ctx']['error']}"
         case "int_type" | "float_type" if quoted_number_error(item["input"]):
             return f"`{key}`: {quoted_number_error(item['input'])}"
+        case "too_long" | "string_too_long":
+            return f"`{key}` is too long; write at most {item['ctx']['max_length']} characters"
         case "literal_error":
             allowed = item["ctx"]["expected"].replace("'", "")
+            if quoted_number_error(item["input"]) and item["input"] in re.split(", | or ", allowed):
+                return f"`{key}`: {quoted_number_error(item['input'])}"
             return f"`{key}`: `{item['input']}` is not a valid value; write {allowed}"
         case "bool_type" | "bool_parsing":
             return f"`{key}`: {describe_value(item['input'])} is not a boolean; write true or false"

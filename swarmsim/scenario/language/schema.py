@@ -32,7 +32,7 @@ from swarmsim.text import describe_value, format_names, number_word, quoted_numb
 from ..compose.units import format_scalar
 from ..faults.base import AfterWrite, AwayUntil, Fault, Times
 from ..faults.loss import parse_percentage
-from ..steps.base import Step, Text
+from ..steps.base import ErrorText, Step, Text
 from ..steps.label import Labels
 from . import time_refs
 from .properties import PROPERTIES
@@ -212,7 +212,7 @@ class _ServiceKeys(TimingKeys):
     state: TaskStateField | None = Field(
         default=None, description="With `tasks`, the observed state of the tasks to count."
     )
-    error: Text | None = Field(
+    error: ErrorText | None = Field(
         default=None, description="With `pending`, count only the tasks whose status contains this text."
     )
     nodes: NodesField = Field(

@@ -61,7 +61,7 @@ _HOST = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za
 def check_name(value: object) -> str:
     """Validate and return the `name:` of a timeline entry."""
     if not isinstance(value, str) or not _NAME.fullmatch(value):
-        raise ValueError(f"`{value}` is not a valid name; use letters, digits, - and _, starting with a letter")
+        raise ValueError(f"`{value}` is not a valid name; use letters a to z, digits, - and _, starting with a letter")
     if value in RESERVED_NAMES:
         raise ValueError(f"`{value}` is a reserved word and cannot be used as a name; for example, write `my-{value}`")
     return value
@@ -70,7 +70,7 @@ def check_name(value: object) -> str:
 def check_host(value: object) -> str:
     """Validate and return a node's name, which must be a hostname and not a reserved name."""
     if not isinstance(value, str) or not _HOST.fullmatch(value) or ".." in value or len(value) > 253:
-        raise ValueError(f"`{value}` is not a valid hostname; use letters, digits, -, _ and single dots")
+        raise ValueError(f"`{value}` is not a valid hostname; use letters a to z, digits, -, _ and single dots")
     if value in RESERVED_NAMES or value.isdigit() or value.endswith((".target", ".end")):
         raise ValueError(f"`{value}` is a reserved word and cannot be used as a node name; write `node-{value}`")
     return value

@@ -53,7 +53,9 @@ def check_raft_only(
     for item in expect:
         if item.subject in ("service", "node") and not item.is_about_raft:
             hint = "use leader, leader_changes, or a node's Raft role, term, log, committed or caught_up"
-            text = f"`{item.subject}` needs a swarm, which `only: raft` does not have; {hint}"
+            key = item.property if item.subject == "node" else item.subject
+            written = f"role: {item.value}" if key == "role" else key
+            text = f"`{written}` needs a swarm, which `only: raft` does not have; {hint}"
             problems.add(("expect", item.index), text)
 
 

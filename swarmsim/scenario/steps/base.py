@@ -63,14 +63,21 @@ def _parse_retry(value: Any) -> Micros:
 
 
 def parse_text(value: Any) -> str:
-    """Validate a case-sensitive part of an error message, and update outdated wording. Numbers need no quotes."""
+    """Validate a text that is not empty. Numbers need no quotes."""
     if not (isinstance(value, str) or is_number(value)):
         raise ValueError(f"`{value}` is not a string; put it in quotes")
+    if not str(value).strip():
+        raise ValueError("the text cannot be empty")
+    return str(value)
+
+
+def _parse_error_text(value: Any) -> str:
+    """Validate a case-sensitive part of an error message, and update outdated wording."""
     if not str(value).strip():
         raise ValueError(
             "an empty string would match every error; write part of Docker's message, such as `no suitable node`"
         )
-    updated = _OUTDATED_PREFIX.sub("", str(value))
+    updated = _OUTDATED_PREFIX.sub("", parse_text(value))
     for old, new in _OUTDATED_TEXTS.items():
         updated = updated.replace(old, new)
     return updated
@@ -98,6 +105,7 @@ def parse_history_limit(value: Any) -> int:
 
 Name = Annotated[str, BeforeValidator(_parse_name), WithJsonSchema({"type": "string", "description": "a name"})]
 Text = Annotated[str, BeforeValidator(parse_text), WithJsonSchema({"type": "string", "minLength": 1})]
+ErrorText = Annotated[str, BeforeValidator(_parse_error_text), WithJsonSchema({"type": "string", "minLength": 1})]
 RawSelector = action.RawSelector
 Duration = Annotated[Micros, BeforeValidator(parse_duration), WithJsonSchema({"type": "string"})]
 Retry = Annotated[Micros, BeforeValidator(_parse_retry), WithJsonSchema({"type": "string"})]
@@ -224,7 +232,7 @@ class Step(action.Action):
         description="The manager that receives the command. The default is the first manager that is up. You can name "
         "a worker if the timeline promotes it, or together with `refused`.",
     )
-    refused: Text | None = Field(None, description="The step must fail with an error that contains this text.")
+    refused: ErrorText | None = Field(None, description="The step must fail with an error that contains this text.")
     retry: Retry | None = Field(
         None,
         description="Send the command again every 5 s, for this long, while it finds no manager or no leader, "

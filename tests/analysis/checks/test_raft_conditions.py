@@ -154,10 +154,9 @@ def test_a_node_that_joins_gets_a_row_only_if_the_file_asks_about_gossip() -> No
     assert "knows w4" not in report(swarm([join]))
 
 
-def test_the_overlay_port_can_be_written_with_its_protocol() -> None:
-    digests = {
-        swarm([{"at": "5s", "partition": "w1", "port": port, "for": "5s"}]).digest for port in (4789, "4789/udp")
-    }
+@pytest.mark.parametrize("ports", [(4789, "4789/udp"), (2377, "2377/tcp")])
+def test_a_port_can_be_written_with_its_protocol(ports: tuple[int, str]) -> None:
+    digests = {swarm([{"at": "5s", "partition": "w1", "port": port, "for": "5s"}]).digest for port in ports}
 
     assert len(digests) == 1
 

@@ -155,3 +155,17 @@ def test_the_report_blames_a_long_restart_delay_for_the_outage():
     web = {"image": "web:1", "deploy": {"restart_policy": {"delay": "24h"}}}
     result = run(services={"web": web}, timeline=[{"at": "1h", "kill": "web"}], duration="2d")
     assert "web down for 1 d on day 0, 01:00, mostly waiting for the restart delay" in report(result)
+
+
+@pytest.mark.parametrize(
+    ("keys", "node", "is_left_out"),
+    [({}, "w1", True), ({}, "w2", False), ({"x-sim": {"needs": {"db": "fail"}}}, "w1", False)],
+)
+def test_a_guessed_need_that_a_workers_uptime_leaves_out_is_an_assumption(keys, node, is_left_out):
+    worker = {"image": "worker:1", "environment": {"POSTGRES_HOST": "db"}, "networks": ["back"], **keys}
+    db = {"image": "postgres:16", "networks": ["back"], "deploy": {"placement": {"constraints": ["node.hostname==w1"]}}}
+    timeline = [{"at": "1h", "crash": node, "for": "10m"}]
+    result = run(services={"worker": worker, "db": db}, networks={"back": {}}, timeline=timeline, duration="6h")
+    text = " ".join(report(result).split())
+    assert ("The uptime of worker leaves out a likely need for db" in text) == is_left_out
+    assert ("give worker `x-sim: {needs: {db: fail}}`" in text) == is_left_out

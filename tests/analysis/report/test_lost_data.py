@@ -157,3 +157,11 @@ def test_a_service_that_loses_its_data_without_an_outage_is_not_unaffected() -> 
 
     assert "no outage" not in report(result)
     assert "without its data" in str(result.html())
+
+
+@pytest.mark.parametrize(("folder", "is_in_volume"), [(DATA, True), ("/var/lib/other/data", False)])
+def test_a_volume_is_named_as_the_place_of_the_data_only_if_it_has_the_data(folder: str, is_in_volume: bool) -> None:
+    text = report(swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 1}, **stack([f"old:{folder}"]))))
+
+    assert ("data on one node only" in text) == is_in_volume
+    assert (f"data at risk: db.1 (no volume is mounted at its data folder {DATA})" in text) != is_in_volume

@@ -252,3 +252,62 @@ def test_the_tables_of_survive_say_that_their_times_are_the_longest(command: Com
     assert "Longest time down (no replica serves) or degraded" in out
     assert "Time until all services have recovered, as the median and the worst" in out
     assert "Longest time down or degraded" in Path("r.md").read_text()
+
+
+RAFT = "cluster: {managers: 3, only: raft}\n"
+SWARM = "cluster: {managers: 1, workers: 1}\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        (RAFT + "timeline: [{at: 1s, propose: m1, value: ''}]", "`value`: the text cannot be empty"),
+        (RAFT + "expect: [{node: m1, log: ['']}]", "the text cannot be empty"),
+        (SWARM + "timeline: [{at: 1s, join: w2, token: ''}]", "`token`: the text cannot be empty"),
+        (SWARM + "timeline: [{at: 1s, drain: w1, refused: ''}]", "would match every error"),
+        (RAFT + f"timeline: [{{at: 1s, propose: m1, value: {'k' * 101}}}]", "at most 100 characters"),
+        (SWARM + f"timeline: [{{at: 1s, fail_tasks: w1, error: {'k' * 1001}}}]", "too long; write at most 1000"),
+        (SWARM + "timeline: [{at: 1s, partition: w1, port: '4789'}]", "write 4789 without quotes"),
+        (SWARM + "timeline: [{at: 1s, partition: w1, port: '80'}]", "write 2377, "),
+        (SWARM + "timeline: [{at: 1s, partition: w1, port: 2377/udp}]", "write 2377, "),
+        (SWARM + "timeline: [{at: 1s, crash: w1, name: Süd}]", "letters a to z"),
+        ("cluster: {managers: [süd]}", "letters a to z"),
+        (SWARM + "services: {süd: {image: a}}", "letters a to z"),
+        (RAFT + "expect: [{node: m1, gossip: suspect}]", "`gossip` needs a swarm"),
+        (RAFT + "expect: [{node: m1, role: worker}]", "`role: worker` needs a swarm"),
+    ],
+    ids=lambda value: value[-40:],
+)
+def test_a_refused_value_is_told_the_rule_that_it_breaks(command: Command, text: str, message: str) -> None:
+    Path("s.yaml").write_text(text, encoding="utf-8")
+
+    ran = command("validate s.yaml")
+
+    assert ran.code == 2
+    assert message in ran.text
+
+
+@pytest.mark.parametrize("line", ["run {} -q", "plan {0} --from {0}", "plan {} --from short.yml"])
+def test_a_name_that_the_assumed_stack_name_makes_too_long_points_to_the_option(command: Command, line: str) -> None:
+    file = "a" * 55 + ".yml"
+    Path(file).write_text("services: {order_importer: {image: a}}")
+    Path("short.yml").write_text("services: {a: {image: a}}")
+
+    assert "with --stack" in command(line.format(file)).text
+    assert command(line.format(file) + " --stack shop").code == 0
+
+
+def test_the_stack_name_is_not_blamed_for_a_service_name_that_is_too_long_by_itself(command: Command) -> None:
+    Path("s.yml").write_text(f"services: {{{'a' * 64}: {{image: a}}}}")
+
+    ran = command("run s.yml -q")
+
+    assert ran.code == 1
+    assert "--stack" not in ran.text
+
+
+def test_two_files_for_plan_are_taken_for_two_versions_unless_there_is_a_starting_point(command: Command) -> None:
+    Path("new.yml").write_text(STACK)
+
+    assert "swarmsim plan new.yml --from app.yml" in command("plan app.yml new.yml").text
+    assert "app.yml -c new.yml" in command("plan app.yml new.yml --from-git main").text

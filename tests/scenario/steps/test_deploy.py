@@ -554,7 +554,7 @@ def test_unknown_and_invalid_stack_names_are_rejected(tmp_path: Path) -> None:
 
     assert text == "`remove_stack`: unknown stack `shop`; the stacks are st"
     (text,) = mistakes(tmp_path, {"st.yml": FIRST}, {"deploy": "st.yml", "stack": "a b"}, stack="st.yml")
-    assert text == "`a b` is not a valid stack name; use letters, digits, - and _, starting with a letter or digit"
+    assert text.startswith("`a b` is not a valid stack name; use letters a to z, digits, - and _")
 
 
 def test_the_seed_decides_the_order_of_a_stacks_services_but_not_of_inline_services(tmp_path: Path) -> None:

@@ -231,7 +231,7 @@ def test_raft_only_cluster_refuses_swarm_steps_and_expectations() -> None:
             "7: `drain` needs a swarm, which `only: raft` does not have; use propose, change_members, read, "
             "campaign, set_timer, or faults of managers and links"
         ),
-        "9: `node` needs a swarm, which `only: raft` does not have; use leader, leader_changes, or a node's "
+        "9: `state` needs a swarm, which `only: raft` does not have; use leader, leader_changes, or a node's "
         "Raft role, term, log, committed or caught_up",
     ]
 
